@@ -459,7 +459,7 @@ export class Cell implements Runnable, Addressable {
 
   /** Whether some messages are handled even while the cell is blocked. */
   get hasUrgentLane(): boolean {
-    return (this.flags & working) !== 0 || this.definition.readOnly.size > 0
+    return (this.flags & working) !== 0 || this.definition.readOnly.size > 0 || this.definition.isRoom
   }
 
   get participant(): DurableContext['participant'] {

@@ -48,6 +48,12 @@ const table = {
   refusesUntriedRelease: { since: '0.5' },
   /** `academy.laptops` defaults to `confined`: a `local` node can send no messages to other nodes' actors. */
   confinesLaptops: { since: '0.5' },
+  /** A room takes messages only from callers with a seat, and an endpoint's `authenticate` is its type's only door. */
+  guardsRooms: { since: '0.6' },
+  /** `forget` and `erase` end a room's connections, transient state and resources. */
+  endsDeletedRooms: { since: '0.6' },
+  /** A socket of another protocol keeps its room's resources open, and closes when they end. */
+  tiesSocketsToResources: { since: '0.6' },
   /** A request for a pipeline has `full` and `explore` unless it turns them off. */
   generatesFullDefinitions: { since: '0.5' },
   /** An overload proposes no node of healing's local provider while that machine's CPU is full. */

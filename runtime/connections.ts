@@ -19,13 +19,18 @@ export interface Connection<D = unknown> {
   readonly id: string
   /** The caller's id. */
   readonly caller: string
+  /** The caller's roles and attributes when it last joined or reconnected. */
+  readonly roles?: readonly string[]
+  readonly attributes?: Readonly<Record<string, unknown>>
+  /** What the client has given `presence` as its `secret`. Only `connected` sees it, and it is not stored. */
+  readonly secret?: string | undefined
   /** A presence's data, which the client chooses. For another socket, `{ params, protocol }`. */
   readonly data: D
   /** False during the grace period, and once the connection has ended. */
   readonly isOnline: boolean
   /** Sends when the running message has committed. An offline client gets nothing. @throws {Fault} `payload-unencodable` */
   send(message: unknown): void
-  /** Ends the connection when the running message has committed. `code` is 1000 (default), or 3000 to 4999. */
+  /** Ends the connection when the running message has committed. `code` is a WebSocket close code; default 1000. */
   close(code?: number, reason?: string): void
 }
 

@@ -19,13 +19,16 @@ export interface ClientAttempt {
   /** An actor's path, or a topic. */
   readonly path: string
   readonly message?: { readonly action: 'ask' | 'tell'; readonly name: string; readonly payload: unknown }
+  /** A presence that does not come through the endpoint which authenticates the type's clients. */
+  readonly isSecondDoor?: boolean
   /** Called if a rule consults the very entity that the attempt is about. */
   readonly onSelfReference?: MarkRef | undefined
 }
 
 /** The rules that offer an operation to anybody. */
-export function rulesFor(node: AppNode, { operation, path, message }: ClientAttempt): Rule[] {
+export function rulesFor(node: AppNode, { operation, path, message, isSecondDoor }: ClientAttempt): Rule[] {
   const offers = (rule: Rule): boolean => {
+    if (isSecondDoor === true && rule.seats !== true) return false
     if (message?.name === 'signal' && rule.signals !== undefined)
       return rule.signals.includes((Object(message.payload) as { name: string }).name)
     if (operation === 'message') return rule.messages?.includes(message?.name ?? '') === true

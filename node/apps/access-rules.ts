@@ -50,6 +50,8 @@ export interface ExposedMessages extends Exposure {
   readonly events?: readonly string[]
   /** Clients may be present at these entities, and see who else is. */
   readonly presence?: boolean
+  /** With `presence`: Troupe's client may join too, although an endpoint with `authenticate` leads to this type. */
+  readonly seats?: boolean
 }
 
 export interface ExposedQuery extends Exposure {
@@ -90,6 +92,7 @@ const entityShape: Shape = {
   watch: ['boolean'],
   events: ['list'],
   presence: ['boolean'],
+  seats: ['boolean'],
 }
 
 function checkShape(app: string, glob: string, rule: object, shape: Shape): void {

@@ -18,6 +18,8 @@ export interface SocketLogin<C = unknown, S = unknown> {
   readonly params: SocketParams
   /** `params.key`, or empty. */
   readonly key: string
+  /** In a recheck, whom the last call has admitted. Return it to keep a client whose ticket is used up. */
+  readonly previous?: Caller | undefined
   readonly app: AppContext<C, S>
 }
 

@@ -22,6 +22,7 @@ import { ClusterView } from './toolkit/cluster-view.ts'
 import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
+import { openDoors } from './room-doors.ts'
 import type { AppMove, NameResolver } from '../modules/loadable-app.ts'
 import type { Log } from '../../runtime/actor.ts'
 import type { AppNode } from './app-node.ts'
@@ -299,6 +300,7 @@ export class Apps {
     if (refused !== undefined) throw appInvalid(app.name, refused.problem, refused.hint)
     for (const { problem, hint } of [
       ...(role ? [role] : []),
+      ...(this.#node.behaviour.guardsRooms ? [] : openDoors(app, apps)),
       ...commandProblems(app, apps, this.access.roles),
     ])
       logOf(this.#node, app.name).warn(`Check the app: ${problem}. ${hint}`)

@@ -10,12 +10,13 @@ import { Presence } from './presence.ts'
 import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
 import { LivePages } from './live-pages.ts'
-import type { Seat } from './presence.ts'
+import type { Receiver } from './operations/open-operation.ts'
+import type { PresenceOptions, Seat } from './presence.ts'
 import type { PageWatch, PageBounds } from './live-pages.ts'
 import type { AnyProtocol, Ref, RetryOptions } from '../../runtime/actor.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
-import type { ClientStatus, ConnectOptions, Receiver } from './connection.ts'
+import type { ClientStatus, ConnectOptions } from './connection.ts'
 import type { MessageRequest, Operation, ServerFrame } from './protocol.ts'
 
 const codec = 'exact'
@@ -101,7 +102,7 @@ export interface RemoteEntity<
    */
   events(options?: EventOptions): AsyncGenerator<EntityEvent<E>>
   /** Makes this client present at the entity, and watches who is. An entity with `connections` learns of it. */
-  presence<D = undefined>(data?: D): Seat<D, P>
+  presence<D = undefined>(data?: D, options?: PresenceOptions): Seat<D, P>
   /** For a workflow: waits for the run's end, through any outage. It needs access to `ended`. @throws {Fault} the run's */
   result(
     options?: Pick<RequestOptions, 'signal'>,
@@ -233,7 +234,8 @@ export class Client {
     const live: Omit<RemoteEntity, keyof RemoteActor> = {
       watch: () => new Live(this.#connection, () => ({ type: 'watch', input: entity }), this.#decode),
       events: (options) => this.#events(entity, options),
-      presence: <D>(data?: D) => new Presence(this.#connection, entity, data as D, this.#decode),
+      presence: <D>(data?: D, options?: PresenceOptions) =>
+        new Presence(this.#connection, { ...entity, secret: options?.secret }, data as D, this.#decode),
       async result({ signal } = {}) {
         for (;;) {
           const reply = await actor.ask('ended', 'poll', { signal, retry: { forMs: timeoutMsMax } })

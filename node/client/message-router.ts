@@ -2,7 +2,8 @@
 import { pathOf } from './message-path.ts'
 import { OwnerFinder } from './owner-finder.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
-import type { Connection, Receiver } from './connection.ts'
+import type { Receiver } from './operations/open-operation.ts'
+import type { Connection } from './connection.ts'
 import type { MessageOperation } from './protocol.ts'
 
 /** Bounds the memory of a client that only tells. */

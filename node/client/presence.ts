@@ -18,6 +18,11 @@ export interface PresentClient<D = unknown> {
   readonly data: D
 }
 
+export interface PresenceOptions {
+  /** Such as a join code. Only the entity's `connected` gets it, whereas all members see `data`. */
+  readonly secret?: string | undefined
+}
+
 /** The clients that are present at an entity, this one included until `close`. */
 export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   /** This client's id in the list, once the server has accepted it. */
@@ -32,7 +37,7 @@ export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   /** @internal */
   constructor(
     connection: Connection,
-    entity: { readonly type: string; readonly key: string },
+    entity: { readonly type: string; readonly key: string; readonly secret?: string | undefined },
     data: D,
     decode: (json: unknown) => unknown,
   ) {

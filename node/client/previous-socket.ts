@@ -2,22 +2,28 @@
 //
 // A message on the new socket could overtake one on this socket. So an actor's next messages wait until a reply shows
 // that the earlier ones have arrived. If that takes long, they use this socket too, because the reply may depend on them.
-import { heartbeatMs } from './protocol.ts'
+import type { Fault } from '../../runtime/fault.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
-import type { Socket } from './next-socket.ts'
+import type { ServiceSocket } from './service-socket.ts'
 import type { ServerFrame } from './protocol.ts'
 
 const holdMs = 250
 
+interface MovedOperation {
+  fromPrevious(frame: ServerFrame): void
+  previousLost(fault: Fault, mayHaveStarted: boolean): void
+  /** On the current socket. */
+  send(): void
+  takeFrame(): string
+}
+
 export interface PreviousSocketDeps {
   schedule(run: () => void, delayMs: number): Alarm
-  /** Sends an operation on the current socket, unless it has ended. */
-  resend(id: number): void
-  /** The frame that starts an operation, unless it has ended. */
-  frameOf(id: number): string | undefined
-  receive(frame: ServerFrame & { readonly id: number }): void
-  /** @param lost the operations that may have taken effect */
-  closed(lost: readonly number[]): void
+  /** Undefined if it has ended. */
+  find(id: number): MovedOperation | undefined
+  closed(): void
+  /** For the operations that may have taken effect. */
+  readonly lossFault: Fault
 }
 
 interface ActorOrder {
@@ -28,21 +34,18 @@ interface ActorOrder {
 }
 
 export class PreviousSocket {
-  readonly socket: Socket
+  readonly socket: ServiceSocket
   readonly #deps: PreviousSocketDeps
   /** The operations on this socket, with the receivers of those that are messages. */
   readonly #open = new Map<number, string | undefined>()
   readonly #actors = new Map<string, ActorOrder>()
-  #silence: Alarm
   #isClosed = false
 
-  constructor(socket: Socket, deps: PreviousSocketDeps) {
+  constructor(socket: ServiceSocket, deps: PreviousSocketDeps) {
     this.socket = socket
     this.#deps = deps
-    this.#silence = deps.schedule(() => this.close(), 3 * heartbeatMs)
-    socket.addEventListener('message', ({ data }) => this.#receive(JSON.parse(String(data)) as ServerFrame))
-    socket.addEventListener('close', () => this.close())
-    socket.send(JSON.stringify({ type: 'moved' }))
+    socket.use({ receive: (frame) => this.#receive(frame), lost: () => this.close() })
+    socket.send({ type: 'moved' })
   }
 
   has(id: number): boolean {
@@ -69,7 +72,7 @@ export class PreviousSocket {
 
   /** The operation stays open until the node confirms its end, because a cancelled message may still arrive. */
   cancel(id: number): void {
-    if (this.has(id)) this.socket.send(JSON.stringify({ type: 'cancel', id }))
+    if (this.has(id)) this.socket.send({ type: 'cancel', id })
   }
 
   closeIfUnused(): void {
@@ -80,28 +83,25 @@ export class PreviousSocket {
   close(started?: readonly number[]): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#silence.cancel()
     this.socket.close()
     const open = [...this.#open.keys()]
     const orders = [...this.#actors.values()]
     this.#open.clear()
     this.#actors.clear()
     for (const { timer } of orders) timer?.cancel()
-    this.#deps.closed(open.filter((id) => started?.includes(id) !== false))
-    const unstarted = open.filter((id) => started?.includes(id) === false)
-    for (const id of [...unstarted, ...orders.flatMap(({ held }) => held)]) this.#deps.resend(id)
+    this.#deps.closed()
+    for (const id of open)
+      this.#deps.find(id)?.previousLost(this.#deps.lossFault, started?.includes(id) !== false)
+    for (const id of orders.flatMap(({ held }) => held)) this.#deps.find(id)?.send()
   }
 
   #receive(frame: ServerFrame): void {
-    if (this.#isClosed) return
-    this.#silence.cancel()
-    this.#silence = this.#deps.schedule(() => this.close(), 3 * heartbeatMs)
     if (frame.type === 'heartbeat') return frame.started === undefined ? undefined : this.close(frame.started)
     if (!this.has(frame.id)) return
     const actor = this.#open.get(frame.id)
     if (frame.type === 'result' || frame.type === 'error') this.#open.delete(frame.id)
     if (actor !== undefined && frame.type !== 'caller') this.#confirm(actor, frame.id, frame.type !== 'error')
-    this.#deps.receive(frame)
+    this.#deps.find(frame.id)?.fromPrevious(frame)
     this.closeIfUnused()
   }
 
@@ -113,13 +113,13 @@ export class PreviousSocket {
     if (order.unconfirmed.length > 0) return
     order.timer?.cancel()
     this.#actors.delete(actor)
-    for (const held of order.held) this.#deps.resend(held)
+    for (const held of order.held) this.#deps.find(held)?.send()
   }
 
   #sendHere(actor: string, order: ActorOrder): void {
     order.timer = undefined
     for (const id of order.held.splice(0)) {
-      const frame = this.#deps.frameOf(id)
+      const frame = this.#deps.find(id)?.takeFrame()
       if (frame === undefined) continue
       this.add(id, actor)
       this.socket.send(frame)

@@ -64,6 +64,7 @@ export type Operation =
         /** Of `presence`: a random text that stays the same when the client reconnects. */
         readonly client?: string
         readonly data?: unknown
+        readonly secret?: string | undefined
       }
     }
   | {

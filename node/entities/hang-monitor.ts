@@ -11,6 +11,8 @@ import type { Envelope } from '../../runtime/messaging/envelope.ts'
 export const hangCheckMs = 1_000
 
 export interface RunningStep extends Pick<HungItem, 'path' | 'name' | 'queue'> {
+  /** It stands for a handler that fails at every tick, and is listed at once. */
+  readonly keepsFailing?: boolean
   /** Fails this attempt as if it had timed out. */
   end(): void
 }
@@ -118,9 +120,17 @@ export class HangMonitor {
         )
     }
     for (const [step, startMs] of this.#steps)
-      if (nowMs - startMs >= hungMsDefault)
-        note(step, startMs, { kind: 'step', path: step.path, name: step.name, queue: step.queue }, () =>
-          step.end(),
+      if (step.keepsFailing === true || nowMs - startMs >= hungMsDefault)
+        note(
+          step,
+          startMs,
+          {
+            kind: step.keepsFailing === true ? 'handler' : 'step',
+            path: step.path,
+            name: step.name,
+            queue: step.queue,
+          },
+          () => step.end(),
         )
     if (known.size + this.#hangs.size === 0) return
     const items = Array.from(this.#hangs.values(), ({ item }) => item)

@@ -66,7 +66,7 @@ export function passivationInputOf(cell: Cell, isQuiet: (cell: Cell) => boolean)
     children: cell.childCount,
     timers: rare?.timers?.size ?? 0,
     stashed: rare?.stash?.length ?? 0,
-    watchers: rare?.watchers?.size ?? 0,
+    watchers: (rare?.watchers?.size ?? 0) + Number(rare?.durable?.room?.holdsSessions === true),
     watching: (rare?.watching?.size ?? 0) + (rare?.watchingRemote?.size ?? 0),
     accepted: cell.accepted,
     isUnsaved: !isQuiet(cell),

@@ -13,6 +13,9 @@ import { encodeReply } from './value-codec.ts'
 import { pingName } from '../../runtime/durable/system-messages.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { SelfChecks } from '../apps/self-checks.ts'
+import { admitsByHandler } from '../apps/room-doors.ts'
+import { checkSeat, seatMissing } from '../rooms/admission.ts'
+import type { Rule } from '../apps/access-rules.ts'
 import type { CheckOccasion } from '../apps/self-checks.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Caller } from '../commands/access.ts'
@@ -42,18 +45,22 @@ export class ActorGateway {
     body: JsonObject,
     caller: Caller,
     signal: AbortSignal = neverAborted,
+    isFromSeat: boolean = false,
   ): Promise<AcceptedMessage> {
     const { apps, runtime } = this.#node
     const request = readMessage(body)
     const { path, message, payload } = request
     if (action === 'tell') refuseKey(request, 'a tell')
     const lacking = this.otherReleases && this.#knownDefinition(path)
-    if (
-      lacking?.understands(message) === false &&
-      (await this.otherReleases?.check(lacking.name, message, { action, body, caller })) === true
-    )
-      return acceptedFrom(caller.id, request, runtime.host)
-    const isExposed = caller.kind !== 'system' && (await this.#decide(action, request, caller)).length > 0
+    const checked =
+      lacking?.understands(message) === false
+        ? await this.otherReleases?.check(lacking.name, message, { action, body, caller })
+        : undefined
+    if (checked !== undefined) return acceptedFrom(caller.id, request, runtime.host, checked.needsSeat)
+    const [rule] = caller.kind === 'system' ? [] : await this.#decide(action, request, caller)
+    const isExposed = rule !== undefined
+    const needsSeat = !isFromSeat && this.#needsSeat(rule, path, caller)
+    if (needsSeat && action === 'tell') await checkSeat(runtime.host, path, caller)
     // A tell has no reply that could carry the receiver's refusal, so it is also checked here.
     if (action === 'tell') {
       const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
@@ -64,9 +71,18 @@ export class ActorGateway {
     }
     if (!isExposed)
       apps.access.audit({ caller, action, resource: path, details: { input: { actor: path, message } } })
-    const accepted = acceptedFrom(caller.id, request, runtime.host)
+    const accepted = acceptedFrom(caller.id, request, runtime.host, needsSeat)
     const isUsersRun = isExposed && this.#isRun(path) && !apps.access.hasRole(caller, 'view')
     return isUsersRun ? { ...accepted, redact: (reply) => statusForUser(reply, path) } : accepted
+  }
+
+  /** Anonymous callers cannot be told apart, so only their connections speak for them. @throws {Fault} `access-denied` */
+  #needsSeat(rule: Rule | undefined, path: string, caller: Caller): boolean {
+    const { apps, behaviour } = this.#node
+    if (rule?.presence !== true || !behaviour.guardsRooms || !admitsByHandler(this.#knownDefinition(path)))
+      return false
+    if (caller.kind === 'anonymous') throw seatMissing(path)
+    return !apps.access.hasRole(caller, 'operate')
   }
 
   #isRun(path: string): boolean {
@@ -87,8 +103,9 @@ export class ActorGateway {
     payload,
     metadata,
     timeout: timeoutMs = timeoutMsDefault,
+    needsSeat,
   }: AcceptedMessage): Promise<void> {
-    const options = { timeoutMs, metadata, isExternal: true }
+    const options = { timeoutMs, metadata, isExternal: true, needsSeat }
     // Such a mailbox is meant to drop messages instead of making senders wait.
     const mayDrop = (this.#knownDefinition(ref.path)?.overflow ?? 'reject') !== 'reject'
     return mayDrop
@@ -99,8 +116,8 @@ export class ActorGateway {
   async *stream(accepted: AcceptedMessage, signal: AbortSignal): AsyncGenerator {
     refuseKey(accepted, 'a stream')
     const { ref, message, payload, metadata, timeout: timeoutMs = untimedMs } = accepted
-    for await (const item of ref.stream(message, payload, { timeoutMs, metadata, signal, isExternal: true }))
-      yield encodeReply(item, accepted.codec)
+    const options = { timeoutMs, metadata, signal, isExternal: true, needsSeat: accepted.needsSeat }
+    for await (const item of ref.stream(message, payload, options)) yield encodeReply(item, accepted.codec)
   }
 
   /** @throws {Fault} `auth-required` `access-denied` */
@@ -135,14 +152,17 @@ export class ActorGateway {
 
   /** Returns whether the message is exposed to the caller. Any other is checked like the `ask` or `tell` command. */
   async authorize(action: 'ask' | 'tell', message: SentMessage, caller: Caller): Promise<boolean> {
-    return (await this.#decide(action, message, caller)).length > 0
+    const [rule] = await this.#decide(action, message, caller)
+    if (this.#needsSeat(rule, message.path, caller))
+      await checkSeat(this.#node.runtime.host, message.path, caller)
+    return rule !== undefined
   }
 
   #decide(
     action: 'ask' | 'tell',
     { path, message: name, payload }: SentMessage,
     caller: Caller,
-  ): Promise<unknown[]> {
+  ): Promise<Rule[]> {
     return decide(this.#node, { caller, operation: 'message', path, message: { action, name, payload } })
   }
 

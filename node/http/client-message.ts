@@ -24,12 +24,18 @@ export const requestNameLengthMax = 4_096
 /** A message that has passed authorization. Its receiver applies the `accepts` schema. */
 export interface AcceptedMessage extends MessageRequest {
   readonly ref: Ref
+  readonly needsSeat: boolean
   /** Removes from a reply what its caller must not see. */
   readonly redact?: (reply: unknown) => unknown
   readonly metadata: Readonly<Record<string, string>>
 }
 
-export function acceptedFrom(callerId: string, request: MessageRequest, host: Host): AcceptedMessage {
+export function acceptedFrom(
+  callerId: string,
+  request: MessageRequest,
+  host: Host,
+  needsSeat: boolean = false,
+): AcceptedMessage {
   const { path, message, payload, timeout, idempotencyKey, retryKey, codec } = request
   const metadata = { caller: callerId }
   return {
@@ -40,6 +46,7 @@ export function acceptedFrom(callerId: string, request: MessageRequest, host: Ho
     idempotencyKey,
     retryKey,
     codec,
+    needsSeat,
     ref: refAt(host, path),
     metadata,
   }
@@ -55,14 +62,15 @@ export function askAccepted(accepted: AcceptedMessage, signal: CancelSignal | un
     timeout: timeoutMs = timeoutMsDefault,
     idempotencyKey,
     retryKey,
+    needsSeat,
   } = accepted
   const convertReply = (reply: unknown): unknown =>
     encodeReply(accepted.redact?.(reply) ?? reply, accepted.codec)
   // A client that sends a key will retry, so its disconnection does not cancel the handler.
   const options =
     (idempotencyKey ?? retryKey) === undefined
-      ? { timeoutMs, metadata, isExternal: true, convertReply, signal }
-      : { timeoutMs, metadata, isExternal: true, convertReply, idempotencyKey, retryKey }
+      ? { timeoutMs, metadata, isExternal: true, needsSeat, convertReply, signal }
+      : { timeoutMs, metadata, isExternal: true, needsSeat, convertReply, idempotencyKey, retryKey }
   return ref.ask(message, payload, options)
 }
 

@@ -99,7 +99,8 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
       node,
       peers: new Peers(node, '$gateway', listener.streamsEnding),
       counts: listener.counts,
-      check: ({ action, body, caller }) => gateway.accept(action, body, caller),
+      check: ({ action, body, caller, isFromSeat }) =>
+        gateway.accept(action, body, caller, undefined, isFromSeat),
       report: (error, caller) => context.report(error, caller),
     })
   const context: HttpContext = {

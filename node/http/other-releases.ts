@@ -22,6 +22,7 @@ export interface ForwardedCall {
 export type RemoteCommand = (call: Omit<ForwardedCall, 'name'>, signal: AbortSignal) => Promise<string>
 
 export interface ForwardedMessage {
+  readonly isFromSeat?: boolean
   readonly action: 'ask' | 'tell'
   readonly body: JsonObject
   readonly caller: Caller
@@ -33,7 +34,7 @@ export interface OtherReleasesDeps {
   /** The requests that a stop waits for. */
   readonly counts: { active: number }
   /** Authorizes and validates a message without sending it. */
-  check(message: ForwardedMessage): Promise<unknown>
+  check(message: ForwardedMessage): Promise<{ readonly needsSeat: boolean }>
   /** The fault that the caller may see. */
   report(error: unknown, caller: Caller): Fault
 }
@@ -45,7 +46,9 @@ export class OtherReleases {
     const { node, peers, counts, check, report } = deps
     const { runner } = node.apps
     this.#deps = deps
-    peers.provide('check-message', async (message: ForwardedMessage) => void (await check(message)))
+    peers.provide('check-message', async (message: ForwardedMessage) => ({
+      needsSeat: (await check(message)).needsSeat,
+    }))
     peers.provide(
       'call-command',
       async ({ name, body, query = {}, caller, idempotencyKey }: ForwardedCall, signal) => {
@@ -84,14 +87,19 @@ export class OtherReleases {
 
   /**
    * This node still sends the message itself, so that it keeps its place among the client's other messages.
-   * @returns false if no other node knows it @throws {Fault} that node's refusal
+   * @returns undefined if no other node knows it @throws {Fault} that node's refusal
    */
-  async check(definition: string, name: string, message: ForwardedMessage): Promise<boolean> {
+  async check(
+    definition: string,
+    name: string,
+    message: ForwardedMessage,
+  ): Promise<{ readonly needsSeat?: boolean } | undefined> {
     const found = await this.#find(({ messages }) =>
       messages.entries().some(([one, names]) => definitionName(one) === definition && names.includes(name)),
     )
-    if (found !== undefined) await this.#deps.peers.call(found, 'check-message', message)
-    return found !== undefined
+    return found === undefined
+      ? undefined
+      : ((await this.#deps.peers.call<object | undefined>(found, 'check-message', message)) ?? {})
   }
 
   async #find(knows: (catalog: CodeCatalog) => boolean): Promise<string | undefined> {

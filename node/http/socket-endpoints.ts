@@ -73,7 +73,8 @@ export async function acceptSocket(
     const connection = new RawConnection(socket, context, {
       definition,
       link: edge.linkTo(path),
-      caller: caller.id,
+      caller,
+      hasOwnLogin: endpoint.authenticate !== undefined,
       params,
     })
     connection.listen()
@@ -115,17 +116,27 @@ function useOwnLogin(
   const { authenticate } = endpoint
   if (authenticate === undefined) return
   const key = params['key'] ?? ''
+  let previous: Caller | undefined
   mountedRequests.set(request, {
     path: mountedRequests.get(request)?.path ?? '',
     identify: async (token) =>
-      isForeign(context, request)
+      (previous = isForeign(context, request)
         ? anonymous
         : await identify(
             context,
-            ({ headers, cookies }) => authenticate({ headers, cookies, url, params, key, app }),
+            ({ headers, cookies }) =>
+              authenticate({
+                headers,
+                cookies,
+                url,
+                params,
+                key,
+                app,
+                previous: previous?.kind === 'anonymous' ? undefined : previous,
+              }),
             request.headers,
             token,
-          ),
+          )),
   })
 }
 

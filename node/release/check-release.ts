@@ -25,6 +25,7 @@ import {
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../runtime/definition-options.ts'
+import { openDoors } from '../apps/room-doors.ts'
 import type { IndexStore } from '../queries/stored-states.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -143,6 +144,10 @@ class ReleaseCheck {
   }
 
   findings(): ReleaseFinding[] {
+    const apps = this.#behaviour.guardsRooms ? [] : loadedApps(this.#definitions)
+    for (const app of apps)
+      for (const { type, problem, hint } of openDoors(app, apps))
+        this.#checkOf(type).found.note(`${problem}. ${hint}`)
     for (const { definition } of this.#definitions.list())
       for (const warning of optionWarnings(definition))
         this.#checkOf(definition.name).found.note(`it ${warning}`)

@@ -84,6 +84,12 @@ export class Members {
     return changes
   }
 
+  /** The timer changes that delete all members, without `disconnected`. */
+  removals(): TimerChange[] {
+    const keys = this.all().map(({ id }) => ({ key: keyOf(id) }))
+    return keys.length === 0 ? [] : [...keys, { key: connectionsTimer }]
+  }
+
   #timerAfter(delayMs: number): DurableTimer {
     const dueMs = this.#cell.host.clock.wall() + delayMs
     return {

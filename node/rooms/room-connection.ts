@@ -9,9 +9,16 @@ import type { Member } from './members.ts'
 
 /** Bytes of a message that an entity sends to its connections. */
 export const connectionMessageBytesMax = 4_194_304
+/** Those that the WebSocket protocol lets a server send. */
+const closeCodes = [
+  [1000, 1003],
+  [1007, 1014],
+  [3000, 4999],
+] as const
 const attempt = 'send to a connection'
 
 export interface ConnectionOwner {
+  secretOf(id: string): string | undefined
   find(id: string): Member | undefined
   send(members: readonly Member[], message: unknown): void
   close(id: string, code: number, reason: string): void
@@ -22,12 +29,27 @@ export class RoomConnection implements Connection {
   readonly caller: string
   data: unknown
   readonly #owner: ConnectionOwner
+  readonly #first: Member
 
-  constructor(owner: ConnectionOwner, { id, caller, data }: Member) {
+  constructor(owner: ConnectionOwner, member: Member) {
+    const { id, caller, data } = member
+    this.#first = member
     this.#owner = owner
     this.id = id
     this.caller = caller
     this.data = copyData(data)
+  }
+
+  get roles(): readonly string[] {
+    return [...((this.#owner.find(this.id) ?? this.#first).roles ?? [])]
+  }
+
+  get attributes(): Readonly<Record<string, unknown>> {
+    return copyData((this.#owner.find(this.id) ?? this.#first).attributes ?? {})
+  }
+
+  get secret(): string | undefined {
+    return this.#owner.secretOf(this.id)
   }
 
   get isOnline(): boolean {
@@ -41,10 +63,10 @@ export class RoomConnection implements Connection {
 
   close(code: number = 1000, reason: string = ''): void {
     if (
-      !(code === 1000 || (Number.isInteger(code) && code >= 3000 && code <= 4999)) ||
+      !(Number.isInteger(code) && closeCodes.some(([from, to]) => code >= from && code <= to)) ||
       typeof reason !== 'string'
     )
-      throw new TypeError('close takes the code 1000 or one from 3000 to 4999, and a text')
+      throw new TypeError('close takes a code from 1000 to 1003, 1007 to 1014 or 3000 to 4999, and a text')
     this.#owner.close(this.id, code, reason.toWellFormed())
   }
 }

@@ -138,9 +138,14 @@ export class RoomLink {
   /** Activates the room, and resolves once all that it has committed so far has been delivered. */
   sync(): Promise<void> {
     this.#nextSync ??= new Promise<void>((resolve) => this.#host.clock.later(resolve)).then(() =>
-      this.#startSync(),
+      this.#startSync(true),
     )
     return this.#nextSync
+  }
+
+  /** Like `sync`, and also waits until the room has handled the frames that were sent before. */
+  flush(): Promise<void> {
+    return this.#startSync(false)
   }
 
   /** Finds out whether output is missing, and ends the link if so. */
@@ -192,6 +197,7 @@ export class RoomLink {
       place.isOpen = true
       return place.peer.opened()
     }
+    if (output.type === 'refused') void this.leave(output.socket, 'lost')
     this.#places.delete(output.socket)
     if (output.type === 'close') place.peer.closed(output.code, output.reason)
     else if (output.type === 'refused') place.peer.failed(output.fault)
@@ -227,7 +233,7 @@ export class RoomLink {
 
   #sendWatches(entries: readonly (readonly [number, Watcher])[]): void {
     const watches = entries.map(([watch, { viewer, isCompact = false }]) => ({ watch, viewer, isCompact }))
-    this.#request({ type: 'watch', watches }).catch((error: unknown) => this.end(error))
+    this.#request({ type: 'watch', watches }, true).catch((error: unknown) => this.end(error))
   }
 
   #frameOf(socket: number, name: string, payload: unknown): LinkRequest | undefined {
@@ -241,15 +247,15 @@ export class RoomLink {
     if (update !== undefined) this.#tell({ type: 'data', socket, id, data: update.data })
   }
 
-  async #startSync(): Promise<void> {
-    this.#nextSync = undefined
+  async #startSync(isUrgent: boolean): Promise<void> {
+    if (isUrgent) this.#nextSync = undefined
     if (this.#fault !== undefined) throw this.#fault
     const [token, synced] = [++this.#lastNumber, Promise.withResolvers<void>()]
     const expectOutput = (): void => {
       if (this.#syncs.has(token)) this.#clock.after(outputMs, () => this.#syncs.has(token) && this.end())
     }
     this.#syncs.set(token, synced)
-    this.#request({ type: 'sync', token }).then(expectOutput, (error: unknown) => this.end(error))
+    this.#request({ type: 'sync', token }, isUrgent).then(expectOutput, (error: unknown) => this.end(error))
     await synced.promise.finally(() => this.#syncs.delete(token))
   }
 
@@ -257,8 +263,17 @@ export class RoomLink {
     if (this.#places.size + this.#watchers.size + this.#leaving === 0) this.end()
   }
 
-  #request(request: LinkRequest): Promise<unknown> {
-    return askRoom(this.#host, this.#room.path, { ...request, link: this.id })
+  /** A request waits behind a slow handler for as long as the room answers urgent ones. */
+  async #request(request: LinkRequest, isUrgent = false): Promise<unknown> {
+    for (;;) {
+      try {
+        return await askRoom(this.#host, this.#room.path, { ...request, link: this.id, isUrgent })
+      } catch (error) {
+        const { cause } = error as Error
+        if (isUrgent || !Fault.is(cause) || cause.code !== 'ask-expired') throw error
+        await this.sync()
+      }
+    }
   }
 
   #tell(request: LinkRequest): void {

@@ -20,6 +20,11 @@ export function edgeOf(link: LinkId): EdgeId {
 export interface Applicant {
   readonly id: string
   readonly caller: string
+  readonly roles?: readonly string[]
+  readonly attributes?: Readonly<Record<string, unknown>>
+  /** An endpoint has named the caller, so a user of the same name is somebody else. */
+  readonly hasOwnLogin?: boolean
+  readonly secret?: string | undefined
   readonly data: unknown
   /** It speaks another protocol, and gets text and bytes as they are. */
   readonly isRaw: boolean
@@ -50,9 +55,17 @@ export type LinkRequest =
   /** All of the link's sockets and watches are lost. */
   | { readonly type: 'gone' }
 
-export type RoomRequest =
+export type RoomRequest = (
   | (LinkRequest & { readonly link: LinkId })
   | { readonly type: 'handover'; readonly seq: number; readonly transient: CarriedTransient }
+  /** Refused unless the caller has a seat. */
+  | { readonly type: 'seat'; readonly caller: string }
+  /** From the room's own code outside a handler. */
+  | { readonly type: 'close'; readonly id: string; readonly code: number; readonly reason: string }
+) & {
+  /** It changes nothing that is stored, and need not wait for a running handler. */
+  readonly isUrgent?: boolean
+}
 
 /** `seq` is the room's last record. Equal numbers show that no session lies between an `end` and a `start`. */
 export type RoomOutput =

@@ -33,6 +33,10 @@ export class RoomViews {
     this.#source = source
   }
 
+  get isWatched(): boolean {
+    return this.#watchers.size > 0
+  }
+
   add(link: LinkId, watches: readonly WatchRequest[]): void {
     const watchers = this.#watchers.get(link) ?? new Map<number, RemoteWatcher>()
     for (const request of watches) watchers.set(request.watch, { ...request, shown: undefined })

@@ -1,9 +1,8 @@
 // The part of a running entity that has its connections and its transient state.
 import { numberingSpan } from '../../runtime/contracts/journal.ts'
 import { gateOf } from '../../runtime/durable/gate-of.ts'
-import { roomName } from '../../runtime/durable/room-context.ts'
+import { erasingHolder, roomName } from '../../runtime/durable/room-context.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
-import { addNewFields } from '../../runtime/durable/state/state-fields.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { CallEnvelope } from '../../runtime/messaging/envelope.ts'
@@ -15,7 +14,12 @@ import { encodeMessage, RoomConnection } from './room-connection.ts'
 import { RoomSession } from './room-session.ts'
 import { RoomViews } from './room-views.ts'
 import { entityUnknown } from '../../runtime/durable/existence.ts'
-import { findSharedObjects, restoreSharedObjects } from '../../runtime/durable/state/shared-objects.ts'
+import { TransientState } from './transient-state.ts'
+import { seatMissing } from './admission.ts'
+import { behaviourOf } from '../../runtime/compatibility.ts'
+import { resourcesClosed } from '../../runtime/cell-flags.ts'
+import { askRoom } from './edge-channel.ts'
+import { liveUnavailable } from '../live/live-node.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { BroadcastOptions, Connection } from '../../runtime/connections.ts'
@@ -34,6 +38,9 @@ import type { LinkId, RoomOutput, RoomRequest } from './room-protocol.ts'
 /** Connections of one entity, including those in their grace period. */
 export const connectionsMax = 5_000
 
+/** How the connections of a forgotten or erased room end. */
+const deleted = { code: 4410, reason: 'deleted' }
+
 export function openRoom(cell: Cell, durable: Durable): RoomContext {
   return new Room(cell, durable)
 }
@@ -51,13 +58,18 @@ class Room implements RoomContext, ConnectionOwner {
   #startSeq: number
   /** The client whose `connected` is running. */
   #joining: Member | undefined
-  #transient: { value: unknown } | undefined
+  readonly #transient: TransientState
+  /** Sockets whose sessions have ended with the previous resources. They are being closed. */
+  #orphans: ReadonlySet<string> | undefined
+  /** The cell's count of accepted messages at the last search for urgent requests. */
+  #scanned = 0
   #isPassivating = false
 
   constructor(cell: Cell, durable: Durable) {
     this.#cell = cell
     this.#durable = durable
     this.#atomic = durable.atomic as Atomic
+    this.#transient = new TransientState(cell)
     this.#members = new Members(cell, durable)
     this.#startSeq = this.#seq
     this.#views = new RoomViews(cell.host.clock, {
@@ -78,21 +90,87 @@ class Room implements RoomContext, ConnectionOwner {
   get transient(): unknown {
     // A task may change it without any message.
     this.#views.changed()
-    return this.#transient?.value
+    return this.#transient.value
   }
 
   set transient(value: unknown) {
     this.#views.changed()
-    this.#transient = { value }
+    this.#transient.value = value
   }
 
   get #seq(): number {
     return this.#durable.stored.log.appendedSeq % numberingSpan
   }
 
+  get isWatched(): boolean {
+    return this.#views.isWatched
+  }
+
+  get holdsSessions(): boolean {
+    return this.#socketsWithSessions().length > 0
+  }
+
   start(): void {
-    this.#session ??= new RoomSession(this.#cell, this.#startSeq, this.#members.online())
-    this.#transient ??= { value: this.#freshTransient() }
+    this.#transient.start()
+    if (this.#session !== undefined) return
+    this.#session = new RoomSession(this.#cell, this.#startSeq, this.#members.online())
+    const orphans = this.#socketsWithSessions()
+    if (orphans.length === 0) return
+    this.#orphans = new Set(orphans.map(({ id }) => id))
+    const fault = liveUnavailable(this.#cell.path, 'its resources have been opened again')
+    for (const { link, socket } of orphans) this.#emit(link, { type: 'refused', socket, fault })
+  }
+
+  /** A resource of `reopensOnUndo` is built from the state alone. Any other may know the sockets. */
+  #socketsWithSessions(): Member[] {
+    const { definition, host } = this.#cell
+    const mayKnow = definition.resources.some(
+      ([name]) => definition.spec.reopensOnUndo?.includes(name) !== true,
+    )
+    return mayKnow && behaviourOf(host).tiesSocketsToResources
+      ? this.#members.online().filter(({ isRaw }) => isRaw)
+      : []
+  }
+
+  requireSeat(caller: string | undefined): void {
+    const isSeat = (member: Member): boolean =>
+      member.caller === caller &&
+      !hasEnded(member) &&
+      member.hasOwnLogin !== true &&
+      member.id !== this.#joining?.id
+    if (!this.#members.all().some(isSeat)) throw seatMissing(this.#cell.path)
+  }
+
+  secretOf(id: string): string | undefined {
+    return this.#joining?.id === id ? this.#joining.secret : undefined
+  }
+
+  forget(): void {
+    const cell = this.#cell
+    if (!behaviourOf(cell.host).endsDeletedRooms) return
+    for (const { link, socket } of this.#members.online())
+      this.#emit(link, { type: 'close', socket, ...deleted }, this.#atomic.open)
+    for (const removal of this.#members.removals()) (this.#durable.stage().timers ??= []).push(removal)
+    this.#atomic.onCommit(() => {
+      this.#handles.clear()
+      if (cell.definition.resources.length > 0) cell.flags |= resourcesClosed
+      this.#transient.rebuild()
+    })
+  }
+
+  failed(envelope: Envelope, fault: Fault): ReturnType<RoomContext['failed']> {
+    return this.#transient.failed(envelope, fault)
+  }
+
+  serveUrgent(): void {
+    const cell = this.#cell
+    const urgent = cell.mailbox.extract(
+      cell.accepted - this.#scanned,
+      ({ name, payload }) => name === roomName && (payload as RoomRequest).isUrgent === true,
+    )
+    this.#scanned = cell.accepted
+    cell.handled += urgent.length
+    for (const envelope of urgent) this.take(envelope)
   }
 
   willPassivate(): void {
@@ -106,6 +184,13 @@ class Room implements RoomContext, ConnectionOwner {
     const losesOutputs = gate.isClosed || isLocked || this.#durable.fatalFault !== undefined
     const how = losesOutputs ? 'failed' : this.#isPassivating ? 'passivated' : 'stopped'
     this.#startSeq = this.#seq
+    if (
+      this.#cell.participant?.lock?.request.holder.startsWith(erasingHolder) === true &&
+      behaviourOf(this.#cell.host).endsDeletedRooms
+    )
+      for (const { link, socket } of this.#members.online())
+        this.#session?.send(link, { type: 'close', socket, ...deleted })
+    this.#transient.stop()
     this.#session?.sendToAll({ type: 'end', seq: this.#seq, how })
     this.#session = undefined
     this.#views.clear()
@@ -134,10 +219,25 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   close(id: string, code: number, reason: string): void {
-    checkWritable(this.#cell, 'close a connection')
+    const cell = this.#cell
+    const message = currentMessage(cell)
+    if (!this.#atomic.isOpenFor(message) && !cell.definition.readOnly.has(message?.name ?? '')) {
+      // A library's own timer has no message that could store the change.
+      const request = (): unknown =>
+        askRoom(cell.host, cell.path, { type: 'close', id, code, reason }).catch(() => undefined)
+      return (gateOf(message) ?? this.#atomic.gate).hold(
+        (fault) => void (fault ?? (this.#session && request())),
+      )
+    }
+    checkWritable(cell, 'close a connection')
+    this.#close(id, code, reason)
+  }
+
+  #close(id: string, code: number, reason: string): void {
     const member = this.find(id)
     if (member === undefined || hasEnded(member)) return
-    this.#stage({ ...member, status: 'closed' })
+    if (this.#atomic.open === undefined) this.#store([{ ...member, status: 'closed' }])
+    else this.#stage({ ...member, status: 'closed' })
     if (member.status === 'online')
       this.#emit(member.link, { type: 'close', socket: member.socket, code, reason }, this.#atomic.open)
   }
@@ -179,6 +279,7 @@ class Room implements RoomContext, ConnectionOwner {
     const joining = this.#joining
     this.#joining = undefined
     this.#views.changed()
+    if (committed !== undefined) this.#transient.endStreak(committed.name)
     if (joining === undefined) return
     if (committed?.name === 'connected') this.#emit(joining.link, { type: 'joined', socket: joining.socket })
     else this.#handles.delete(joining.id)
@@ -189,22 +290,12 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   carryTransient(): CarriedTransient | undefined {
-    const { host, definition } = this.#cell
-    const data = this.#transient?.value
-    if (data === undefined) return undefined
-    const problem = host.findPayloadProblem(data)
-    if (problem === undefined) return { version: definition.version, data, shared: findSharedObjects(data) }
-    const message = `The transient state is rebuilt instead of moved: ${problem.path} is ${problem.what}`
-    host.events.emit('log', this.#cell, { level: 'warn', message })
-    return undefined
+    return this.#transient.carry()
   }
 
-  /** Another version of the definition builds its own. */
-  adoptTransient({ version, data, shared }: CarriedTransient): void {
-    if (version !== this.#cell.definition.version) return
-    restoreSharedObjects(data, shared)
-    if (this.#transient !== undefined) addNewFields(data, this.#transient.value, undefined)
-    this.transient = data
+  adoptTransient(carried: CarriedTransient): void {
+    this.#transient.adopt(carried)
+    this.#views.changed()
   }
 
   handover(): Message | undefined {
@@ -221,9 +312,15 @@ class Room implements RoomContext, ConnectionOwner {
   #serve(request: RoomRequest, envelope: Envelope): Envelope | undefined {
     switch (request.type) {
       case 'join': {
-        const { id, caller, data, isRaw, link, socket } = request
-        return this.#join({ id, caller, data, isRaw, link, socket, status: 'online' }, envelope)
+        const { type: _, isUrgent: __, secret, ...applicant } = request
+        return this.#join({ ...applicant, status: 'online' }, secret, envelope)
       }
+      case 'seat':
+        this.requireSeat(request.caller)
+        break
+      case 'close':
+        this.#close(request.id, request.code, request.reason)
+        break
       case 'frame':
       case 'data':
       case 'leave': {
@@ -231,7 +328,8 @@ class Room implements RoomContext, ConnectionOwner {
         // What a closed or replaced socket still sends is ignored.
         if (member?.status !== 'online' || member.link !== request.link || member.socket !== request.socket)
           break
-        if (request.type === 'frame') return this.#frame(member, envelope, request)
+        if (request.type === 'frame')
+          return this.#orphans?.has(member.id) === true ? undefined : this.#frame(member, envelope, request)
         if (request.type === 'data') this.#handleOf(member).data = copyData(request.data)
         else this.#store([{ ...member, status: request.reason }])
         break
@@ -255,7 +353,7 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   /** @throws {Fault} `presence-too-large` `service-unavailable` */
-  #join(member: Member, envelope: Envelope): Envelope | undefined {
+  #join(member: Member, secret: string | undefined, envelope: Envelope): Envelope | undefined {
     const known = this.find(member.id)
     const attempt = `Cannot join "${this.#cell.path}"`
     if (this.#cell.definition.spec.connections === undefined || (known !== undefined && hasEnded(known)))
@@ -270,7 +368,7 @@ class Room implements RoomContext, ConnectionOwner {
           hint: 'Spread the clients over several entities.',
         })
       this.#stage(member)
-      this.#joining = member
+      this.#joining = { ...member, secret }
       return this.#messageFrom(member, envelope, { name: 'connected', payload: this.#handleOf(member) })
     }
     // A repeated request gets no second `joined`, because that would hide the loss of what followed the first.
@@ -341,19 +439,13 @@ class Room implements RoomContext, ConnectionOwner {
     })
   }
 
-  /** Entities must share neither their state's objects nor a module's with it. */
-  #freshTransient(): unknown {
-    const { definition, state } = this.#cell
-    return copyData(definition.spec.transient?.(copyData(state)))
-  }
-
   #read(): Reading | undefined {
     const [cell, atomic] = [this.#cell, this.#atomic]
     if (!atomic.mayRead) return undefined
     const view = isolatedView<Viewer>(
       (state, viewer) => {
         if (atomic.isMissing) throw entityUnknown(cell)
-        return cell.definition.spec.view?.(state, viewer, this.#transient?.value)
+        return cell.definition.spec.view?.(state, viewer, this.#transient.value)
       },
       atomic.open === undefined ? cell.state : atomic.stateFor(undefined),
     )

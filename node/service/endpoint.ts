@@ -1,6 +1,6 @@
 // Finds the token for a running service, and reads its HTTP API.
 import { Fault } from '../../runtime/fault.ts'
-import { serviceUrl, unreachable } from '../client/connection.ts'
+import { serviceUrl, unreachable } from '../client/service-urls.ts'
 import { runningService } from './service-file.ts'
 import { defaultDataFolder } from './settings.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'

@@ -137,7 +137,7 @@ export interface AtomicContext {
 
 /** An entity's part in transactions. */
 export interface TransactionParticipant {
-  readonly lock: { readonly description: string } | undefined
+  readonly lock: { readonly description: string; readonly request: { readonly holder: string } } | undefined
   readonly prepared: object | undefined
   /** Takes a step of a transaction past the mailbox, if it can. */
   intercept(envelope: Envelope): boolean

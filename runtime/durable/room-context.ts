@@ -1,4 +1,5 @@
 // The kernel's interface to an entity's connections and transient state, which node/rooms implements.
+import type { Fault } from '../fault.ts'
 import type { SharedObjects } from '../contracts/commit.ts'
 import type { RoomSelf } from '../connections.ts'
 import type { Message } from '../messaging/call-message.ts'
@@ -18,11 +19,25 @@ export function isConnectionTimer({ key }: { readonly key: string }): boolean {
 export interface CarriedTransient {
   /** Of the definition. */
   readonly version: number
+  /** A digest of the handlers that built it. */
+  readonly code?: string
   readonly data: unknown
   readonly shared?: SharedObjects | undefined
 }
 
 export interface RoomContext extends Omit<RoomSelf, 'connection'> {
+  /** Its resources may hold the sessions of open sockets, so it must not passivate. */
+  readonly holdsSessions: boolean
+  /** Its views are computed in this thread. */
+  readonly isWatched: boolean
+  /** @throws {Fault} `access-denied` */
+  requireSeat(caller: string | undefined): void
+  /** The open message has called `forget`, and is about to commit. */
+  forget(): void
+  /** Answers the requests that need not wait for the running handler. */
+  serveUrgent(): void
+  /** A handler has met a bug. Returns what to do about it. */
+  failed(envelope: Envelope, fault: Fault): 'log' | 'ignore' | 'restart'
   /** The entity begins to run here: after a recovery, a move, or a move that was given up. */
   start(): void
   /** It no longer runs here. Calling this again does nothing. */
@@ -42,3 +57,9 @@ export interface RoomContext extends Omit<RoomSelf, 'connection'> {
   /** The message that takes the transient state to a shard's new owner. */
   handover(): Message | undefined
 }
+
+/** Begins the `holder` of the lock that precedes an erasure. */
+export const erasingHolder = 'erase on'
+
+/** The `connected` of a room that has none of its own. */
+export function admitAll(): void {}

@@ -63,10 +63,13 @@ export function closeResources(cell: Cell): void {
 
 export function reopenResources(cell: Cell): void {
   cell.flags &= ~resourcesClosed
-  awaitResources(
-    cell,
-    asOwner(cell.host.ownerOf(cell), () => openResources(cell)),
-  )
+  const { incarnation } = cell
+  const reopen = async (): Promise<void> => {
+    // Those of a forgotten room are still open.
+    if (cell.extras.resources !== undefined) await disposeResources(cell)
+    if (cell.incarnation === incarnation) await openResources(cell)
+  }
+  awaitResources(cell, asOwner(cell.host.ownerOf(cell), reopen))
 }
 
 /** A failure to reopen is supervised like a failed start. */

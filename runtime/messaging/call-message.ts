@@ -32,6 +32,8 @@ export interface AccessCheckHeader {
 
 export interface CallHeader {
   readonly accessCheck?: AccessCheckHeader | undefined
+  /** The receiving room must have a connection of the caller in the metadata. */
+  readonly needsSeat?: boolean | undefined
   readonly metadata?: Metadata | undefined
   /** Set if the caller can cancel. */
   readonly id?: string | undefined

@@ -35,6 +35,7 @@ import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
 import { logFailure } from '../diagnostics/log-failure.ts'
 import { discardCheckReplies } from '../work/access-check.ts'
+import { warnOnce } from '../diagnostics/warn-once.ts'
 import type { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
@@ -84,8 +85,10 @@ function serveBlocked(cell: Cell): number {
   let count = 0
   if (cell.mustReopen) reopenResources(cell)
   if ((cell.flags & working) !== 0) handleQueuedControls(cell)
-  if (cell.definition.readOnly.size === 0) return count
+  if (cell.definition.readOnly.size === 0 && !cell.definition.isRoom) return count
   const isInHandler = (cell.flags & blocked & ~paused) === busy && cell.current !== undefined
+  if (isInHandler) cell.extrasIfAny?.durable?.room?.serveUrgent()
+  if (cell.definition.readOnly.size === 0) return count
   if (!isInHandler || cell.atomic?.mayRead === false || cell.current?.name === lockedName) return count
   const { accepted, host } = cell
   for (const envelope of takeQueuedReads(cell)) {
@@ -351,13 +354,20 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
     return
   }
   if (directive === 'resume') {
+    if (fault.code === 'payload-refused' && envelope.call?.connection !== undefined)
+      warnOnce(
+        cell,
+        `The schema of "${envelope.name}" has refused a seat's send, and its client is not told. An older page may be open; see the dead letters.`,
+      )
     drop(cell, envelope, 'handler-failed', fault)
     return
   }
-  if (cell.definition.isAtomic && directive === 'restart' && !hasFatalFault) {
+  const isUndone = cell.definition.isAtomic && directive === 'restart' && !hasFatalFault
+  const remedy = isUndone ? (cell.extras.durable?.room?.failed(envelope, fault) ?? 'log') : 'restart'
+  if (remedy !== 'restart') {
     // The message is undone, so a restart would only let one caller's bad input stop the entity for all.
     cell.extras.lastFault = fault
-    logFailure(host, cell, fault, envelope.call?.metadata)
+    if (remedy === 'log') logFailure(host, cell, fault, envelope.call?.metadata)
     retryOrDrop(cell, envelope, fault)
     return
   }

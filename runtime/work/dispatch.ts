@@ -92,6 +92,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
   const context = {
     wrapper,
     accessCheck: wrapper.call?.isUntrusted === true ? undefined : accessCheckIn(message),
+    needsSeat: message.needsSeat,
     metadata: message.metadata && Object.freeze(message.metadata),
     isExternal: message.isExternal === true || wrapper.call?.isExternal === true,
     isUntrusted: message.isUntrusted === true || wrapper.call?.isUntrusted === true,
@@ -116,6 +117,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
     {
       wrapper,
       accessCheck: context.accessCheck,
+      needsSeat: context.needsSeat,
       metadata: context.metadata,
       isExternal: context.isExternal,
       isUntrusted: context.isUntrusted,

@@ -39,6 +39,8 @@ function validateAndRun(invocation: Invocation): unknown {
   const { cell, envelope, handler } = invocation
   const { name, payload } = envelope
   if (envelope.call?.isUntrusted === true) checkNotInternal(cell.path, cell.definition, name)
+  if (envelope.call?.needsSeat === true)
+    cell.extras.durable?.room?.requireSeat(envelope.call.metadata?.['caller'])
   const chain = [...(cell.host.interceptors ?? []), ...cell.definition.interceptors]
   if (handler.schema === undefined || !mustBeParsed(cell.host, envelope))
     return intercept(invocation, payload, chain)

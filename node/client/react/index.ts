@@ -22,7 +22,7 @@ import type { ClientStatus } from '../connection.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { InitialValue } from '../initial-value.ts'
 import type { Live, LiveState } from '../live.ts'
-import type { Presence, PresentClient, Seat } from '../presence.ts'
+import type { Presence, PresenceOptions, PresentClient, Seat } from '../presence.ts'
 import type { AnyProtocol } from '../../../runtime/actor.ts'
 
 type AnyClient = Pick<Client, 'untyped'>
@@ -144,7 +144,7 @@ export function usePresence(
   return useRoom(client, type, key, { data })
 }
 
-export interface RoomOptions<D, M> {
+export interface RoomOptions<D, M> extends PresenceOptions {
   /** As for `usePresence`. */
   readonly data?: D
   /** Gets what the entity sends or broadcasts. A new function does not reconnect. */
@@ -181,10 +181,10 @@ export function useRoom(
   useEffect(() => void (latest.current = options))
   useEffect(() => presence.current?.update(options.data), [textOf(options.data)])
   const join = useCallback(() => {
-    presence.current = client.entity(type, key).presence(latest.current.data)
+    presence.current = client.entity(type, key).presence(latest.current.data, latest.current)
     presence.current.onMessage((message) => latest.current.onMessage?.(message))
     return presence.current
-  }, [client, type, key])
+  }, [client, type, key, options.secret])
   const send = useCallback(
     (name: string, payload?: unknown) => presence.current?.send(name, payload) === true,
     [],

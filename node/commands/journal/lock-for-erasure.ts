@@ -8,6 +8,7 @@ import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { ChangeMonitor } from '../../live/change-monitor.ts'
 import { durabilityOf } from '../../live/live-node.ts'
 import { RecordClient } from '../../live/record-client.ts'
+import { erasingHolder } from '../../../runtime/durable/room-context.ts'
 import type { Decision } from '../../../runtime/durable/transaction/protocol.ts'
 import type { LiveNode } from '../../live/live-node.ts'
 
@@ -22,8 +23,11 @@ export async function lockForErasure(node: LiveNode, path: string): Promise<(() 
   const { host } = node.runtime
   const [id, ref] = [randomId(host.random), refAt(host, path)]
   try {
-    await ref.startAsk(lockName, { id, decider: path, holder: `erase on ${host.name}` }, transactionMsMax)
-      .promise
+    await ref.startAsk(
+      lockName,
+      { id, decider: path, holder: `${erasingHolder} ${host.name}` },
+      transactionMsMax,
+    ).promise
     await askStep(host, path, { id, type: 'flush' })
   } catch {
     for (const decision of await decisionsOf(node, path))

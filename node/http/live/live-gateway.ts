@@ -19,6 +19,7 @@ import { roomEdgeOf } from '../../rooms/room-edge.ts'
 import { Seat } from '../rooms/seat.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { SelfChecks } from '../../apps/self-checks.ts'
+import { hasOwnLogin } from '../../apps/room-doors.ts'
 import type { CheckOccasion } from '../../apps/self-checks.ts'
 import type { Rule } from '../../apps/access-rules.ts'
 import type { Presence } from '../../live/live-server.ts'
@@ -126,11 +127,22 @@ export class LiveGateway {
     const [name, key] = [readName('type', input['type']), input['key'] as string]
     const path = entityPath({ name }, key)
     const { definition } = this.#node.entityManager.register.get(name) ?? {}
-    const offered = rulesFor(this.#node, { caller: channel.caller, operation, path })
-    if (definition === undefined || offered.length === 0) throw notExposed(operation, path)
+    const isSecondDoor =
+      operation === 'presence' &&
+      this.#node.behaviour.guardsRooms &&
+      hasOwnLogin(name, this.#node.apps.running)
+    const offered = rulesFor(this.#node, { caller: channel.caller, operation, path, isSecondDoor })
+    if (definition === undefined || offered.length === 0)
+      throw notExposed(operation, path, isSecondDoor ? 'seats' : operation)
     const selfChecks = new SelfChecks(this.#node.runtime.host.random)
     const authorize = (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> =>
-      decide(this.#node, { caller, operation, path, onSelfReference: selfChecks.begin(occasion) })
+      decide(this.#node, {
+        caller,
+        operation,
+        path,
+        isSecondDoor,
+        onSelfReference: selfChecks.begin(occasion),
+      })
     const allowing = await authorize(channel.caller)
     const names = operation === 'events' ? eventsOf(allowing, offered) : []
     const recheck: Subject['recheck'] =
@@ -218,6 +230,7 @@ export class LiveGateway {
     const { path, definition } = entity
     if (!definition.isRoom || definition.spec.connections === undefined)
       return await this.#listPresent(path, { id, caller, data }, channel)
+    const secret = input['secret'] ? readName('secret', input['secret']) : undefined
     const edge = await roomEdgeOf(this.#node)
     const { signal } = channel.controller
     signal.throwIfAborted()
@@ -227,7 +240,7 @@ export class LiveGateway {
       channel.send({ type: 'subscribed', id: channel.id, value: id, isConnection: true })
       admitted.resolve()
     }
-    const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data, opened })
+    const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data, secret, opened })
     channel.seated(seat)
     try {
       await unlessAborted(signal, admitted.promise)
@@ -308,12 +321,12 @@ function presenceData(json: unknown): unknown {
   throw requestInvalid(`presence data may have ${presenceCharactersMax} characters of JSON`)
 }
 
-function notExposed(action: string, path: string): Fault {
+function notExposed(action: string, path: string, key: string): Fault {
   return new Fault(
     'access-denied',
     `Cannot run "${action}" on "${escapeText(path, 100)}": no app exposes it`,
     {
-      hint: `Add "${action}" to a rule for this entity type in the app's "access".`,
+      hint: `Add "${key}" to a rule for this entity type in the app's "access".`,
     },
   )
 }

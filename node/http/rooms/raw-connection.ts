@@ -8,6 +8,8 @@ import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { clockOf } from '../../live/live-node.ts'
 import { statusOf } from '../fault-status.ts'
 import { ConnectionLimits } from './connection-limits.ts'
+import { identityOf } from './identity.ts'
+import type { Caller } from '../../commands/access.ts'
 import type { WebSocket } from 'ws'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Peer, RoomLink } from '../../rooms/room-link.ts'
@@ -24,7 +26,8 @@ const leavingCodes: ReadonlySet<number> = new Set([1000, 1001, 1005])
 export interface SocketTarget {
   readonly definition: ActorDefinition
   readonly link: RoomLink
-  readonly caller: string
+  readonly caller: Caller
+  readonly hasOwnLogin: boolean
   readonly params: Readonly<Record<string, string>>
 }
 
@@ -43,7 +46,11 @@ export class RawConnection implements Peer {
   /** Set when the client has gone. Its last frames are still delivered. */
   #departure: 'left' | 'lost' | undefined
 
-  constructor(socket: WebSocket, context: HttpContext, { definition, link, caller, params }: SocketTarget) {
+  constructor(
+    socket: WebSocket,
+    context: HttpContext,
+    { definition, link, caller, hasOwnLogin, params }: SocketTarget,
+  ) {
     const { random } = context.node.runtime.host
     this.#socket = socket
     this.#context = context
@@ -51,7 +58,13 @@ export class RawConnection implements Peer {
     this.#limits = new ConnectionLimits(definition.spec.connections ?? {}, clockOf(context.node))
     this.#window = definition.messagesMax < mailboxMessagesDefault ? 1 : framesAhead
     this.#number = link.join(
-      { id: randomId(random), caller, data: { params, protocol: socket.protocol }, isRaw: true },
+      {
+        id: randomId(random),
+        ...identityOf(context.node, caller),
+        hasOwnLogin,
+        data: { params, protocol: socket.protocol },
+        isRaw: true,
+      },
       this,
     )
   }

@@ -6,6 +6,7 @@ import { clockOf, liveUnavailable } from '../../live/live-node.ts'
 import { messageName, readName } from '../client-message.ts'
 import { decodePayload } from '../value-codec.ts'
 import { ConnectionLimits } from './connection-limits.ts'
+import { identityOf } from './identity.ts'
 import type { WebSocket } from 'ws'
 import type { ServerFrame } from '../../client/protocol.ts'
 import type { Caller } from '../../commands/access.ts'
@@ -38,6 +39,7 @@ export interface SeatRequest {
   readonly link: RoomLink
   readonly id: string
   readonly data: unknown
+  readonly secret: string | undefined
   opened(this: void): void
 }
 
@@ -60,7 +62,7 @@ export class Seat implements Peer {
   #backlogBytes = 0
   #unconfirmedBytes = 0
 
-  constructor(node: Node, channel: SeatChannel, { entity, link, id, data, opened }: SeatRequest) {
+  constructor(node: Node, channel: SeatChannel, { entity, link, id, data, secret, opened }: SeatRequest) {
     this.opened = opened
     this.#node = node
     this.#channel = channel
@@ -68,7 +70,7 @@ export class Seat implements Peer {
     this.#link = link
     this.#limits = new ConnectionLimits(entity.definition.spec.connections ?? {}, clockOf(node))
     this.#unwatchSilence = this.#limits.watchSilence(channel.socket)
-    this.#number = link.join({ id, caller: channel.caller.id, data, isRaw: false }, this)
+    this.#number = link.join({ id, ...identityOf(node, channel.caller), data, secret, isRaw: false }, this)
   }
 
   get path(): string {
@@ -110,7 +112,7 @@ export class Seat implements Peer {
   async flush(): Promise<void> {
     await this.#channel.inOrder(this.#entity.path, () => Promise.resolve())
     // A failure ends the link, and with it this seat.
-    await this.#link.sync().then(
+    await this.#link.flush().then(
       () => this.#report('flushed'),
       () => undefined,
     )
@@ -174,7 +176,10 @@ export class Seat implements Peer {
     const { path, definition } = this.#entity
     if (otherReleases !== undefined && !definition.understands(name)) {
       const body = { path, message: name, payload: json, codec: 'exact' }
-      if (await otherReleases.check(definition.name, name, { action: 'tell', body, caller })) return
+      if (
+        await otherReleases.check(definition.name, name, { action: 'tell', body, caller, isFromSeat: true })
+      )
+        return
     }
     const message = { action: 'tell', name, payload } as const
     const rules = await decide(this.#node, { caller, operation: 'message', path, message })
@@ -192,7 +197,7 @@ export class Seat implements Peer {
     const bytes = this.#unconfirmedBytes
     this.#unconfirmedBytes = 0
     // A failure ends the link, and with it this seat.
-    await this.#link.sync().catch(() => undefined)
+    await this.#link.flush().catch(() => undefined)
     this.#backlogBytes -= bytes
   }
 }

@@ -305,6 +305,7 @@ export class Atomic implements AtomicContext, WriteMode {
         this.#mustBeIndexed &&
         this.#cell.participant?.prepared === undefined
       const fields = isChecked ? this.#indexFields(retired?.data, 'throw') : undefined
+      if (forgets) this.#cell.extras.durable?.room?.forget()
       this.#appendChange({ events, saved, forgets, retired: retired?.data, fields })
       if (this.#cell.definition.keepsState) this.#committed = saved ?? open.emptyState ?? this.#committed
       if (forgets || (saved ?? events) !== undefined) this.#view = undefined
@@ -485,14 +486,17 @@ export class Atomic implements AtomicContext, WriteMode {
     return this.open
   }
 
-  /** Readers and tasks that are under way can continue while an asynchronous handler waits, or is undone. */
+  /** Readers, tasks and views that are under way can continue while an asynchronous handler waits, or is undone. */
   #beforeEvents(): void {
     const { definition, extrasIfAny } = this.#cell
+    const isViewed =
+      extrasIfAny?.durable?.room?.isWatched === true &&
+      definition.on.handlers.get(this.#opened.envelope.name)?.isAsync === true
     const activities = extrasIfAny?.work?.activities.keys()
     if (
       !definition.keepsState &&
       this.mayRead &&
-      activities?.some((key) => /^(reader|task):/.test(key)) === true
+      (isViewed || activities?.some((key) => /^(reader|task):/.test(key)) === true)
     )
       this.#committedView()
   }

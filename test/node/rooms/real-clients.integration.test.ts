@@ -20,6 +20,7 @@ function dial({ url }, path, options = {}) {
 
 test('editors share text and cursors, and a malformed update closes only its sender', async () => {
   await using service = await serveInProcess({ apps: [recipeApp(snippets, 'shared-editor')], threads: 1 })
+  await service.call('ask', { actor: 'pad/Team%20notes', message: 'create' })
   const open = () => {
     const editor = new WebsocketProvider(`${service.url}/pads`, 'Team%20notes', new Y.Doc(), {
       disableBc: true,

@@ -132,3 +132,24 @@ test.each([
     expect([[...errors], seat.isConnected, await venue.hooks()]).toEqual([[code], true, ['ada connected']])
   },
 )
+
+test.for([
+  ['is rebuilt', { trail: [] }, 0],
+  ['is listed if that does not help', {}, 1],
+])('transient state on which the new tick fails %s', async ([, ball, listed]) => {
+  await using venue = await start(roomWith({ ball: {} }))
+  const next = roomWith(
+    { ball },
+    { tick: ({ transient }) => void (transient.tick = transient.ball.trail.push(0)) },
+  )
+  await replace(venue, venue.around().toReversed(), next)
+  const watch = venue.user('ada').client.entity('hall', 'main').watch()
+  await venue.advance(3_000)
+  const { tick } = watch.state.value
+  await venue.advance(1_000)
+  const stuck = JSON.stringify(await venue.through(venue.running[0].node.apps.call('stuck ls')))
+  expect([watch.state.value.tick === tick, stuck.includes('tick, which keeps failing')]).toEqual([
+    listed > 0,
+    listed > 0,
+  ])
+})

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createClient } from 'graphql-ws'
 import { connect } from 'troupe/client'
 import { describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
@@ -111,6 +112,47 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
     expect(errors).toEqual([])
   })
 
+  test.skipIf(lacksStore)('graphql-ws subscribers carry on as nodes leave and join', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const nodes = await startNodes(cleanup, store, {
+      apps: [recipeApp(cleanup.use(new Snippets()), 'graphql-subscriptions')],
+    })
+    const [keys, shown] = [['a', 'b', 'c', 'd', 'e', 'f'], []]
+    for (const [index, key] of keys.entries()) {
+      let attempts = index
+      const client = createClient({
+        url: () => `${nodes[attempts++ % 3].url}/feeds/${key}`,
+        retryAttempts: Infinity,
+        shouldRetry: () => true,
+        retryWait: () => sleep(200),
+      })
+      const show = (value) => void (shown[index] = value)
+      cleanup.defer(
+        client.subscribe(
+          { query: 'subscription { headline }' },
+          { next: ({ data }) => show(data.headline), error: show, complete() {} },
+        ),
+      )
+    }
+    const publisher = cleanup.use(
+      connect(
+        nodes.map(({ url }) => url),
+        { token: nodes[0].token },
+      ),
+    )
+    async function allHear(text) {
+      for (const key of keys) await publisher.entity('feed', key).ask('publish', text, { retry: true })
+      await expect.poll(() => shown, patiently).toEqual(keys.map(() => text))
+    }
+    await allHear('first')
+    for (const [index, fault] of faultsOf(nodes, store, 'feed/a').entries()) {
+      const node = await fault()
+      await allHear(`left ${index}`)
+      await node.restart()
+      await allHear(`joined ${index}`)
+    }
+  })
+
   test.skipIf(lacksStore || trace === undefined)(
     'Yjs clients that replay a trace end with its text',
     async () => {
@@ -119,6 +161,7 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
       const nodes = await startNodes(cleanup, store, {
         apps: [recipeApp(cleanup.use(new Snippets()), 'shared-editor')],
       })
+      await nodes[0].call('ask', { actor: 'pad/trace', message: 'create' })
       let attempts = 0
       /** Stands for a load balancer. */
       class AnyNode extends WebSocket {

@@ -12,13 +12,14 @@ export class Venue extends TestCluster {
   nodeOptions = { load }
   readonly #users = []
 
-  static async open(names = ['a'], { store = 'embedded', threads = 0 } = {}) {
+  static async open(names = ['a'], { store = 'embedded', threads = 0, app } = {}) {
     const database = new DatabaseServer()
     const venue = new Venue(
       store === 'embedded'
         ? { journal: 'disk' }
         : { store: (process) => new DatabaseConnection(database, process) },
     )
+    if (app) venue.nodeOptions.load = [new URL(app, import.meta.url).pathname]
     venue.nodeOptions.threads = threads
     await venue.startAll(names, venue.nodeOptions)
     if (names.length > 1) await venue.advance(3_000)

@@ -4,7 +4,7 @@
 // flushing: the previous socket delivers. What the client sends waits.
 // joining:  the previous socket delivers until the room has replaced it. What the new one carries waits for that.
 // replaced: the previous socket has delivered everything. The move ends when the new one reports the seat.
-import type { ServerFrame } from './protocol.ts'
+import type { ServerFrame } from '../protocol.ts'
 
 export interface SeatMoveDeps {
   /** Starts the presence on the new socket. */

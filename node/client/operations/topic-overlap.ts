@@ -1,7 +1,7 @@
 // While a subscription moves, both sockets carry its messages. The previous socket delivers until it has ended. The new
 // one then continues, without what was delivered. Repeats are recognized by their key, or by their content if a node of
 // 0.4.0 has published them.
-import type { ServerFrame } from './protocol.ts'
+import type { ServerFrame } from '../protocol.ts'
 
 type Message = ServerFrame & { readonly key?: string | undefined }
 

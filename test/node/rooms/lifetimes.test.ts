@@ -1,0 +1,96 @@
+// How long a room's seats, sockets, transient state and resources live, on simulated clusters of both kinds.
+import { describe, expect, test } from 'vitest'
+import { tickets, waits } from './club-app.ts'
+import { Venue } from './venue.ts'
+
+const staff = { id: 'staff', roles: ['staff'], attributes: { team: 7 } }
+
+describe.each(['embedded', 'database'])('on the %s store', (store) => {
+  async function open() {
+    const venue = await Venue.open(['a', 'b', 'c'], { store, app: 'club-app.ts' })
+    waits.sleep = (ms) => new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + ms, resolve))
+    const ask = (name, payload) => venue.ask(name, payload, 'club/main')
+    await ask('create', ['ada', 'bob'])
+    const [owner, edge] = venue.around('club/main')
+    return Object.assign(venue, { club: ask, owner, edge: [edge] })
+  }
+
+  test.for(['forget', 'erase'])('%s leaves nothing for the next owner', async (how) => {
+    await using venue = await open()
+    const [ada, bob] = [
+      await venue.join('ada', venue.edge, 'club'),
+      await venue.dial('bob', venue.edge, '/clubs/main'),
+    ]
+    await venue.through(ada.entity.ask('say', 'old'))
+    await (how === 'forget'
+      ? venue.club('remove')
+      : venue.through(venue.running[0].node.apps.call('erase', { actor: 'club/main' })))
+    await venue.club('create', ['ada'])
+    expect(await venue.club('read')).toEqual({ lines: [], draft: '', sessions: [], connections: [] })
+    await venue.advance(5_000)
+    expect([ada.seat.state.error?.details?.code, bob.closed.code]).toEqual([4410, 4410])
+    await expect(venue.through(ada.entity.ask('say', 'new'))).rejects.toThrow('no seat')
+  })
+
+  test('a slow handler drops no seat, and hides nothing', async () => {
+    await using venue = await open()
+    const [ada, bob] = [
+      await venue.join('ada', venue.edge, 'club'),
+      await venue.join('bob', venue.edge, 'club'),
+    ]
+    const statuses = new Set()
+    ada.seat.subscribe(({ status }) => statuses.add(status))
+    ada.seat.send('say', 'question')
+    ada.seat.send('think')
+    await venue.advance(500)
+    const watch = ada.entity.watch()
+    bob.seat.close()
+    await venue.advance(500)
+    expect(watch.state.value.lines).toEqual(['question'])
+    await venue.advance(45_000)
+    expect([ada.heard, [...statuses]]).toEqual([['question', 'answer'], ['live']])
+  })
+
+  test('a socket lasts exactly as long as its session', async () => {
+    await using venue = await open()
+    const [ada, bob] = [
+      await venue.dial('ada', venue.edge, '/clubs/main'),
+      await venue.dial('bob', venue.edge, '/clubs/main'),
+    ]
+    bob.socket.send('close later')
+    await venue.advance(15_000)
+    expect([ada.closed, bob.closed.code, (await venue.club('read')).sessions]).toEqual([
+      undefined,
+      4408,
+      ['ada', 'bob'],
+    ])
+    await venue.through(venue.stop(venue.owner))
+    await venue.advance(25_000)
+    expect([ada.closed.code, (await venue.club('read')).connections]).toEqual([1012, []])
+  })
+
+  test('a join code reaches only connected, and a ticket opens only its own door', async () => {
+    await using venue = await open()
+    const seat = venue
+      .user(staff, venue.edge)
+      .client.entity('club', 'main')
+      .presence('hello', { secret: 'sesame' })
+    await venue.through(seat.caughtUp())
+    expect(seat.state.value).toEqual([{ id: seat.id, caller: 'staff', data: 'hello' }])
+    expect((await venue.club('read')).connections).toEqual([
+      { caller: 'staff', roles: expect.arrayContaining(['staff']), attributes: { team: 7 } },
+    ])
+    tickets.add('main')
+    const sockets = [
+      await venue.dial('x', venue.edge, '/devices/main'),
+      await venue.dial('x', venue.edge, '/devices/main'),
+    ]
+    const users = [
+      await venue.join(staff, venue.edge, 'device'),
+      await venue.join('ada', venue.edge, 'device'),
+    ]
+    await venue.advance(8_000)
+    expect(sockets.map(({ closed }) => closed === undefined)).toEqual([true, false])
+    expect(users.map((user) => user.seat.isConnected)).toEqual([true, false])
+  })
+})
