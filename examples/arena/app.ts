@@ -11,7 +11,7 @@ const initialState = (): { scores: Map<string, number>; playing: number } => ({
 })
 type Match = EntitySelf<ReturnType<typeof initialState>, {}, unknown, { players: Map<string, Player> }>
 
-const direction = z.literal([-1, 0, 1])
+const direction = z.int().min(-1).max(1)
 
 export const match = defineEntity('match', {
   state: initialState,

@@ -4,6 +4,7 @@ import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../modules/loadable-app.ts'
+import type { IfSchemasFit } from '../client/app-types.ts'
 import type { AppMove } from '../modules/loadable-app.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
 import { socketProblem } from './app-socket.ts'
@@ -87,15 +88,18 @@ export interface AppWeb {
 }
 
 /** `C` is the validated configuration, and `S` the result of `start`. */
-export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
-  /** Lower-case letters, digits and dashes. */
-  readonly name: string
-  readonly summary?: string
+export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> extends AppParts<C, S, D> {
   /**
    * The release whose defaults the app is written for. It applies to the whole node that starts with the app, unless
    * the node option or `TROUPE_COMPATIBILITY` is set, so leave it out in a library.
    */
   readonly compatibility?: Compatibility
+}
+
+interface AppParts<C, S, D> {
+  /** Lower-case letters, digits and dashes. */
+  readonly name: string
+  readonly summary?: string
   /** Apps that start first. Built-in ones are loaded automatically. */
   readonly requires?: readonly string[]
   /** Definitions besides those in `entities`, `singletons` and `perNode`. */
@@ -181,9 +185,9 @@ const specKeys: readonly string[] = [
 ] satisfies (keyof AppSpec)[]
 
 /** The result of `defineApp`. */
-export class App<E = unknown, K = unknown> extends LoadableApp {
+export class App<E = unknown, K = unknown, V = unknown> extends LoadableApp {
   /** Phantom field for `connect<typeof app>`. */
-  declare readonly types?: { readonly entities: E; readonly commands: K }
+  declare readonly types?: { readonly entities: E; readonly commands: K; readonly compatibility?: V }
   readonly name: string
   readonly spec: AppSpec
   readonly entities: readonly EntityDeclaration[]
@@ -221,9 +225,20 @@ export class App<E = unknown, K = unknown> extends LoadableApp {
  * @example
  * export const app = defineApp({ name: 'bank', compatibility: '0.6', entities: [account] })
  */
-export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, E = never, K = never>(
-  spec: AppSpec<ConfigOf<D>, S, D> & { readonly entities?: readonly E[]; readonly commands?: readonly K[] },
-): App<E, K> {
+export function defineApp<
+  D extends ConfigSpec = ParameterTable,
+  S = undefined,
+  E = never,
+  K = never,
+  V extends Compatibility = Compatibility,
+>(
+  given: AppParts<ConfigOf<D>, S, D> & {
+    readonly entities?: readonly E[]
+    readonly commands?: readonly K[]
+    readonly compatibility?: IfSchemasFit<V, E>
+  },
+): App<E, K, [V] extends ['0.6'] ? V : unknown> {
+  const spec = given as AppSpec
   if (typeof spec.name !== 'string' || !/^[a-z][a-z\d-]{0,63}$/.test(spec.name))
     throw appInvalid(spec.name, 'the name must be lower-case letters, digits and dashes')
   const unknown = Object.keys(spec).find((key) => !specKeys.includes(key))
@@ -231,7 +246,7 @@ export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, 
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
   if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
     throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.6".')
-  for (const [path, endpoint] of Object.entries((spec as AppSpec).sockets ?? {})) {
+  for (const [path, endpoint] of Object.entries(spec.sockets ?? {})) {
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)
   }

@@ -8,6 +8,7 @@ import { defineCliCommand } from '../apps/app-command.ts'
 import * as param from '../commands/param.ts'
 import { archiveName, deployFiles, packTroupe, serviceConfiguration } from './deploy-template.ts'
 import { webFiles } from './web-template.ts'
+import { agentsGuide } from './agents-guide.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 
 const isSource = import.meta.url.endsWith('.ts')
@@ -15,9 +16,19 @@ const packageRoot = resolve(fileURLToPath(new URL(isSource ? '../..' : '../../..
 
 const appSource = `import { defineEntity, defineApp, defineCommand, param } from 'troupe'
 
+/** Checks what clients send. A library is shorter: with Zod, this is z.number(). */
+const numberSchema = {
+  '~standard': {
+    version: 1,
+    vendor: 'app',
+    validate: (value: unknown) => (Number.isFinite(value) ? { value } : { issues: [{ message: 'expected a number' }] }),
+  },
+} as const
+
 /** One per name. A handler's change is stored when it returns, and undone if it throws. */
 export const counter = defineEntity('counter', {
   state: () => ({ value: 0 }),
+  accepts: { add: numberSchema },
   on: {
     add(self, amount: number) {
       self.state.value += amount
@@ -42,7 +53,14 @@ const add = defineCommand({
   },
 })
 
-export const app = defineApp({ name: 'counters', compatibility: '0.6', entities: [counter], commands: [add] })
+export const app = defineApp({
+  name: 'counters',
+  compatibility: '0.6',
+  entities: [counter],
+  commands: [add],
+  // A logged-in user may use the counter that has their name.
+  access: { counter: { role: 'user', messages: ['add', 'value'], allows: ({ caller, key }) => key === caller.id } },
+})
 `
 
 const testSource = `import assert from 'node:assert/strict'
@@ -136,8 +154,10 @@ export const init: CliCommand = defineCliCommand({
       basename(resolve(dir)),
       archive === undefined ? dependency : `file:./${archiveName}`,
     )
-    // A folder may have its own Dockerfile already.
-    const missing = Object.entries(deployFiles).filter(([name]) => !existsSync(join(dir, name)))
+    // A folder may have its own Dockerfile or AGENTS.md already.
+    const missing = Object.entries({ ...deployFiles, 'AGENTS.md': agentsGuide }).filter(
+      ([name]) => !existsSync(join(dir, name)),
+    )
     const files: Record<string, string | Uint8Array> = {
       ...(template === 'web' ? webFiles(basic) : basic),
       ...Object.fromEntries(missing),

@@ -13,12 +13,59 @@ export interface AppTypes {
 type Declared<A extends AppTypes> = NonNullable<A['types']>
 type Unwrapped<E> = E extends { readonly definition: infer D } ? D : E
 
-type EntityOf<D> =
-  D extends Definition<never, infer _S, infer H, infer B, infer F, infer N, infer V, infer E>
-    ? { name: N; protocol: DefinitionProtocol<H, B>; fields: F; view: V; events: E }
+/** The compatibilities with which schemas type a client, and are compared with their handlers. */
+type Checked = '0.6'
+
+/** A message with a schema takes the schema's input. */
+type ParsedProtocol<Protocol, P> = {
+  [K in keyof Protocol]: P[K & keyof P] extends infer Types
+    ? [K, Types, Protocol[K]] extends [keyof P, [infer I, unknown], (...payload: never) => infer R]
+      ? unknown extends I
+        ? Protocol[K]
+        : (...payload: undefined extends I ? [payload?: I] : [payload: I]) => R
+      : Protocol[K]
+    : never
+}
+
+type EntityOf<D, IsChecked> =
+  D extends Definition<never, infer _S, infer H, infer B, infer F, infer N, infer V, infer E, infer P>
+    ? {
+        name: N
+        protocol: IsChecked extends true
+          ? ParsedProtocol<DefinitionProtocol<H, B>, P>
+          : DefinitionProtocol<H, B>
+        fields: F
+        view: V
+        events: E
+      }
     : never
 
-type Entities<A extends AppTypes> = EntityOf<Unwrapped<Declared<A>['entities']>>
+type Entities<A extends AppTypes> = EntityOf<
+  Unwrapped<Declared<A>['entities']>,
+  Declared<A> extends { readonly compatibility?: Checked } ? true : false
+>
+
+/** A schema without a known output is not compared. */
+type Misfits<D> =
+  D extends Definition<never, infer _S, infer H, infer _B, infer _F, infer N, infer _V, infer _E, infer P>
+    ? {
+        [K in keyof P & keyof H & string]: P[K] extends [unknown, infer O]
+          ? unknown extends O
+            ? never
+            : H[K] extends (self: never, payload: O) => void
+              ? never
+              : `The schema of ${N}.${K} does not fit the payload type of its handler`
+          : never
+      }[keyof P & keyof H & string]
+    : never
+
+/** The compatibility `V` or, so that the compiler shows them, the messages whose schemas and handlers disagree. */
+export type IfSchemasFit<V, E> = [V] extends [Checked]
+  ? [Misfits<Unwrapped<E>>] extends [never]
+    ? V
+    : Misfits<Unwrapped<E>>
+  : V
+
 type Named<T, K> = T extends { name: infer N } ? (K extends N ? T : never) : never
 type Literal<T> = T extends { name: infer N } ? (string extends N ? never : T) : never
 /** A definition whose name is only known to be a string does not blur the types of the others. */

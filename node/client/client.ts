@@ -10,6 +10,7 @@ import { Presence } from './presence.ts'
 import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
 import { LivePages } from './live-pages.ts'
+import { withResolvers } from './platform.ts'
 import type { Receiver } from './operations/open-operation.ts'
 import type { PresenceOptions, Seat } from './presence.ts'
 import type { PageWatch, PageBounds } from './live-pages.ts'
@@ -332,7 +333,7 @@ export class Client {
     listener: (message: T) => void,
     onError?: (fault: Fault) => void,
   ): Subscription {
-    const { promise: ready, resolve, reject } = Promise.withResolvers<void>()
+    const { promise: ready, resolve, reject } = withResolvers()
     // Without `onError`, a refusal that is not awaited is reported as an unhandled rejection.
     if (onError !== undefined) ready.catch(() => undefined)
     const id = this.#connection.start(
@@ -407,7 +408,7 @@ export class Client {
     const isCancelled = (): boolean => signal?.aborted === true
     if (isCancelled()) throw cancelled()
     const queue: (ServerFrame | Fault)[] = []
-    let arrival = Promise.withResolvers<void>()
+    let arrival = withResolvers()
     const push = (item: (typeof queue)[number]): void => {
       queue.push(item)
       arrival.resolve()
@@ -427,7 +428,7 @@ export class Client {
     signal?.addEventListener('abort', cancel)
     try {
       for (let consumed = 1; !isCancelled(); consumed++) {
-        arrival = Promise.withResolvers()
+        arrival = withResolvers()
         if (queue.length === 0) await arrival.promise
         const item = queue.shift() ?? cancelled()
         if (Fault.is(item)) throw item
@@ -445,7 +446,7 @@ export class Client {
 }
 
 /** Names the codec only if the payload needs it, so that nodes without the codec accept all other payloads. */
-function encodePayload(message: string, value: unknown): Pick<MessageRequest, 'payload' | 'codec'> {
+export function encodePayload(message: string, value: unknown): Pick<MessageRequest, 'payload' | 'codec'> {
   if (value === undefined) return {}
   try {
     const payload = toExactJson(value)

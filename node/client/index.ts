@@ -2,6 +2,8 @@
 export { Fault } from '../../runtime/faults/fault-class.ts'
 export { chatTransport } from './chat-transport.ts'
 export { connect } from './connect.ts'
+export { fetchClient } from './user-client.ts'
+export type { FetchClientOptions, UserClient } from './user-client.ts'
 export type { TypedClient } from './app-types.ts'
 export type { AgentChatTransport } from './chat-transport.ts'
 export type {

@@ -1,7 +1,7 @@
 // A value that the server has read for a page, which a hook shows until its watch is live.
 import { toExactJson } from '../../transports/codec/exact-json.ts'
 
-/** Pass it to `useEntity` or `useQuery` as `initial`. */
+/** Pass it to `useEntity`, `useQuery` or `useRead` as `initial`. */
 export interface InitialValue<T> {
   /** Names the entity or the query, so that a hook never shows the value for another one. */
   readonly subject: string

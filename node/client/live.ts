@@ -3,6 +3,7 @@ import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { applyPatch, sharingDecoder } from './patch.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { watchWindow } from './protocol.ts'
+import { withResolvers } from './platform.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClientStatus, Connection } from './connection.ts'
 import type { Operation, ServerFrame } from './protocol.ts'
@@ -78,11 +79,11 @@ export class Live<T> {
 
   /** Yields the latest value whenever there is a new one. Leaving the loop closes the watch. @throws its failure */
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void> {
-    let change = Promise.withResolvers<unknown>()
+    let change = withResolvers<unknown>()
     this.subscribe(() => change.resolve(undefined))
     try {
       for (let seen: LiveState<T> | undefined; !this.#isClosed; await change.promise) {
-        change = Promise.withResolvers()
+        change = withResolvers()
         const { state } = this
         if (state.status === 'failed' && state.error !== undefined) throw state.error
         if (state.status !== 'live' || state === seen) continue

@@ -38,3 +38,10 @@ async function isSignedIn(url: string): Promise<boolean> {
     return false
   }
 }
+
+/** Safari has `Promise.withResolvers` only from version 17.4. */
+export function withResolvers<T = void>(): PromiseWithResolvers<T> {
+  const resolvers = {} as PromiseWithResolvers<T>
+  resolvers.promise = new Promise((resolve, reject) => void Object.assign(resolvers, { resolve, reject }))
+  return resolvers
+}

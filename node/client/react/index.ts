@@ -4,6 +4,8 @@ import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { subjectOf } from '../initial-value.ts'
 import { loading } from '../live.ts'
 import { noPages } from '../live-pages.ts'
+import { shareWatch } from './shared-watch.ts'
+import type { Source } from './shared-watch.ts'
 import type { PageWatch, PageBounds, PagesState } from '../live-pages.ts'
 import type { IndexFields, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type {
@@ -21,13 +23,18 @@ import type { Client } from '../client.ts'
 import type { ClientStatus } from '../connection.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { InitialValue } from '../initial-value.ts'
-import type { Live, LiveState } from '../live.ts'
+import type { LiveState } from '../live.ts'
 import type { Presence, PresenceOptions, PresentClient, Seat } from '../presence.ts'
 import type { AnyProtocol } from '../../../runtime/actor.ts'
 
 type AnyClient = Pick<Client, 'untyped'>
 
-interface HookOptions<T> {
+interface Skippable {
+  /** Nothing is watched, and the status stays `loading`. Use it while a key or an input is unknown. */
+  readonly skip?: boolean | undefined
+}
+
+interface HookOptions<T> extends Skippable {
   /** What the server has read for this entity or query. It is shown, with the status `stale`, until the watch is live. */
   readonly initial?: InitialValue<T> | undefined
 }
@@ -67,10 +74,9 @@ export function useEntity(
   { untyped: client }: AnyClient,
   type: string,
   key: string,
-  { initial }: HookOptions<unknown> = {},
+  options: HookOptions<unknown> = {},
 ): Watched<unknown> {
-  const state = useLive(useCallback(() => client.entity(type, key).watch(), [client, type, key]))
-  return useInitial(client, state, initial?.subject === subjectOf(type, key) ? initial : undefined)
+  return useShared(client, subjectOf(type, key), () => client.entity(type, key).watch(), options)
 }
 
 /** Watches a query's result. The query is compared by value, so it can be written inline. */
@@ -90,25 +96,34 @@ export function useQuery(
   { untyped: client }: AnyClient,
   type: string,
   query: Query = {},
-  { initial }: HookOptions<unknown> = {},
+  options: HookOptions<unknown> = {},
 ): Watched<unknown> {
-  const state = useLive(useCallback(() => client.watchQuery(type, query), [client, type, textOf(query)]))
-  return useInitial(client, state, initial?.subject === subjectOf(type, query) ? initial : undefined)
+  return useShared(client, subjectOf(type, query), () => client.watchQuery(type, query), options)
 }
 
 /** Watches the result of a read. The input is compared by value, so it can be written inline. */
 export function useRead<A extends AppTypes, K extends ReadName<A>>(
   client: TypedClient<A>,
   name: K,
-  ...input: ReadArguments<A, K>
+  ...rest: [...ReadArguments<A, K>, options?: HookOptions<ReadResult<A, K>>]
 ): Watched<ReadResult<A, K>>
-export function useRead<T = unknown>(client: Client, name: string, input?: object): Watched<T>
+export function useRead<T = unknown>(
+  client: Client,
+  name: string,
+  input?: object,
+  options?: HookOptions<T>,
+): Watched<T>
 export function useRead(
   { untyped: client }: AnyClient,
   name: string,
-  ...[input = {}]: unknown[]
+  ...[input = {}, options = {}]: unknown[]
 ): Watched<unknown> {
-  return useLive(useCallback(() => client.watchRead(name, input as object), [client, name, textOf(input)]))
+  return useShared(
+    client,
+    subjectOf(`read ${name}`, input as object),
+    () => client.watchRead(name, input as object),
+    options as HookOptions<unknown>,
+  )
 }
 
 /** Watches a list that grows page by page. It starts again when one of the `dependencies` of `watch` changes. */
@@ -144,7 +159,7 @@ export function usePresence(
   return useRoom(client, type, key, { data })
 }
 
-export interface RoomOptions<D, M> extends PresenceOptions {
+export interface RoomOptions<D, M> extends PresenceOptions, Skippable {
   /** As for `usePresence`. */
   readonly data?: D
   /** Gets what the entity sends or broadcasts. A new function does not reconnect. */
@@ -189,27 +204,36 @@ export function useRoom(
     (name: string, payload?: unknown) => presence.current?.send(name, payload) === true,
     [],
   )
-  return { ...useLive(join), id: presence.current?.id, send }
+  return { ...useLive(options.skip === true ? undefined : join), id: presence.current?.id, send }
 }
 
-function useLive<T>(open: () => Live<T>): Watched<T> {
-  return useSource<LiveState<T>, Live<T>>(open, loading)[0]
+function useShared(
+  client: Client,
+  subject: string,
+  watch: () => Source<LiveState<unknown>>,
+  { initial, skip }: HookOptions<unknown>,
+): Watched<unknown> {
+  const open = useCallback(() => shareWatch(client, subject, watch), [client, subject])
+  return useInitial(
+    client,
+    useLive(skip === true ? undefined : open),
+    initial?.subject === subject ? initial : undefined,
+  )
 }
 
-interface Source<State> {
-  subscribe(listener: (state: State) => void): () => void
-  caughtUp(): Promise<void>
-  close(): void
+function useLive<T>(open: (() => Source<LiveState<T>>) | undefined): Watched<T> {
+  return useSource<LiveState<T>, Source<LiveState<T>>>(open, loading)[0]
 }
 
 /** A new `open` never shows the value of the previous one. */
 function useSource<State extends LiveState<unknown>, S extends Source<State>>(
-  open: () => S,
+  open: (() => S) | undefined,
   empty: State,
 ): readonly [State & Pick<Watched<unknown>, 'caughtUp'>, { readonly current: S | undefined }] {
   const [last, setLast] = useState<{ open: unknown; state: State }>()
   const source = useRef<S>(undefined)
   useEffect(() => {
+    if (open === undefined) return undefined
     let live: S
     try {
       live = source.current = open()
@@ -217,6 +241,7 @@ function useSource<State extends LiveState<unknown>, S extends Source<State>>(
       setLast({ open, state: { ...empty, status: 'failed', error: error as Fault } })
       return undefined
     }
+    if (live.state !== empty) setLast({ open, state: live.state })
     const unsubscribe = live.subscribe((state) => setLast({ open, state }))
     return () => {
       unsubscribe()
@@ -225,7 +250,7 @@ function useSource<State extends LiveState<unknown>, S extends Source<State>>(
       setLast(undefined)
     }
   }, [open])
-  const state = last?.open === open ? last.state : empty
+  const state = last !== undefined && last.open === open ? last.state : empty
   const caughtUp = useCallback(async () => await source.current?.caughtUp(), [])
   return [useMemo(() => ({ ...state, caughtUp }), [state, caughtUp]), source]
 }

@@ -1,8 +1,7 @@
 // The options and the result of `service.mount`.
+import type { UserClient } from '../../client/user-client.ts'
 import type { IncomingHttpHeaders } from 'node:http'
-import type { Query, QueryResult } from '../../../runtime/contracts/query.ts'
-import type { AppTypes, EntityName, FieldsOf, ViewOf } from '../../client/app-types.ts'
-import type { InitialValue } from '../../client/initial-value.ts'
+import type { AppTypes } from '../../client/app-types.ts'
 
 export interface MountOptions {
   /** Such as `/troupe`. Clients connect to this path. */
@@ -36,22 +35,6 @@ type RequestHeaders = IncomingHttpHeaders | Iterable<[string, string]>
 
 /** With `typeof app` as `A`, reads have that app's types. */
 export interface Mount<A extends AppTypes = never> {
-  /** Reads as the user of a request, to render a page on the server. Call it once for each request. */
-  readerFor(
-    headers: RequestHeaders | Promise<RequestHeaders>,
-  ): [A] extends [never] ? PageReader : TypedPageReader<A>
-}
-
-/** Access rules and `view` apply as they do to a watch. Reads reject with `auth-required` `access-denied`. */
-export interface PageReader {
-  view(type: string, key: string): Promise<InitialValue<unknown>>
-  query(type: string, query?: Query): Promise<InitialValue<QueryResult>>
-}
-
-interface TypedPageReader<A extends AppTypes> {
-  view<K extends EntityName<A>>(type: K, key: string): Promise<InitialValue<ViewOf<A, K>>>
-  query<K extends EntityName<A>>(
-    type: K,
-    query?: Query<FieldsOf<A, K>>,
-  ): Promise<InitialValue<QueryResult<FieldsOf<A, K>>>>
+  /** Reads and acts as the user of a request. Call it once for each request. */
+  readerFor(headers: RequestHeaders | Promise<RequestHeaders>): UserClient<A>
 }

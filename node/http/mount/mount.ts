@@ -7,7 +7,8 @@ import { configInvalid } from '../../apps/app-config.ts'
 import { anonymous } from '../../commands/access.ts'
 import { intercept } from './intercept.ts'
 import { mountedRequests } from './mounted-requests.ts'
-import { pageReader } from './page-reader.ts'
+import { serveUser } from './user-requests.ts'
+import { userClient } from '../../client/user-client.ts'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { Server } from 'node:net'
 import type { Caller } from '../../commands/access.ts'
@@ -42,20 +43,32 @@ export function mount(context: HttpContext, server: Server, options: MountOption
     request: (request, response) => listener.handle(adopt(request), response),
     upgrade: (request, connection, head) => listener.upgrade(adopt(request), connection, head),
   })
+  async function loginOf(
+    pending: Parameters<Mount['readerFor']>[0],
+  ): Promise<{ caller: Caller; request: object }> {
+    const given = await pending
+    const entries = Symbol.iterator in given ? [...given] : Object.entries(given)
+    const headers = Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]))
+    const request = { headers, socket: {} }
+    mountedRequests.set(request, {
+      path,
+      identify: authenticate && ((token) => identify(context, authenticate, headers, token)),
+    })
+    return { request, caller: await context.authenticator.authenticate(context.tokenOf(request), request) }
+  }
   return {
-    readerFor: (pending) =>
-      pageReader(context, async () => {
-        const given = await pending
-        const entries = Symbol.iterator in given ? [...given] : Object.entries(given)
-        const headers = Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]))
-        const request = { headers, socket: {} }
-        // A link from another site opens the host's page as its user, so `isForeign` does not apply.
-        mountedRequests.set(request, {
-          path,
-          identify: authenticate && ((token) => identify(context, authenticate, headers, token)),
+    readerFor(headers) {
+      let login: ReturnType<typeof loginOf> | undefined
+      return userClient(async (wanted) => {
+        const { caller, request } = await (login ??= loginOf(headers))
+        // A link from another site opens the host's page as its user, but must change nothing in that name.
+        const isRefused =
+          !wanted.route.startsWith('entities/') && isForeign(context, request as IncomingMessage)
+        return await serveUser(context, isRefused ? anonymous : caller, wanted).catch((error: unknown) => {
+          throw context.report(error, caller)
         })
-        return await context.authenticator.authenticate(context.tokenOf(request), request)
-      }),
+      })
+    },
   }
 }
 

@@ -1,30 +1,54 @@
-// Reads views and queries for a page that the host renders, exactly as that page's watches would get them.
-import { fromExactJson, toExactJson } from '../../../transports/codec/exact-json.ts'
-import { subjectOf } from '../../client/initial-value.ts'
+// Serves the requests of a `UserClient`, over HTTP or within the process, exactly as a page's socket would get them.
+import { fromExactJson } from '../../../transports/codec/exact-json.ts'
+import { askAccepted, readName } from '../client-message.ts'
+import { encodeReply, readCodec } from '../value-codec.ts'
+import { acceptRead } from '../live/watched-read.ts'
 import { queryFor } from '../query-gateway.ts'
-import type { Query, QueryResult } from '../../../runtime/contracts/query.ts'
-import type { InitialValue } from '../../client/initial-value.ts'
+import { parseObject } from '../json.ts'
+import { toJson } from '../../platform/to-json.ts'
+import type { UserRequest } from '../../client/user-client.ts'
 import type { Caller } from '../../commands/access.ts'
 import type { HttpContext } from '../http-context.ts'
-import type { PageReader } from './mount-options.ts'
 
-/** Identifies the caller once, at the first read. */
-export function pageReader({ node, live }: HttpContext, identify: () => Promise<Caller>): PageReader {
-  let caller: Promise<Caller> | undefined
+type Body = Readonly<Record<string, unknown>>
+
+export async function viewFor({ live }: HttpContext, caller: Caller, body: Body): Promise<object> {
+  const json = await live.readView(caller, body)
   return {
-    async view(type: string, key: string): Promise<InitialValue<unknown>> {
-      const json = await live.readView(await (caller ??= identify()), { type, key })
-      return { subject: subjectOf(type, key), value: decode(json) }
-    },
-    async query(type: string, query: Query = {}): Promise<InitialValue<QueryResult>> {
-      const request = { type, query: toExactJson(query), codec: 'exact' }
-      const json = await queryFor(node, await (caller ??= identify()), request)
-      return { subject: subjectOf(type, query), value: decode(json) as QueryResult }
-    },
+    value: readCodec(body['codec'])
+      ? json
+      : encodeReply(
+          fromExactJson(json, (path) => path),
+          undefined,
+        ),
   }
 }
 
-/** The value travels to the browser as data, so a ref keeps only its path. */
-function decode(json: unknown): unknown {
-  return fromExactJson(json, (path) => ({ path }))
+export async function readFor({ node }: HttpContext, caller: Caller, body: Body): Promise<object> {
+  await acceptRead(node, caller, body)
+  return {
+    value: encodeReply(
+      await node.apps.call(readName('name', body['name']), body['input'] ?? {}, { caller }),
+      'exact',
+    ),
+  }
+}
+
+/** Returns what the route of this request would. */
+export async function serveUser(
+  context: HttpContext,
+  caller: Caller,
+  { route, json, idempotencyKey, signal }: UserRequest,
+): Promise<unknown> {
+  const { node, gateway } = context
+  const body = parseObject(json)
+  if (route === 'entities/view') return await viewFor(context, caller, body)
+  if (route === 'entities/read') return await readFor(context, caller, body)
+  if (route === 'entities/query') return await queryFor(node, caller, body)
+  if (route === 'actors/ask')
+    return { reply: await askAccepted(await gateway.accept('ask', body, caller), signal) }
+  const name = decodeURIComponent(route.replace('commands/', ''))
+  return JSON.parse(
+    toJson(await node.apps.call(name, body, { caller, idempotencyKey, ...(signal && { signal }) })),
+  )
 }

@@ -5,6 +5,7 @@ import { describeMessages } from './exposed-messages.ts'
 import {
   convertSchema,
   faultSchema,
+  hoist,
   idempotencyKeyHeader,
   jsonContent,
   responsesOf,
@@ -64,6 +65,7 @@ export async function openApiDocument(node: Node, version: string, hasBuiltIns: 
   const paths: Record<string, object> = {
     ...(hasBuiltIns && fixedPaths()),
     ...((hasBuiltIns || rules.some(({ query = false }) => query !== false)) && queryPaths()),
+    ...((hasBuiltIns || rules.some(({ watch }) => watch === true)) && viewPaths()),
     ...messages.paths,
   }
   for (const command of commands.filter(({ isHidden }) => isHidden !== true)) {
@@ -73,7 +75,12 @@ export async function openApiDocument(node: Node, version: string, hasBuiltIns: 
     const path = `/api/v1${binding.path.replaceAll(/:(\w+)/g, '{$1}')}`
     paths[path] = {
       ...paths[path],
-      [binding.method.toLowerCase()]: operationOf(command, binding, declared.has(command.name)),
+      [binding.method.toLowerCase()]: operationOf(
+        command,
+        binding,
+        declared.has(command.name),
+        messages.schemas,
+      ),
     }
   }
   const description =
@@ -132,6 +139,24 @@ function queryPaths(): Record<string, object> {
   }
 }
 
+function viewPaths(): Record<string, object> {
+  const body = {
+    type: 'object',
+    required: ['type', 'key'],
+    properties: { type: name, key: name, codec: { enum: ['exact'] } },
+  }
+  return {
+    '/api/v1/entities/view': {
+      post: {
+        ...messageOperation('viewEntity', "Read the caller's view of an entity or a run."),
+        description: 'Requires a rule with "watch".',
+        requestBody: { required: true, ...jsonContent(body) },
+        responses: responsesOf(200, false, { type: 'object', properties: { value: {} } }),
+      },
+    },
+  }
+}
+
 function publicOperation(operationId: string, summary: string): object {
   return { operationId, summary, tags: ['service'], security: [], responses: responsesOf(200, false) }
 }
@@ -151,45 +176,70 @@ function operationOf(
   command: BoundCommand,
   { method, path, status = 200 }: HttpBinding,
   isDeclared: boolean,
+  schemas: Record<string, object>,
 ): object {
   const hasBody = method !== 'GET' && method !== 'DELETE'
   const inPath = new Set([...path.matchAll(/:(\w+)/g)].map(([, key]) => key))
   const parameters: object[] = []
   const properties: Record<string, object> = {}
   const required: string[] = []
+  const operationId = command.name.replaceAll(' ', '_')
+  const describe = (
+    schema: AnyParameter['schema'],
+    part: string,
+    side: 'input' | 'output' = 'input',
+  ): object => hoist(convertSchema(schema, side), `${operationId}_${part}`, schemas)
+  let input: { $ref?: string; properties?: Record<string, object>; required?: string[] } = describe(
+    command.inputSchema,
+    'input',
+  )
+  while (input.$ref !== undefined) input = schemas[input.$ref.replace(/.*\//, '')] ?? {}
   for (const [key, parameter] of Object.entries(command.parameters)) {
-    const schema = schemaOf(parameter)
+    const schema =
+      input.properties?.[key] ?? schemaOf(parameter, (declared) => describe(declared, `input_${key}`))
+    const isRequired = parameter.isRequired || input.required?.includes(key) === true
     if (inPath.has(key)) parameters.push({ name: key, in: 'path', required: true, schema })
     else if (hasBody) {
       properties[key] = schema
-      if (parameter.isRequired) required.push(key)
+      if (isRequired) required.push(key)
     } else {
       const value = parameter.kind === 'json' ? jsonContent(schema) : { schema }
-      parameters.push({ name: key, in: 'query', required: parameter.isRequired, ...value })
+      parameters.push({ name: key, in: 'query', required: isRequired, ...value })
     }
   }
   if (isDeclared && method !== 'GET' && command.answers === 'once') parameters.push(idempotencyKeyHeader)
-  const body = jsonContent({ type: 'object', properties, required, additionalProperties: false })
+  // A union or a named schema has no fields that could be parameters.
+  const isWhole = Object.keys(input).length > 0 && Object.keys(command.parameters).length === 0
+  const body = jsonContent(
+    isWhole ? input : { type: 'object', properties, required, additionalProperties: false },
+  )
   return {
-    operationId: command.name.replaceAll(' ', '_'),
+    operationId,
     summary: command.summary,
     description: `${command.details ?? ''} Role: ${command.role}.`.trim(),
     tags: [path.replace(/^\/commands/, '').split('/')[1]],
     parameters,
     ...(command.role === 'public' && { security: [] }),
     ...(hasBody && { requestBody: { required: required.length > 0, ...body } }),
-    responses: responsesOf(status, command.answers === 'stream', jsonSchemaOf(command.result, 'output')),
+    responses: responsesOf(
+      status,
+      command.answers === 'stream',
+      describe(command.result, 'result', 'output'),
+    ),
   }
 }
 
-export function schemaOf(parameter: AnyParameter): object {
+export function schemaOf(parameter: AnyParameter, describe: typeof jsonSchemaOf = jsonSchemaOf): object {
   const { kind, summary, fallback, isRepeated = false } = parameter
-  const value = valueSchema(parameter)
+  const value = valueSchema(parameter, describe)
   const description = kind === 'duration' ? `${summary} (in milliseconds)` : summary
   return { ...(isRepeated ? { type: 'array', items: value } : value), description, default: fallback }
 }
 
-function valueSchema({ kind, min, max, choices, schema }: AnyParameter): object {
+function valueSchema(
+  { kind, min, max, choices, schema }: AnyParameter,
+  describe: typeof jsonSchemaOf,
+): object {
   switch (kind) {
     case 'flag':
       return { type: 'boolean' }
@@ -203,7 +253,7 @@ function valueSchema({ kind, min, max, choices, schema }: AnyParameter): object 
       return { type: ['string', 'object'], properties: { name: text, text, base64: text } }
     case 'json':
     case 'payload':
-      return jsonSchemaOf(schema)
+      return describe(schema)
     default:
       return { type: 'string', minLength: 1 }
   }
@@ -214,7 +264,7 @@ function finite(bound: number | undefined): number | undefined {
 }
 
 /** Falls back to any value if the library cannot convert the schema, or if its references would dangle here. */
-function jsonSchemaOf(schema: AnyParameter['schema'], side: 'input' | 'output' = 'input'): object {
-  const converted = convertSchema(schema, side)
+function jsonSchemaOf(schema: AnyParameter['schema']): object {
+  const converted = convertSchema(schema, 'input')
   return JSON.stringify(converted).includes('"$ref"') ? {} : converted
 }

@@ -2,6 +2,7 @@
 import { bodyOfWorkflow } from '../../workflows/workflow.ts'
 import {
   convertSchema,
+  hoist,
   idempotencyKeyHeader,
   jsonContent,
   responsesOf,
@@ -115,24 +116,4 @@ function needsPayload({ schema }: Handler): boolean {
   } catch {
     return true
   }
-}
-
-/** References are relative to the whole document, so a schema that has any moves to `schemas`, with its definitions. */
-function hoist(schema: object, name: string, schemas: Record<string, object>): object {
-  const json = JSON.stringify(schema)
-  if (!json.includes('"$ref"')) return schema
-  const keyOf = (part?: string): string =>
-    (part === undefined ? name : `${name}_${part}`).replaceAll(/[^\w.-]/g, '_')
-  const { $defs = {}, ...root } = JSON.parse(json, (key, value: unknown) =>
-    key === '$ref' && typeof value === 'string'
-      ? value.replace(
-          /^#(?:\/\$defs\/([^/]+))?/,
-          (_, part?: string) =>
-            `#/components/schemas/${keyOf(part?.replaceAll('~1', '/').replaceAll('~0', '~'))}`,
-        )
-      : value,
-  ) as { $defs?: Record<string, object> }
-  for (const [part, definition] of Object.entries($defs)) schemas[keyOf(part)] = definition
-  schemas[keyOf()] = root
-  return { $ref: `#/components/schemas/${keyOf()}` }
 }

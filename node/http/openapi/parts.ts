@@ -56,10 +56,43 @@ export function convertSchema(schema: StandardSchemaV1 | undefined, side: 'input
   const standard: Partial<StandardJSONSchemaV1.Props> | undefined = schema?.['~standard']
   try {
     const { $schema: _dialect, ...converted } =
-      standard?.jsonSchema?.[side]({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } }) ??
-      {}
+      standard?.jsonSchema?.[side]({
+        target: 'draft-2020-12',
+        libraryOptions: { unrepresentable: 'any', override: describeDate },
+      }) ?? {}
     return converted
   } catch {
     return {}
   }
+}
+
+/** References are relative to the whole document, so a schema that has any moves to `schemas`, with its definitions. */
+export function hoist(schema: object, name: string, schemas: Record<string, object>): object {
+  const json = JSON.stringify(schema)
+  if (!json.includes('"$ref"')) return schema
+  const keyOf = (part?: string): string =>
+    (part === undefined ? name : `${name}_${part}`).replaceAll(/[^\w.-]/g, '_')
+  const { $defs = {}, ...root } = JSON.parse(json, (key, value: unknown) =>
+    key === '$ref' && typeof value === 'string'
+      ? value.replace(
+          /^#(?:\/\$defs\/([^/]+))?/,
+          (_, part?: string) =>
+            `#/components/schemas/${keyOf(part?.replaceAll('~1', '/').replaceAll('~0', '~'))}`,
+        )
+      : value,
+  ) as { $defs?: Record<string, object> }
+  for (const [part, definition] of Object.entries($defs)) schemas[keyOf(part)] = definition
+  schemas[keyOf()] = root
+  return { $ref: `#/components/schemas/${keyOf()}` }
+}
+
+/** Zod leaves a date undescribed. In JSON it is text. */
+function describeDate({
+  zodSchema,
+  jsonSchema,
+}: {
+  zodSchema?: { def?: { type?: string } }
+  jsonSchema: object
+}): void {
+  if (zodSchema?.def?.type === 'date') Object.assign(jsonSchema, { type: 'string', format: 'date-time' })
 }

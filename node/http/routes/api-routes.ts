@@ -17,6 +17,7 @@ import { requestInvalid } from '../fault-status.ts'
 import { queryFor } from '../query-gateway.ts'
 import { isForUsers } from '../../shutdown/request-gate.ts'
 import { pump } from '../pump.ts'
+import { readFor, viewFor } from '../mount/user-requests.ts'
 import type { Recheck } from '../authenticator.ts'
 import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
@@ -72,6 +73,8 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   }
 
   addMcpRoutes(http, context)
+  http.post('/entities/view', publicRoute, (request) => viewFor(context, request.caller, bodyOf(request)))
+  http.post('/entities/read', publicRoute, (request) => readFor(context, request.caller, bodyOf(request)))
   http.post('/entities/query', publicRoute, (request) => queryFor(node, request.caller, bodyOf(request)))
   const send = async (action: 'ask' | 'tell', request: FastifyRequest): Promise<object> => {
     const closed = connectionSignal(request.raw.socket)

@@ -1,0 +1,154 @@
+// A client without a socket, with which server code reads and acts as its user.
+import { Fault } from '../../runtime/fault.ts'
+import { fromExactJson, toExactJson } from '../../transports/codec/exact-json.ts'
+import { encodePayload } from './client.ts'
+import { subjectOf } from './initial-value.ts'
+import { systemPlatform } from './platform.ts'
+import { connectionLost, serviceUrl } from './service-urls.ts'
+import { retryKeySuffix, retryOn } from '../../runtime/messaging/retry.ts'
+import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
+import type { FaultRecord } from '../../runtime/fault.ts'
+import type {
+  AppTypes,
+  EntityName,
+  FieldsOf,
+  MessagesOf,
+  ReadArguments,
+  ReadName,
+  ReadResult,
+  TypedClient,
+  ViewOf,
+} from './app-types.ts'
+import type { Client, CommandOptions, MessageOptions, RemoteActor } from './client.ts'
+import type { InitialValue } from './initial-value.ts'
+
+/** Access rules and schemas apply as they do to a page. With `typeof app` as `A`, it has that app's types. */
+export type UserClient<A extends AppTypes = never> = [A] extends [never]
+  ? UntypedUserClient
+  : TypedUserClient<A>
+
+interface UntypedUserClient extends Pick<Client, 'call'> {
+  entity(type: string, key: string): Pick<RemoteActor, 'ask'>
+  view(type: string, key: string): Promise<InitialValue<unknown>>
+  query(type: string, query?: Query): Promise<InitialValue<QueryResult>>
+  read(name: string, input?: object): Promise<InitialValue<unknown>>
+}
+
+interface TypedUserClient<A extends AppTypes> extends Pick<TypedClient<A>, 'call'> {
+  entity<K extends EntityName<A>>(type: K, key: string): Pick<RemoteActor<MessagesOf<A, K>>, 'ask'>
+  view<K extends EntityName<A>>(type: K, key: string): Promise<InitialValue<ViewOf<A, K>>>
+  query<K extends EntityName<A>>(
+    type: K,
+    query?: Query<FieldsOf<A, K>>,
+  ): Promise<InitialValue<QueryResult<FieldsOf<A, K>>>>
+  read<K extends ReadName<A>>(name: K, ...input: ReadArguments<A, K>): Promise<InitialValue<ReadResult<A, K>>>
+}
+
+export interface UserRequest {
+  /** Below `/api/v1/`. */
+  readonly route: string
+  readonly json: string
+  readonly idempotencyKey?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface FetchClientOptions {
+  /** The user's bearer token. */
+  readonly token?: string | undefined
+  /** The `Cookie` header of the user's request. Check that request's origin before you write in its name. */
+  readonly cookie?: string | null | undefined
+}
+
+const codec = 'exact'
+
+/** Acts as one user over `fetch`, as in a server action or a serverless function. @throws {Fault} `url-invalid` */
+export function fetchClient<A extends AppTypes = never>(
+  url: string,
+  { token, cookie }: FetchClientOptions = {},
+): UserClient<A> {
+  const { href } = serviceUrl(url)
+  const login = { ...(token && { authorization: `Bearer ${token}` }), ...(cookie && { cookie }) }
+  return userClient(async ({ route, json: body, idempotencyKey, signal = null }) => {
+    const headers = {
+      ...login,
+      'content-type': 'application/json',
+      ...(idempotencyKey && { 'idempotency-key': idempotencyKey }),
+    }
+    const lost = (cause: unknown): never => {
+      signal?.throwIfAborted()
+      throw connectionLost(href, String((cause as Error).cause ?? cause))
+    }
+    const response = await fetch(`${href}api/v1/${route}`, { method: 'POST', headers, body, signal }).catch(
+      lost,
+    )
+    const unreadable = (): never => lost(`a response with the status ${response.status} is not Troupe's`)
+    const result = (await response.json().catch(unreadable)) as { error?: FaultRecord } | null
+    if (response.ok) return result
+    throw Fault.from(result?.error?.code === undefined ? unreadable() : result.error)
+  }) as UserClient<A>
+}
+
+/** @param send resolves with the JSON of the route's response */
+export function userClient(send: (request: UserRequest) => Promise<unknown>): UserClient {
+  async function post<T = { value?: unknown; reply?: unknown }>(
+    route: string,
+    body: object,
+    {
+      retry,
+      signal,
+      idempotencyKey,
+    }: Pick<CommandOptions, 'retry' | 'signal'> & Pick<UserRequest, 'idempotencyKey'> = {},
+  ): Promise<T> {
+    const request = { route, json: JSON.stringify(body), signal, idempotencyKey }
+    return (await (retry
+      ? retryOn(systemPlatform, () => send(request), { ...(retry !== true && retry), signal })
+      : send(request))) as T
+  }
+  return {
+    entity: (path, key) => ({
+      async ask(
+        message,
+        payload,
+        { retry, signal, idempotencyKey, timeoutMs: timeout }: MessageOptions = {},
+      ) {
+        const retryKey =
+          retry && idempotencyKey === undefined
+            ? systemPlatform.randomKey() + retryKeySuffix(retry, timeout)
+            : undefined
+        const body = {
+          path,
+          key,
+          message,
+          ...encodePayload(message, payload),
+          codec,
+          timeout,
+          idempotencyKey,
+          retryKey,
+        }
+        return decode((await post('actors/ask', body, { retry, signal })).reply)
+      },
+    }),
+    call: (name, input = {}, options = {}) =>
+      post(`commands/${encodeURIComponent(name)}`, input, {
+        ...options,
+        idempotencyKey: options.idempotencyKey ?? (options.retry ? systemPlatform.randomKey() : undefined),
+      }),
+    view: async (type, key) => ({
+      subject: subjectOf(type, key),
+      value: decode((await post('entities/view', { type, key, codec })).value),
+    }),
+    query: async (type, query = {}) => ({
+      subject: subjectOf(type, query),
+      value: decode(await post('entities/query', { type, query: toExactJson(query), codec })) as QueryResult,
+    }),
+    read: async (name, input = {}) => ({
+      subject: subjectOf(`read ${name}`, input),
+      value: decode((await post('entities/read', { name, input })).value),
+    }),
+  }
+}
+
+/** The value may travel to the browser as data, so a ref keeps only its path. */
+function decode(json: unknown): unknown {
+  return fromExactJson(json, (path) => ({ path }))
+}
