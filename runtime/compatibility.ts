@@ -56,6 +56,12 @@ const table = {
   tiesSocketsToResources: { since: '0.6' },
   /** A request for a pipeline has `full` and `explore` unless it turns them off. */
   generatesFullDefinitions: { since: '0.5' },
+  /** A generated pipeline has series, all sheets and its request's time zone. Without `explore`, no value is sent. */
+  generatesReports: { since: '0.6' },
+  /** `pipeline save` refuses a new key that the rows of the target do not fit. */
+  refusesUnfitKeys: { since: '0.6' },
+  /** Backups have the files of pipelines and of the academy. */
+  backsUpAppFolders: { since: '0.6' },
   /** An overload proposes no node of healing's local provider while that machine's CPU is full. */
   sparesFullMachine: { since: '0.5' },
   /** An entity's message is undone if `index` throws for its result, instead of leaving the entity out of queries. */

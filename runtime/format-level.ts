@@ -95,6 +95,8 @@ export const formatLevels = {
   pipelineConnectorOptions: 4,
   pipelineAuditPosition: 4,
   pipelineSupervisedReplicas: 4,
+  pipelineReports: 7,
+  appFoldersInBackups: 7,
 } as const
 
 /**

@@ -13,6 +13,7 @@ import { config } from './config.ts'
 import { grader, graderPath } from './course/grader.ts'
 import { store, storePath } from './store/store.ts'
 import { confineLaptops } from './service/confinement.ts'
+import { join } from 'node:path'
 import type { App, AppMetric } from 'troupe'
 import type { Coordinator } from './service/coordinator.ts'
 
@@ -41,6 +42,15 @@ export const app: App = defineApp({
     teacher: { summary: 'also runs classes and writes lessons', includes: ['developer'] },
   },
   filtersMessages: true,
+  folders: ({ config: { entities }, dataDir }) => [
+    {
+      name: 'entities',
+      path: entities ?? join(dataDir, 'entities'),
+      // A folder that the user has chosen is usually under version control.
+      ...(entities !== undefined && { isIncluded: false }),
+      leftOut: "the files in the academy's entity folder; copy them yourself",
+    },
+  ],
   async start(context) {
     confineLaptops(context)
     const { Service } = await import('./service/service.ts')

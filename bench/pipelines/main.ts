@@ -9,12 +9,14 @@ import { changeCapture, postgresLoad } from './postgres.ts'
 import { replicaSnapshot } from './snapshot.ts'
 import { csvDialects } from './dialects.ts'
 import { replicaApply, replicaMemory } from './replica.ts'
+import { yearOfFiles } from './series.ts'
 import type { Workloads } from '../standalone.ts'
 
 export const workloads: Workloads = {
   csv: toParquet('in.csv', [2, 10]),
   jsonl: toParquet('in.jsonl', [5]),
   windows: toParquet('windows.csv', [5]),
+  series: yearOfFiles,
   snapshot: replicaSnapshot,
   apply: replicaApply,
   transaction: replicaMemory,

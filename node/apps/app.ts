@@ -5,6 +5,8 @@ import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../modules/loadable-app.ts'
 import type { IfSchemasFit } from '../client/app-types.ts'
+import type { AppSettings } from '../threads/app-settings.ts'
+import type { AppFolder } from '../backup/app-folders.ts'
 import type { AppMove } from '../modules/loadable-app.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
 import { socketProblem } from './app-socket.ts'
@@ -115,6 +117,8 @@ interface AppParts<C, S, D> {
   readonly filtersMessages?: boolean
   /** Runs on the main thread once the app's actors have started. */
   start?(app: AppContext<C>): S | Promise<S>
+  /** Folders of changing files, which backups include as a crash would leave them. @internal */
+  folders?(settings: AppSettings<C>): readonly AppFolder[]
   /** Runs before the node drains. */
   stop?(app: AppContext<C, NoInfer<S>>): unknown
   readonly commands?: readonly AppCommand[]
@@ -167,6 +171,7 @@ const specKeys: readonly string[] = [
   'roles',
   'filtersMessages',
   'start',
+  'folders',
   'stop',
   'commands',
   'routes',

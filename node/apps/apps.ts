@@ -282,6 +282,7 @@ export class Apps {
     try {
       for (const app of pending) this.#checkExposure(app, loadedApps({ apps }))
       await this.#configure()
+      for (const app of pending) await this.#declareFolders(app)
       for (const { definition, ...options } of pending.flatMap(({ entities }) => entities))
         this.#node.entities(definition, options)
       for (const app of pending) await this.#startWithRequired(app, [])
@@ -290,6 +291,17 @@ export class Apps {
       for (const { name } of pending) if (!this.has(name)) apps.delete(name)
       throw error
     }
+  }
+
+  /** Runs before any entity of the app can wake, because restored files must be in place by then. */
+  async #declareFolders({ name, spec }: App): Promise<void> {
+    const node = this.#node
+    const upkeep = node.journalUpkeep
+    const settings = this.#settings[name]
+    if (spec.folders === undefined || settings === undefined || upkeep?.folder === undefined) return
+    const { declareFolder } = await import('../backup/app-folders.ts')
+    for (const folder of spec.folders(settings))
+      await declareFolder(resolve(upkeep.folder, 'files', name), folder, node)
   }
 
   #checkExposure(app: App, apps: readonly App[]): void {

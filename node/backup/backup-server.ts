@@ -18,6 +18,7 @@ export const cutPauseMsMax = 800
 export type OpenedSnapshot = {
   readonly id: string
   readonly files: readonly SnapshotFile[]
+  readonly leftOut?: readonly string[] | undefined
   /** Absent in the response of version 0.2.0. */
   readonly canPause?: boolean
 } | null
@@ -64,7 +65,7 @@ export class BackupServer {
     paused?.resume()
     if (paused?.tip !== this.#log?.tip || active !== this.#log?.segments.at(-1)) return null
     if (active !== undefined) await snapshot.advance(`log/${active.file}`, active.bytes)
-    return { id, files: snapshot.files }
+    return (await snapshot.isConsistent()) ? { id, files: snapshot.files, leftOut: snapshot.leftOut } : null
   }
 
   #use(id: string): Session {

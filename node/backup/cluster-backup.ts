@@ -34,14 +34,14 @@ export async function backUpCluster(
   })
 }
 
-function remoteSource(control: ControlClient, { member, kind, id, files }: CutPart): BackupSource {
+function remoteSource(control: ControlClient, { member, kind, id, files, leftOut }: CutPart): BackupSource {
   const read = (path: string, offset: number): Promise<Uint8Array> => {
     const request = (): Promise<Uint8Array> =>
       control.bytes(member, { type: 'backup-read', id, path, offset })
     // One retry, so that a single broken connection does not end a long transfer.
     return request().catch(request).catch(failureOf(member))
   }
-  return { node: member.name, kind, snapshot: { files, read } }
+  return { node: member.name, kind, snapshot: { files, leftOut, read } }
 }
 
 function failureOf({ name }: CutMember): (cause: unknown) => never {

@@ -5,6 +5,7 @@ import { pause } from '../../runtime/scheduling/pause.ts'
 import { missingText } from './missing-data.ts'
 import { settleAll } from './write-backup.ts'
 import { cutPauseMsMax } from './backup-server.ts'
+import { appFolderFile } from './manifest.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ControlRequest } from '../cluster/recovery/control-protocol.ts'
 import type { OpenedSnapshot } from './backup-server.ts'
@@ -58,7 +59,7 @@ export async function withCut<T>(
       const slowest = await pauseAll(deps, pausing, ms)
       const cut = (await askAll(pausing, { type: 'backup-resume' })) as OpenedSnapshot[]
       cause = cut.includes(null)
-        ? `the nodes did not pause together, and "${slowest}" was the slowest`
+        ? `the nodes did not pause together, and "${slowest}" was the slowest${parts.some(hasAppFolders) ? ', or an app kept changing its files' : ''}`
         : dataMoved
       if (cut.includes(null)) ms = Math.min(ms * 2, cutPauseMsMax)
       else {
@@ -111,4 +112,8 @@ function requireComplete({ missing = [] }: Placement): void {
       details: { missing },
     },
   )
+}
+
+function hasAppFolders({ files }: CutPart): boolean {
+  return files.some(({ path }) => appFolderFile.test(path))
 }

@@ -4,8 +4,12 @@ import { open, readdir, stat } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import { codeOf, systemDiskFault } from '../platform/disk-errors.ts'
 import { diskFault } from '../../runtime/contracts/disk-fault.ts'
-import { appFile, isBackedUp, subfolders } from './manifest.ts'
+import { appFile, appFolderFile, isBackedUp, subfolders } from './manifest.ts'
 import { segmentHeaderBytes } from '../journal/log/layout.ts'
+import { listAppFolders } from './app-folders.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { Fault } from '../../runtime/fault.ts'
+import type { AppFolderListing, FolderFile } from './app-folders.ts'
 import type { FileHandle } from 'node:fs/promises'
 import type { FolderKind } from './manifest.ts'
 
@@ -13,6 +17,8 @@ import type { FolderKind } from './manifest.ts'
 export const backupChunkBytesMax = 2_097_152
 
 const attempts = 10
+/** Files of apps' folders that a backup keeps open. It fails if one of the others is replaced before it is copied. */
+const openFolderFilesMax = 4_000
 
 export type NodeFolders = Readonly<Record<FolderKind, string | undefined>>
 
@@ -27,6 +33,7 @@ export interface SnapshotFile {
 
 export interface FileSnapshot {
   readonly files: readonly SnapshotFile[]
+  readonly leftOut?: readonly string[] | undefined
   /** Returns the next chunk, which is never empty. */
   read(path: string, offset: number, bytesMax?: number): Promise<Uint8Array>
 }
@@ -37,10 +44,15 @@ export interface FileSnapshot {
  * change and may be too many to keep open.
  * @throws {Fault} `disk-failed`
  */
-export async function openSnapshot(folder: string, kind: FolderKind): Promise<LocalSnapshot> {
+export async function openSnapshot(
+  folder: string,
+  kind: FolderKind,
+  hasAppFolders: boolean = kind === 'journal',
+): Promise<LocalSnapshot> {
   for (let attempt = 1; ; attempt++) {
     const snapshot = new LocalSnapshot(folder)
     try {
+      if (hasAppFolders) await snapshot.addAppFolders()
       for (const path of await listFiles(folder, kind)) await snapshot.add(path)
       return snapshot
     } catch (error) {
@@ -58,7 +70,7 @@ async function listFiles(folder: string, kind: FolderKind): Promise<string[]> {
     const names = await readdir(join(folder, subfolder), { recursive: subfolder === 'files' })
     for (const name of names) paths.push(`${subfolder}/${name.replaceAll(sep, '/')}`)
   }
-  return paths.filter((path) => isBackedUp(kind, path)).toSorted()
+  return paths.filter((path) => isBackedUp(kind, path) && !appFolderFile.test(path)).toSorted()
 }
 
 export class LocalSnapshot implements FileSnapshot {
@@ -66,12 +78,37 @@ export class LocalSnapshot implements FileSnapshot {
   readonly #files = new Map<string, SnapshotFile>()
   readonly #handles = new Map<string, FileHandle>()
 
+  readonly #folderFiles = new Map<string, FolderFile>()
+  #listing: AppFolderListing | undefined
+
   constructor(folder: string) {
     this.#folder = folder
   }
 
   get files(): SnapshotFile[] {
     return [...this.#files.values()]
+  }
+
+  get leftOut(): readonly string[] | undefined {
+    return this.#listing?.leftOut
+  }
+
+  async addAppFolders(): Promise<void> {
+    this.#listing = await listAppFolders(this.#folder)
+    for (const file of this.#listing.files) {
+      const { path, source, bytes, modifiedMs } = file
+      if (this.#handles.size < openFolderFilesMax) this.#handles.set(path, await open(source, 'r'))
+      this.#folderFiles.set(path, file)
+      this.#files.set(path, { path, bytes, modifiedMs })
+    }
+  }
+
+  /** If the apps' folders have not changed since before the journal was cut, both are of one moment. */
+  async isConsistent(): Promise<boolean> {
+    return (
+      this.#listing === undefined ||
+      isDeepStrictEqual(this.#listing.files, (await listAppFolders(this.#folder)).files)
+    )
   }
 
   async add(path: string): Promise<void> {
@@ -99,7 +136,8 @@ export class LocalSnapshot implements FileSnapshot {
   }
 
   async read(path: string, offset: number, bytesMax: number = backupChunkBytesMax): Promise<Uint8Array> {
-    const [file, source] = [this.#files.get(path), join(this.#folder, path)]
+    const listed = this.#folderFiles.get(path)
+    const [file, source] = [this.#files.get(path), listed?.source ?? join(this.#folder, path)]
     if (file === undefined) throw diskFault('back up', path, 'missing')
     const fail = (error: unknown): never => {
       throw systemDiskFault('back up', source, error)
@@ -108,6 +146,9 @@ export class LocalSnapshot implements FileSnapshot {
     const handle = this.#handles.get(path) ?? opened.use(await open(source, 'r').catch(fail))
     const chunk = Buffer.alloc(Math.min(bytesMax, file.bytes - offset))
     const { bytesRead } = await handle.read(chunk, 0, chunk.length, offset)
+    // A database changes in place.
+    if (listed !== undefined && (await handle.stat()).mtimeMs !== listed.modifiedMs)
+      throw filesChanged(source)
     if (bytesRead === 0)
       throw diskFault('back up', path, 'other', { reason: 'it was truncated during the backup' })
     return chunk.subarray(0, bytesRead)
@@ -116,4 +157,11 @@ export class LocalSnapshot implements FileSnapshot {
   async close(): Promise<void> {
     await Promise.all([...this.#handles.values()].map((handle) => handle.close()))
   }
+}
+
+export function filesChanged(place: string): Fault {
+  return new Fault('backup-failed', `Cannot back up "${place}": an app changed its files during the backup`, {
+    hint: 'Retry with an empty folder, when no pipeline runs.',
+    details: { isChanging: true },
+  })
 }

@@ -3,7 +3,6 @@ import { createHmac } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
-import { appFile } from './manifest.ts'
 import { chunksOf } from './write-backup.ts'
 import type { NodeFolders } from './file-snapshot.ts'
 import type { BackupSource } from './write-backup.ts'
@@ -38,7 +37,7 @@ export async function checkIdentityKey(
 
 async function search({ snapshot }: BackupSource, fingerprint: string): Promise<'key' | 'store' | 'nothing'> {
   let hasStore = false
-  for (const file of snapshot.files.filter(({ path }) => !appFile.test(path))) {
+  for (const file of snapshot.files.filter(({ path }) => !path.startsWith('files/'))) {
     let bytes = Buffer.alloc(0)
     for await (const chunk of chunksOf(snapshot, file)) {
       // The overlap finds text that spans two chunks.

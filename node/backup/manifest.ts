@@ -8,8 +8,8 @@ import { SystemDisk } from '../platform/system/system-disk.ts'
 import type { MissingData } from './missing-data.ts'
 import type { SealedKey } from './identity-key.ts'
 
-/** Format 2 adds the files of apps. A backup without any has format 1. */
-export const backupFormat = 2
+/** Format 2 adds the files of apps, and format 3 their folders. A backup has the lowest format that holds it. */
+export const backupFormat = 3
 export const manifestName = 'manifest.json'
 /** An empty file in a cluster folder, present from a whole-cluster restore or a recovery until the node has started. */
 export const restoredMarkerName = 'restored'
@@ -28,6 +28,8 @@ export interface BackupFile {
   readonly path: string
   readonly bytes: number
   readonly sha256: string
+  /** Of a file in an app's folder. */
+  readonly modifiedMs?: number | undefined
 }
 
 export interface Manifest {
@@ -38,12 +40,14 @@ export interface Manifest {
   readonly identityKey?: SealedKey | undefined
   /** Present in a partial backup of a cluster. */
   readonly missing?: readonly MissingData[] | undefined
+  /** Describes each folder of an app that has files and is not included. */
+  readonly leftOut?: readonly string[] | undefined
   /** Nodes of version 0.2.0 that wrote during the cut. */
   readonly unpaused?: readonly string[] | undefined
 }
 
 /** A manifest, or the files of a downloaded cut, which are already authenticated and decrypted. */
-export interface Contents extends Pick<Manifest, 'at' | 'missing' | 'unpaused'> {
+export interface Contents extends Pick<Manifest, 'at' | 'missing' | 'unpaused' | 'leftOut'> {
   readonly files: readonly (Omit<BackupFile, 'sha256'> & Partial<BackupFile>)[]
   readonly identityKey?: SealedKey | string | undefined
   /** The paths that were erased after the cut. */
@@ -61,9 +65,18 @@ export const subfolders: Readonly<Record<FolderKind, readonly string[]>> = {
 /** The files in `AppJournal.filesDir`. */
 export const appFile: RegExp = /^files\/[\w-]+\/[\da-f]+$/
 
+/** The files of one of an app's `folders`. No part of the path leads out of it. */
+export const appFolderFile: RegExp = /^files\/[\w-]+\/folders\/\w+(?!.*[\\/]\.\.([\\/]|$))\/.+$/s
+
 /** Leaves out locks, the rebuildable index, and join tokens, which a restore would make usable again. */
 const patterns: Readonly<Record<FolderKind, readonly RegExp[]>> = {
-  journal: [/^identity\.json$/, /^(?:accepted-loss|dismissed-damage)$/, /^log\/\d+\.log$/, appFile],
+  journal: [
+    /^identity\.json$/,
+    /^(?:accepted-loss|dismissed-damage)$/,
+    /^log\/\d+\.log$/,
+    appFile,
+    appFolderFile,
+  ],
   cluster: [
     /^(?:peers|addresses)\.json$/,
     /^council\/council-\d+\.log$/,
@@ -102,14 +115,19 @@ export async function readManifest(backup: string): Promise<Manifest> {
   } catch {
     throw backupDamaged(backup, `${manifestName} is not JSON`)
   }
-  const { troupe, format, at, files, identityKey, missing, unpaused } = Object(value) as Record<
+  const { troupe, format, at, files, identityKey, missing, unpaused, leftOut } = Object(value) as Record<
     string,
     unknown
   >
   if (troupe === 'backup' && typeof format === 'number' && format > backupFormat)
     throw backupNewer(format, backupFormat)
   const isList = Array.isArray(files) && files.length > 0 && files.every(isBackupFile)
-  if (troupe !== 'backup' || (format !== 1 && format !== backupFormat) || typeof at !== 'string' || !isList)
+  if (
+    troupe !== 'backup' ||
+    (format !== 1 && format !== 2 && format !== backupFormat) ||
+    typeof at !== 'string' ||
+    !isList
+  )
     throw backupDamaged(backup, `${manifestName} is not a backup manifest`)
   if (identityKey !== undefined && !isSealedKey(identityKey))
     throw backupDamaged(backup, 'its identity key is malformed')
@@ -122,6 +140,7 @@ export async function readManifest(backup: string): Promise<Manifest> {
     files,
     identityKey,
     missing,
+    ...(Array.isArray(leftOut) && { leftOut: leftOut.map(String) }),
     ...(Array.isArray(unpaused) && { unpaused: unpaused.map(String) }),
   }
 }
@@ -132,7 +151,7 @@ function isBackupFile(value: unknown): value is BackupFile {
   return hasTexts && Number.isSafeInteger(bytes) && folderKinds.some((known) => known === kind)
 }
 
-export interface BackupSummary extends Pick<Manifest, 'unpaused'> {
+export interface BackupSummary extends Pick<Manifest, 'unpaused' | 'leftOut'> {
   readonly at: string
   readonly nodes: readonly string[]
   readonly bytes: number
@@ -141,7 +160,14 @@ export interface BackupSummary extends Pick<Manifest, 'unpaused'> {
   readonly missing: readonly MissingData[]
 }
 
-export function summarize({ at, files, identityKey, missing = [], unpaused }: Contents): BackupSummary {
+export function summarize({
+  at,
+  files,
+  identityKey,
+  missing = [],
+  unpaused,
+  leftOut,
+}: Contents): BackupSummary {
   const nodes = [...new Set(files.map(({ node }) => node))].toSorted()
   return {
     at,
@@ -150,6 +176,7 @@ export function summarize({ at, files, identityKey, missing = [], unpaused }: Co
     hasIdentityKey: identityKey !== undefined,
     missing,
     ...(unpaused && { unpaused }),
+    ...(leftOut && { leftOut }),
   }
 }
 

@@ -7,6 +7,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { backupChunkBytesMax } from './file-snapshot.ts'
 import {
+  appFolderFile,
   backupDamaged,
   folderKinds,
   headerFiles,
@@ -20,6 +21,7 @@ import { requireEmpty, writeDurably } from './durable-copy.ts'
 import { unsealKey } from './identity-key.ts'
 import { BackupLink } from './continuous/backup-link.ts'
 import { checkLogs } from './check-log.ts'
+import { setModified } from './app-folders.ts'
 import type { BackupSummary, Contents } from './manifest.ts'
 import type { NodeFolders } from './file-snapshot.ts'
 
@@ -51,8 +53,11 @@ export async function verifyBackup(backup: string, contents?: Contents): Promise
 export async function restoreNode(options: RestoreOptions, contents?: Contents): Promise<BackupSummary> {
   const { backup, wholeCluster = false, signal } = options
   const manifest: Contents = contents ?? (await readManifest(backup))
+  const journal = independentJournal(manifest, options)
+  // A running cluster has newer files in its shared folders.
   const available = filesOfNode(manifest, options.node).filter(
-    (file) => wholeCluster || !isClusterState(file),
+    (file) =>
+      (wholeCluster || !isClusterState(file)) && (journal !== undefined || !appFolderFile.test(file.path)),
   )
   const copies: { readonly file: BackupFile; readonly target: string }[] = []
   for (const kind of folderKinds) {
@@ -75,11 +80,13 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   if (options.identityKey !== undefined) await restoreIdentityKey(manifest, options.identityKey)
   if (wholeCluster && options.cluster !== undefined)
     await writeDurably(join(options.cluster, restoredMarkerName), [])
-  const journal = independentJournal(manifest, options)
   if (journal !== undefined) await writePendingErasures(manifest, journal)
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
-  for (const { file, target } of copies) await writeDurably(target, chunksOf(backup, file), signal)
+  for (const { file, target } of copies) {
+    await writeDurably(target, chunksOf(backup, file), signal)
+    if (appFolderFile.test(file.path)) await setModified(target, file.modifiedMs)
+  }
   // Only complete data gets the token, or else an interrupted restore could become the backup's writer.
   if (journal !== undefined && manifest.token !== undefined)
     await new BackupLink(journal).savePosition({ tokens: [manifest.token], isRestored: true })

@@ -96,7 +96,7 @@ async function copyNodes(
   if (journal !== undefined) {
     // A backup reads a running node's files as they were at one moment, without its lock.
     const backup = `${copy}-backup`
-    await backUpNode({ journal, cluster: undefined }, { backup, clock, signal })
+    await backUpNode({ journal, cluster: undefined }, { backup, clock, signal, skipsAppFolders: true })
     await restoreNode({ backup, journal: join(copy, 'journal'), cluster: undefined, signal })
     await rm(backup, { recursive: true })
     for (const name of indexFiles.filter((one) => existsSync(join(journal, one))))

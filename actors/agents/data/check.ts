@@ -8,6 +8,8 @@ import { assemble, tablesOf } from './draft.ts'
 import { maskOutcome, warnOfUnredacted } from './masking.ts'
 import { quoteName } from './schema.ts'
 import { rankTables } from './table-search.ts'
+import { changedKeyIssues } from '../../pipelines/review/changed-key.ts'
+import type { MaskingOptions } from './masking.ts'
 import type {
   Column,
   DryRun,
@@ -72,7 +74,7 @@ function reportTimeout(error: unknown, report: CheckReport): CheckReport {
 
 async function runOnSources(
   pipeline: Pipeline,
-  options: DryRunOptions & { readonly ignoresCheckpoints?: boolean },
+  options: DryRunOptions & MaskingOptions & { readonly ignoresCheckpoints?: boolean },
 ): Promise<{ report: CheckReport; tasks?: readonly DryRunTask[] }> {
   let real
   try {
@@ -120,12 +122,14 @@ export interface DefinitionCheck extends Pick<DryRunOptions, 'checkpoints'> {
   readonly draft: Draft | undefined
   readonly tables: readonly SourceTable[]
   readonly caseCount: number
+  /** The saved definition, whose rows the targets have. */
+  readonly deployed?: Pipeline | undefined
 }
 
 /** The sample and the doubts cover the whole sources. The effect is that of the next run, which starts at the checkpoints. */
 export async function checkDefinition(
-  { text, draft, tables, caseCount, checkpoints = {} }: DefinitionCheck,
-  options: InspectOptions,
+  { text, draft, tables, caseCount, checkpoints = {}, deployed }: DefinitionCheck,
+  options: MaskingOptions,
 ): Promise<CheckReport> {
   const { pipeline, issues, incremental } = await validatePipeline(text, {
     ...options,
@@ -134,11 +138,17 @@ export async function checkDefinition(
   const errors = issues.filter(({ severity }) => severity === 'error').map(formatIssue)
   if (pipeline === undefined || errors.length > 0)
     return failure(redactPii(errors.join('\n')).slice(0, 2_000))
+  const { environment } = options
+  const keyIssues =
+    deployed && environment ? await changedKeyIssues(deployed, pipeline, { ...options, environment }) : []
+  const unfit = keyIssues.find(({ severity }) => severity === 'error')
+  if (unfit !== undefined) return failure(unfit.message)
   const ignoresCheckpoints = incremental.length > 0 && Object.keys(checkpoints).length > 0
   const fromStart = { ...options, ignoresCheckpoints }
   const whole = draft
     ? await checkDraft(draft, tables, caseCount, fromStart, pipeline)
     : (await runOnSources(pipeline, fromStart)).report
+  whole.warnings.push(...keyIssues.map(({ message }) => message))
   if (whole.output === undefined || !ignoresCheckpoints) return whole
   const { report: next } = await runOnSources(pipeline, { ...options, checkpoints })
   // The cause may pass, as when a check needs rows and none are new yet.
@@ -157,7 +167,7 @@ export async function checkDraft(
   draft: Draft,
   tables: readonly SourceTable[],
   caseCount: number,
-  options: InspectOptions,
+  options: MaskingOptions,
   pipeline: Pipeline = assemble(draft, tables),
 ): Promise<CheckReport> {
   const used = tablesOf(draft.sql, tables, draft.transliterates)

@@ -27,11 +27,17 @@ export const checker = defineActor('agents-checker', {
         ...scope
       }: DataScope & { draft: Draft; caseCount: number; pipeline: Pipeline | undefined },
     ): Promise<CheckReport> {
-      const options = optionsOf(self, scope.project)
+      const options = { ...optionsOf(self, scope.project), sharesNoValues: scope.sharesNoValues }
       return checkDraft(draft, await describeScope(scope, options), caseCount, options, pipeline)
     },
-    checkDefinition: (self, request: DefinitionCheck & { project: string }): Promise<CheckReport> =>
-      checkDefinition(request, optionsOf(self, request.project)),
+    checkDefinition: (
+      self,
+      request: DefinitionCheck & Pick<DataScope, 'project' | 'sharesNoValues'>,
+    ): Promise<CheckReport> =>
+      checkDefinition(request, {
+        ...optionsOf(self, request.project),
+        sharesNoValues: request.sharesNoValues,
+      }),
     profile: (
       self,
       { project, tables }: { project: string; tables: readonly SourceTable[] },

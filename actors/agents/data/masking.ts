@@ -28,6 +28,13 @@ export function maskQuoted(message: string, known: string): string {
   return message.replaceAll(quoted, (text) => maskWords(text, known))
 }
 
+/** Like `maskQuoted`, and also masks the numbers outside quotes. */
+export function maskValues(message: string, known: string): string {
+  return maskQuoted(message, known).replaceAll(/[\p{L}\p{N}]*\p{N}[\p{L}\p{N}]*/gu, (text) =>
+    maskWords(text, known),
+  )
+}
+
 /** Completes "It returns" in a reviewer's prompt, and keeps the reviewer from taking a mask for a wrong result. */
 export function sampleText(output: { rowCount: number; maskedRows?: Row[] } | undefined): string {
   const { rowCount = 0, maskedRows = [] } = output ?? {}
@@ -40,16 +47,20 @@ export function sampleText(output: { rowCount: number; maskedRows?: Row[] } | un
   return `${count}, starting with this data: ${sample}${note}`
 }
 
+export interface MaskingOptions extends InspectOptions {
+  readonly sharesNoValues?: boolean | undefined
+}
+
 export async function maskOutcome(
   workspace: Workspace,
   pipeline: Pipeline,
   { tasks, tables }: Evaluation,
-  { environment }: InspectOptions,
+  { environment, sharesNoValues = false }: MaskingOptions,
 ): Promise<Masked> {
   const sources = [...tables].filter(([name]) => pipeline.tasks[name]?.read)
   const personal = new Map<Table, string[]>()
   for (const [, table] of sources) personal.set(table, await personalColumns(workspace, table))
-  const hasPersonalData = personal.values().some((names) => names.length > 0)
+  const hasPersonalData = sharesNoValues || personal.values().some((names) => names.length > 0)
 
   async function runAgain(
     definition: Pipeline,
@@ -65,9 +76,12 @@ export async function maskOutcome(
 
   const error = firstError(tasks)
   if (error !== undefined) {
+    const { read } = pipeline.tasks[tasks.find(({ fault }) => fault)?.name ?? ''] ?? {}
+    if (read !== undefined && (sharesNoValues || 'hide' in read))
+      return { rows: [], error: maskValues(error, JSON.stringify(pipeline.tasks)) }
     // Pseudonyms are text, so only empty tables reproduce an error about the type of a personal column.
     if (!hasPersonalData || firstError(await runAgain(pipeline, noRows)) === error) return { rows: [], error }
-    const other = firstError(await runAgain(pipeline, pseudonyms)) ?? ''
+    const other = sharesNoValues ? '' : (firstError(await runAgain(pipeline, pseudonyms)) ?? '')
     if (other === error) return { rows: [], error }
     const kind = /^[A-Za-z ]+ Error:/.exec(error)?.[0] ?? ''
     const masked = maskWords(error, `${kind} ${other} ${JSON.stringify(pipeline.tasks)}`)
@@ -76,7 +90,7 @@ export async function maskOutcome(
 
   const last = tasks.at(-1)?.name ?? ''
   const result = tables.get(last)
-  if (result === undefined || result.rows === 0) return { rows: [] }
+  if (result === undefined || result.rows === 0 || sharesNoValues) return { rows: [] }
   if (!hasPersonalData) return { rows: await workspace.rows(result, sampleRows) }
   let rows: Row[] = []
   await runAgain(withoutChecks(pipeline), pseudonyms, async (second) => {

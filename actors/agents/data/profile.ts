@@ -27,11 +27,11 @@ const sensitiveHeader =
 /** A surname with initials. In free text, one initial is too weak a sign for `detectPii`. */
 const nameWithInitials = /^(\p{Lu}\p{Ll}[\p{L}-]+( ?\p{Lu}\.){1,2}|(\p{Lu}\. ?){1,2}\p{Lu}\p{Ll}[\p{L}-]+)$/u
 
-/** The columns with a sensitive header, or in which at least half of the first non-empty values are mostly personal data. */
+/** The columns that the user hides, that have a sensitive header, or whose first values are mostly personal data. */
 export async function personalColumns(workspace: Workspace, table: Table): Promise<string[]> {
   const rows = (await Array.fromAsync(workspace.textRows(table, detectionRows))).flat()
   const names: string[] = []
-  for (const [index, { name }] of table.columns.entries()) {
+  for (const [index, { name, isHidden }] of table.columns.entries()) {
     let values = rows.map((row) => row[index] ?? '').filter(Boolean)
     if (values.length < rows.length / 2 && table.rows > rows.length) {
       const text = `${quoteName(name)}::VARCHAR`
@@ -40,7 +40,7 @@ export async function personalColumns(workspace: Workspace, table: Table): Promi
       )
       values = filled.map(([value]) => value ?? '')
     }
-    if (isPersonal(name, values)) names.push(name)
+    if (isHidden === true || isPersonal(name, values)) names.push(name)
   }
   return names
 }

@@ -3,6 +3,10 @@ import { basename } from 'node:path'
 import { Fault } from 'troupe'
 import { describeSource, previewSource, redactPii } from 'troupe/pipelines'
 import { inferRelationships } from './schema.ts'
+import { maskValues } from './masking.ts'
+import { answersOf } from '../../pipelines/data/question.ts'
+import type { FaultRecord } from 'troupe'
+import type { Answer } from '../../pipelines/data/question.ts'
 import type { Endpoint, InspectOptions, SourceTable } from 'troupe/pipelines'
 
 /** The caller must have checked the user's role in the project. */
@@ -15,31 +19,45 @@ export interface DataScope {
   readonly reads?: Readonly<Record<string, Endpoint>> | undefined
   /** If true, queries see pseudonyms in columns of personal data. If false, the pipeline agents get no tools. */
   readonly explores?: boolean | undefined
+  /** Each sheet is a table, and a reader's question stays open for the request to answer. */
+  readonly isReport?: boolean | undefined
+  /** The model gets no sample of a result either, and no values in errors. */
+  readonly sharesNoValues?: boolean | undefined
 }
 
-const placeOf = ({ connection, path, schema, table }: Endpoint): string =>
-  JSON.stringify([connection, path, schema, table])
+export interface ScopeTable extends SourceTable {
+  /** The table cannot be read until each has an answer. A message may quote data. */
+  readonly questions?: readonly { readonly message: string; readonly answers: readonly Answer[] }[]
+}
 
-function labelOf({ connection = 'data', path }: Endpoint): string {
+export const placeOf = ({ connection, path, schema, table, sheet }: Endpoint): string =>
+  JSON.stringify([connection, path, schema, table, sheet])
+
+function labelOf({ connection = 'data', path, series }: Endpoint): string {
   const stem = typeof path === 'string' ? basename(path).replace(/\.\w+(\.gz)?$/, '') : connection
-  return stem.normalize().replaceAll(/[^\p{L}\d]+/gu, '_') || 'data'
+  const words = series === true ? stem.replaceAll(/[-_ ]*(\[0-9\])?\*/g, '') : stem
+  return words.normalize().replaceAll(/[^\p{L}\d]+/gu, '_') || 'data'
 }
 
 /** A table whose name is taken gets the name of its source as a prefix. */
 export async function describeScope(
-  { source, sources, reads = {} }: DataScope,
+  { source, sources, reads = {}, isReport }: DataScope,
   options: InspectOptions,
-): Promise<SourceTable[]> {
+): Promise<ScopeTable[]> {
   if (sources === undefined) return inferRelationships(await describeSource(source, options))
   const tables: SourceTable[] = []
   for (const [name, read] of Object.entries(reads)) tables.push(await describeRead(name, read, options))
   const taken = new Set(tables.map(({ name }) => name.toLowerCase()))
   for (const endpoint of sources) {
     const places = new Set(tables.map(({ read }) => placeOf(read)))
-    const found = (await describeSource(endpoint, options)).filter(({ read }) => !places.has(placeOf(read)))
+    if (places.has(placeOf(endpoint))) continue
+    const found = (await (isReport ? describeWithQuestions : describeSource)(endpoint, options)).filter(
+      ({ read }) => !places.has(placeOf(read)),
+    )
     const names = new Map<string, string>()
     for (const table of found) {
-      let name = table.read['table'] === undefined ? labelOf(endpoint) : table.name
+      const sheet = table.read['sheet'] as string | undefined
+      let name = table.read['table'] === undefined ? (sheet ?? labelOf(endpoint)) : table.name
       while (taken.has(name.toLowerCase())) name = `${labelOf(endpoint)}_${name}`
       taken.add(name.toLowerCase())
       names.set(table.name, name)
@@ -51,6 +69,35 @@ export async function describeScope(
     }
   }
   return inferRelationships(tables)
+}
+
+/** Either answer to a question gives the same columns. */
+async function describeWithQuestions(source: Endpoint, options: InspectOptions): Promise<ScopeTable[]> {
+  async function withQuestion(read: Endpoint, fault: FaultRecord): Promise<ScopeTable[]> {
+    const answers = answersOf(fault)
+    if (answers[0] === undefined) throw Fault.from(fault)
+    return Array.from(await describeWithQuestions({ ...read, ...answers[0].options }, options), (table) => ({
+      ...table,
+      read,
+      questions: [{ message: fault.message, answers }, ...(table.questions ?? [])],
+    }))
+  }
+  const isWorkbook = /\.xlsx$/i.test(String(source['path']))
+  const found = await describeSource(
+    { ...source, ...(isWorkbook && { sheet: source['sheet'] ?? '*' }) },
+    options,
+  ).catch((error: unknown) => {
+    if (Fault.is(error)) return withQuestion(source, error.toJSON())
+    throw error
+  })
+  const tables: ScopeTable[] = []
+  for (const { fault, ...table } of found) {
+    // A sheet with a chart or a remark must not keep the others from being used.
+    if (fault === undefined || (found.length > 1 && answersOf(fault).length === 0)) tables.push(table)
+    else
+      for (const asked of await withQuestion(table.read, fault)) tables.push({ ...asked, name: table.name })
+  }
+  return tables
 }
 
 /** A source that cannot be read is no failure here, because the request may be to repair it. */
@@ -66,6 +113,10 @@ async function describeRead(name: string, read: Endpoint, options: InspectOption
     if (!Fault.is(error)) throw error
     const { types, ...untyped } = read
     if (types !== undefined) return describeRead(name, untyped, options)
-    return { ...table, columns: [], comment: `Cannot be read: ${redactPii(error.message)}` }
+    return {
+      ...table,
+      columns: [],
+      comment: `Cannot be read: ${'hide' in read ? maskValues(error.message, JSON.stringify(read)) : redactPii(error.message)}`,
+    }
   }
 }

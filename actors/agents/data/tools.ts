@@ -12,6 +12,7 @@ import { checkDraft } from './check.ts'
 import { withPseudonyms } from './profile.ts'
 import { describeScope } from './scope.ts'
 import { quoteName, schemaText } from './schema.ts'
+import { maskValues } from './masking.ts'
 import type { InspectOptions, Preview, Row, SourceTable } from 'troupe/pipelines'
 import type { Tool } from '../agent/types.ts'
 import type { Draft } from './draft.ts'
@@ -51,7 +52,11 @@ function tool(
           }),
         )
       } catch (cause) {
-        throw new Error(redactPii((cause as Error).message), { cause })
+        // A reader's error quotes the values of a file, which no pseudonym has replaced yet.
+        const isOfReader =
+          scope.isReport === true && /^(value|file)-/.test(String((cause as { code?: string }).code))
+        const message = redactPii((cause as Error).message)
+        throw new Error(isOfReader ? maskValues(message, '') : message, { cause })
       }
     },
   }

@@ -83,12 +83,12 @@ async function judge(
   preamble: string,
   proposal: Proposed,
 ): Promise<Verdict> {
-  const { project, tables, caseCount, base, request } = input
+  const { project, tables, caseCount, base, request, checkpoints, deployed, sharesNoValues } = input
   const { pipeline, text, draft, notes } = proposal
   const check = await team.work('checks', ({ lookup, node, signal }) =>
     lookup(checker, `${checkerPath}/${node.name}`).ask(
       'checkDefinition',
-      { project, text, draft, tables, caseCount, checkpoints: input.checkpoints },
+      { project, text, draft, tables, caseCount, checkpoints, deployed, sharesNoValues },
       { signal, timeoutMs: draftCheckMsMax },
     ),
   )

@@ -32,13 +32,20 @@ export async function checkAndReport(
   draft: WrittenDraft,
   to: Recipients,
 ): Promise<CheckReport> {
-  const { project, source, caseCount } = input
+  const { project, source, caseCount, sharesNoValues } = input
   const check: CheckReport = draft.isTruncated
     ? { error: truncatedError, warnings: [], casesPassed: 0 }
     : await team.work('checks', ({ lookup, node, signal }) =>
         lookup(checker, `${checkerPath}/${node.name}`).ask(
           'check',
-          { project, source, draft, caseCount, pipeline: resultOf(input, plan, draft).pipeline },
+          {
+            project,
+            source,
+            draft,
+            caseCount,
+            sharesNoValues,
+            pipeline: resultOf(input, plan, draft).pipeline,
+          },
           { signal, timeoutMs: draftCheckMsMax },
         ),
       )
@@ -48,7 +55,7 @@ export async function checkAndReport(
     check.error ??
       [
         `The draft ran on the source and passed ${check.casesPassed} of ${caseCount} adversarial inputs.`,
-        ...check.warnings.map((warning) =>
+        ...(sharesNoValues ? [] : check.warnings).map((warning) =>
           maskQuoted(redactPii(warning), JSON.stringify([resultOf(input, plan, draft), input.tables])),
         ),
       ].join('\n'),

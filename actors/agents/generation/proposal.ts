@@ -6,6 +6,7 @@ import { assemble, lastTask, namePattern, tablesOf } from '../data/draft.ts'
 import { editableDocument } from '../data/yaml-document.ts'
 import { codeOf, hasCompleteCode, objectOf } from './answers.ts'
 import { truncatedError } from './drafts.ts'
+import { singleFileNotes, withAnswers } from './source-notes.ts'
 import type { Document } from 'yaml'
 import type { Endpoint, Pipeline, TaskSpec } from 'troupe/pipelines'
 import type { Draft } from '../data/draft.ts'
@@ -29,8 +30,10 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** Options that say how rows are read or written. All other options say where, and belong to the user. */
 const behaviourOption =
-  /^(cursor(Key|LookBack|Inclusive)?|onEdit|onlyNew|types|decimal|dateOrder|delimiter|encoding|header|skipRows|footerRows|mode|key|version|scope)$/
+  /^(cursor(Key|LookBack|Inclusive)?|onEdit|onlyNew|rename|types|decimal|dateOrder|delimiter|encoding|header|skipRows|footerRows|mode|key|version|scope)$/
 const revisableFields = new Set([
+  'title',
+  'timeZone',
   'description',
   'schedule',
   'params',
@@ -67,7 +70,7 @@ export function proposalOf({ text, isTruncated }: Answer, input: GenerationReque
 }
 
 function create(answer: Fields, input: GenerationRequest): Proposal {
-  const { sql, name: suggested, javascript, python, check, redact } = answer
+  const { sql, name: suggested, title, javascript, python, check, redact } = answer
   const { mode, key, cursor, schedule } = input.isFull === true ? answer : ({} as Fields)
   if (typeof sql !== 'string') return invalid('The reply needs "sql"')
   const name = input.name ?? freeName(suggested, input)
@@ -77,11 +80,19 @@ function create(answer: Fields, input: GenerationRequest): Proposal {
     transliterates: true,
     script: typeof code === 'string' ? { language: python ? 'python' : 'javascript', code } : undefined,
   }
-  const tasks: Record<string, TaskSpec> = { ...assemble(draft, input.tables).tasks }
+  const used = [...tablesOf(draft.sql, input.tables).values()]
+  const { tables, notes, open } = withAnswers(used, answer['answers'])
+  if (open !== undefined) return { kind: 'impossible', error: open }
+  if (Boolean(schedule) && input.isReport === true) notes.push(...singleFileNotes(tables))
+  if (keepsRows({ mode }) && tables.some(({ read }) => read['series'] === true) && input.target === undefined)
+    return invalid(
+      'A series keeps all its files, and each run reads them all. Use the mode replace, without a cursor',
+    )
+  const tasks: Record<string, TaskSpec> = { ...assemble(draft, tables).tasks }
   if (cursor) {
     const { table, column, key: rowKey } = cursor as Fields
     const [task, source] =
-      tablesOf(draft.sql, input.tables, draft.transliterates)
+      tablesOf(draft.sql, tables, draft.transliterates)
         .entries()
         .find(([, each]) => each.name === table) ?? []
     if (task === undefined || typeof column !== 'string')
@@ -104,13 +115,15 @@ function create(answer: Fields, input: GenerationRequest): Proposal {
   }
   const pipeline = {
     name,
+    ...(input.isReport === true && typeof title === 'string' && { title: title.slice(0, 200) }),
     description: input.request.slice(0, 500),
+    ...(input.sqlTimeZone && { timeZone: input.sqlTimeZone }),
     ...(Boolean(schedule) && {
       schedule: isRecord(schedule) ? { timeZone: input.timeZone, ...schedule } : schedule,
     }),
     tasks,
   } as Pipeline
-  return { kind: 'proposed', pipeline, text: stringify(pipeline, yamlOptions), draft, notes: [] }
+  return { kind: 'proposed', pipeline, text: stringify(pipeline, yamlOptions), draft, notes }
 }
 
 function freeName(suggested: unknown, { takenNames = [] }: GenerationRequest): string {

@@ -2,7 +2,7 @@
 import { Fault, defineActor } from 'troupe'
 import type { DryRunOptions, Endpoint, Pipeline, SourceTable } from 'troupe/pipelines'
 import type { CheckReport } from '../data/check.ts'
-import type { DataScope } from '../data/scope.ts'
+import type { DataScope, ScopeTable } from '../data/scope.ts'
 
 /** The definition that a request revises. */
 export interface Base {
@@ -16,7 +16,7 @@ export interface Base {
 /** With `sources`, the agents write a whole definition. Without, they write one query. */
 export interface GenerationRequest extends DataScope {
   readonly request: string
-  readonly tables: SourceTable[]
+  readonly tables: ScopeTable[]
   readonly name: string | undefined
   readonly target: Endpoint | undefined
   readonly image: string | undefined
@@ -30,6 +30,10 @@ export interface GenerationRequest extends DataScope {
   /** Whether the request's words choose the mode, cursor and schedule. */
   readonly isFull?: boolean
   readonly timeZone?: string
+  /** The `timeZone` of the pipeline. */
+  readonly sqlTimeZone?: string | undefined
+  /** The saved definition, whose rows the targets have. */
+  readonly deployed?: Pipeline | undefined
   /** The project's pipelines. A new one must not get the name, and so the default target, of any of them. */
   readonly takenNames?: readonly string[]
   readonly base?: Base | undefined

@@ -127,12 +127,28 @@ export class Team {
   }
 
   async #run(role: Role, fields: TaskFields): Promise<Answer> {
-    const { project, source, sources, reads, explores, model, spendUsd, outputTokens } = this.#input
+    const {
+      project,
+      source,
+      sources,
+      reads,
+      explores,
+      isReport,
+      sharesNoValues,
+      model,
+      spendUsd,
+      outputTokens,
+    } = this.#input
     const task = {
       ...fields,
       id: String(++this.#count),
       model,
-      context: { project, source, ...(sources && { sources, reads, explores }) },
+      context: {
+        project,
+        source,
+        ...(sources && { sources, reads, explores, isReport }),
+        ...(sharesNoValues && { explores: false }),
+      },
       spendUsdMax: spendUsd - this.#spentUsd,
       outputTokensMax: outputTokens,
     }

@@ -3,6 +3,7 @@ import { defineCommand, param } from 'troupe'
 import { requireModel, setupFlags } from '../config.ts'
 import { openProject } from './generations.ts'
 import { renderGeneration, renderMessage } from './render.ts'
+import type { Endpoint } from 'troupe/pipelines'
 import type { TeamMessage } from '../generation/record.ts'
 import type { Context, GenerationView } from './generations.ts'
 
@@ -20,11 +21,16 @@ const requestParameters = {
   target: param.option(param.text('the file or connection to write to; default output/NAME.csv')),
   table: param.option(param.text('the table to write, if the target is a database')),
   with: param.repeated(param.text('a further file or connection of the project to read')),
+  sources: param.option(
+    param.json<Endpoint[]>(
+      'further sources with their options, such as [{"path": "pay.csv", "hide": ["salary"]}]',
+    ),
+  ),
   full: param.optional(
     param.flag("let the request choose the mode, cursor and schedule; default with '0.5'"),
   ),
   explore: param.optional(param.flag("show the model masked values of the sources; default with '0.5'")),
-  timeZone: param.option(param.text('the time zone of a new schedule; default UTC')),
+  timeZone: param.option(param.text('the time zone of a new pipeline or schedule; default UTC')),
   revise: param.option(param.text('the saved pipeline to change')),
   repair: param.option(
     param.count('with --revise, the failed run to repair', { min: 1, max: Number.MAX_SAFE_INTEGER }),
@@ -97,10 +103,10 @@ const approve = defineCommand({
   ...access,
   name: 'pipeline approve',
   summary: 'Save a generated pipeline as a version.',
-  parameters: { ...byId, name: pipelineName },
+  parameters: { ...byId, name: pipelineName, title: param.option(param.text('its title, in any script')) },
   http: { method: 'POST', path: '/generations/:id/approve' },
-  run: async ({ id, project, name }, context: Context) =>
-    (await openProject(context, project, 'pipeline approve')).approve(id, name),
+  run: async ({ id, project, name, title }, context: Context) =>
+    (await openProject(context, project, 'pipeline approve')).approve(id, name, title),
   render: ({ name, version }) => `Saved "${name}" as version ${version}.`,
 })
 

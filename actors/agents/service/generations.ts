@@ -14,6 +14,8 @@ import { generationRecord } from '../generation/record.ts'
 import { roles } from '../generation/roles.ts'
 import { generationWorkflow } from '../generation/workflow.ts'
 import {
+  asSeries,
+  checkSources,
   checkTimeZone,
   imageUrl,
   invalidInput,
@@ -22,7 +24,7 @@ import {
   targetEndpoint,
   withoutTarget,
 } from './input.ts'
-import { differenceOf, readsOf, savedBase } from './revision.ts'
+import { differenceOf, readsOf, savedBase, withHiddenColumns } from './revision.ts'
 import type { AppCommandContext } from 'troupe'
 import type { Endpoint, Environment, Saved } from 'troupe/pipelines'
 import type { AgentsConfig } from '../config.ts'
@@ -48,6 +50,7 @@ export interface StartInput {
   readonly table?: string | undefined
   readonly image?: FileContent | undefined
   readonly with?: readonly string[]
+  readonly sources?: readonly Endpoint[] | undefined
   readonly full?: boolean | undefined
   readonly explore?: boolean | undefined
   readonly timeZone?: string | undefined
@@ -98,19 +101,27 @@ export class Generations {
     const project = this.#project
     const timeZone = checkTimeZone(input.timeZone ?? 'UTC')
     const image = input.image && imageUrl(input.image)
-    const { base, isNamed = name !== undefined, ...earlier } = await this.#revised(input)
-    const sources = [...(earlier.sources ?? []), ...(await this.#sources(input, base !== undefined))]
+    const { isNamed = name !== undefined, ...earlier } = await this.#revised(input)
+    const chosen = await this.#sources(input, earlier.base !== undefined)
+    const base = earlier.base && (await withHiddenColumns(earlier.base, chosen))
+    if (chosen.some((source) => 'hide' in source || 'series' in source))
+      requireFormatLevel(node, formatLevels.pipelineReports, 'hide columns or read a series')
+    const isReport =
+      (node.behaviour.generatesReports || input.sources !== undefined) &&
+      node.formatLevel >= formatLevels.pipelineReports
+    const sources = [...(earlier.sources ?? []), ...(isReport ? chosen.map(asSeries) : chosen)]
     const isDefault =
       node.behaviour.generatesFullDefinitions && node.formatLevel >= formatLevels.agentFullDefinitions
     const isFull = base !== undefined || (input.full ?? isDefault)
     const explores = input.explore ?? earlier.explores ?? isDefault
-    const isDefinition = isFull || explores || sources.length > 1
+    const isDefinition = isFull || explores || sources.length > 1 || input.sources !== undefined
     if (isDefinition)
       requireFormatLevel(node, formatLevels.agentFullDefinitions, 'generate a whole definition')
     const revised = base && (await parsePipeline(base.text))
     const scope = {
       project,
       source: sources[0] ?? {},
+      ...(isReport && { isReport, sharesNoValues: !explores }),
       ...(isDefinition && { sources, explores, reads: revised && readsOf(revised) }),
     }
     const found = await describeScope(scope, { environment, signal })
@@ -123,6 +134,9 @@ export class Generations {
     const savedName = isDefinition && isNamed ? (revised?.name ?? name) : undefined
     const saved =
       savedName === undefined ? undefined : await new PipelineClient(node, project, savedName).find()
+    // A deployed pipeline keeps its days.
+    const existing = revised ?? saved?.pipeline
+    const sqlTimeZone = isReport && !existing && input.timeZone ? timeZone : existing?.timeZone
     const takenNames = await askCatalog(node, (ref) => ref.ask('pipelines', project))
     const { mode, rounds, spendUsd, outputTokens, adversarialCases: caseCount } = app.config
     const id = `g${randomBytes(5).toString('hex')}`
@@ -134,7 +148,15 @@ export class Generations {
       'start',
       {
         ...scope,
-        ...(isDefinition && { isFull, timeZone, takenNames, base, checkpoints: saved?.checkpoints }),
+        ...(isDefinition && {
+          isFull,
+          timeZone,
+          takenNames,
+          base,
+          checkpoints: saved?.checkpoints,
+          deployed: saved?.pipeline,
+          sqlTimeZone,
+        }),
         request,
         tables,
         name,
@@ -153,13 +175,23 @@ export class Generations {
     return id
   }
 
-  async #sources({ file, source, with: more = [] }: StartInput, isRevision: boolean): Promise<Endpoint[]> {
-    const hasNone = !file && !source && more.length === 0 && !isRevision
+  async #sources(
+    { file, source, with: more = [], sources }: StartInput,
+    isRevision: boolean,
+  ): Promise<Endpoint[]> {
+    const detailed = checkSources(sources)
+    const hasNone = !file && !source && more.length + detailed.length === 0 && !isRevision
     if (hasNone || (file && source))
       throw invalidInput('it needs exactly one source, or several under "with"')
     const names = new Set(source ? [source, ...more] : more)
-    if (names.size > sourcesMax) throw invalidInput(`it can have at most ${sourcesMax} sources`)
-    return [...(file ? [{ path: await this.upload(file) }] : []), ...Array.from(names, sourceEndpoint)]
+    if (names.size + new Set(detailed.map(({ path, connection }) => path ?? connection)).size > sourcesMax)
+      throw invalidInput(`it can have at most ${sourcesMax} sources`)
+    // The first of two equal places counts, and only these can hide columns.
+    return [
+      ...detailed,
+      ...(file ? [{ path: await this.upload(file) }] : []),
+      ...Array.from(names, sourceEndpoint),
+    ]
   }
 
   /** What a revision takes over from its draft or pipeline. Empty for a new pipeline. */
@@ -212,7 +244,7 @@ export class Generations {
   }
 
   /** Saves the pipeline without running it. After an interruption, approving again finishes the job. */
-  async approve(id: string, name?: string): Promise<{ name: string; version: number }> {
+  async approve(id: string, name?: string, title?: string): Promise<{ name: string; version: number }> {
     const { app, node, caller } = this.#context
     const { pipeline, request, isNamed, yaml, base, status, saved: previous } = await this.get(id)
     if (previous) return previous
@@ -222,7 +254,7 @@ export class Generations {
       throw invalidInput('a revision keeps the name of its pipeline')
     await this.#change(id, { from: ['ready'], set: { status: 'approving' } })
     // The draft has become ready since it was read above.
-    if (status === 'running') return this.approve(id, name)
+    if (status === 'running') return this.approve(id, name, title)
     const document = (await import('../data/yaml-document.ts')).editableDocument(yaml)
     if (isRenamed) document.set('name', name)
     // The default target is named after the pipeline, and may by now belong to another pipeline with that name.
@@ -233,7 +265,8 @@ export class Generations {
         (await this.#hasPipeline(pipeline?.name))
       )
         document.setIn(target, `output/${name}.${extension}`)
-    const definition = isRenamed ? document.toString() : yaml
+    if (title) document.set('title', title)
+    const definition = isRenamed || title ? document.toString() : yaml
     // A revision must not undo an edit that was saved after it began.
     const baseVersion = base?.version
     // A name that the model chose must not replace an existing pipeline.

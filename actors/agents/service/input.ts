@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { Fault } from 'troupe'
 import { isSameTable } from '../../pipelines/execution/stored-rows.ts'
+import { placeOf as sourcePlace } from '../data/scope.ts'
 import type { Endpoint, Environment, SourceTable } from 'troupe/pipelines'
 
 /** The size of a diagram for the agents. */
@@ -25,6 +26,27 @@ export function invalidInput(problem: string): Fault {
 /** A file has an extension, and a connection's name cannot contain a dot. */
 export function sourceEndpoint(text: string): Endpoint {
   return text.includes('.') ? { path: text } : { connection: text }
+}
+
+const isSource = (source: Endpoint | null): boolean =>
+  typeof (source?.['path'] ?? source?.connection) === 'string'
+
+/** The options of each are checked when it is read. */
+export function checkSources(sources: unknown = []): Endpoint[] {
+  if (Array.isArray(sources) && sources.every(isSource)) return (sources as Endpoint[]).map(withAllHidden)
+  throw invalidInput('"sources" must be a list of objects, each with a path or a connection')
+}
+
+/** Two files of one series are one source. */
+function withAllHidden(source: Endpoint, _: number, all: readonly Endpoint[]): Endpoint {
+  const hide = all
+    .filter((other) => sourcePlace(other) === sourcePlace(source))
+    .flatMap((other) => other['hide'] ?? [])
+  return hide.length === 0 ? source : { ...source, hide: [...new Set(hide)] }
+}
+
+export function asSeries(source: Endpoint): Endpoint {
+  return String(source['path']).includes('*') ? { ...source, series: source['series'] ?? true } : source
 }
 
 const tableOf = ({ schema, table }: Endpoint): string =>

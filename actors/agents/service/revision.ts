@@ -6,6 +6,8 @@ import {
   variablesOf,
 } from '../../pipelines/definition/variables.ts'
 import { invalidInput } from './input.ts'
+import { placeOf } from '../data/scope.ts'
+import { isDeepStrictEqual } from 'node:util'
 import type { AppCommandContext } from 'troupe'
 import type { Endpoint, Pipeline, RunView } from 'troupe/pipelines'
 import type { Base } from '../generation/record.ts'
@@ -57,4 +59,17 @@ export async function differenceOf(before: string, after: string): Promise<strin
         .map((line) => `${added ? '+' : removed ? '-' : ' '} ${line}`),
     )
     .join('\n')
+}
+
+/** Columns that the user hides in a revision stay hidden in later ones, so they go into the definition. */
+export async function withHiddenColumns(base: Base, sources: readonly Endpoint[]): Promise<Base> {
+  const document = (await import('../data/yaml-document.ts')).editableDocument(base.text)
+  let { text } = base
+  for (const [name, { read }] of Object.entries((document.toJS() as Pipeline).tasks)) {
+    const hide = read && sources.findLast((source) => placeOf(source) === placeOf(read))?.['hide']
+    if (hide === undefined || isDeepStrictEqual(hide, read?.['hide'])) continue
+    document.setIn(['tasks', name, 'read', 'hide'], hide)
+    text = document.toString({ lineWidth: 0 })
+  }
+  return { ...base, text }
 }

@@ -1,6 +1,7 @@
 // The form that requests a pipeline, and a project's recent requests.
 import { useState } from 'react'
 import {
+  Button,
   Card,
   Code,
   Field,
@@ -15,7 +16,14 @@ import {
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
-import { ExploreField, SourcePicker, startRequest, useFiles, useUpload } from '../../pipelines/web/index.ts'
+import {
+  ExploreField,
+  SourcePicker,
+  startRequest,
+  useFiles,
+  useSourceChoices,
+  useUpload,
+} from '../../pipelines/web/index.ts'
 import { WithProject } from '../../pipelines/web/project.tsx'
 import { GenerationDetails, Status } from './generation.tsx'
 import type { ProjectProps } from '../../pipelines/web/project.tsx'
@@ -53,7 +61,6 @@ async function contentOf(file: File): Promise<{ name: string; base64: string }> 
 
 type RequestFields = Record<'request' | 'target' | 'table', string> & {
   explore: boolean
-  file?: File
   image?: File
 }
 
@@ -61,19 +68,32 @@ function Requests({ project }: { project: string }) {
   const setup = useCommand<{ model: string | null; setupFlags: string }>('agents model', {})
   const requests = useCommand<Generation[]>('agents ls', { project }, { refreshMs: 3_000 })
   const [sources, setSources] = useState<string[]>([])
-  const files = useFiles(project).data?.files
+  const listed = useFiles(project)
   const { upload, progress } = useUpload(project)
-  /** Another pipeline may read a file of the same name, so that file is kept. */
-  async function store(file: File): Promise<string> {
-    const isFree = files?.every(({ path }) => path !== file.name)
-    const path = isFree ? file.name : `${Date.now()}/${file.name}`
-    await upload(file, path)
-    return path
+  const choices = useSourceChoices(project, sources)
+  const [taken, setTaken] = useState<File>()
+  const [problem, setProblem] = useState<string>()
+
+  async function store(file: File): Promise<void> {
+    setTaken(undefined)
+    await upload(file)
+    setSources((chosen) => [...new Set([...chosen, file.name])])
+    listed.refresh()
   }
-  async function start({ file, image, target, table, ...values }: RequestFields): Promise<void> {
+
+  /** Another pipeline may read a file of the same name, so the user decides about it. */
+  function receive(file: File | undefined): void {
+    setProblem(undefined)
+    if (file === undefined || listed.data?.files.every(({ path }) => path !== file.name) !== true)
+      setTaken(file)
+    else store(file).catch((error: unknown) => setProblem((error as Error).message))
+  }
+
+  async function start({ image, target, table, ...values }: RequestFields): Promise<void> {
+    if (progress || taken) throw new Error('The file is not uploaded yet.')
     await startRequest(project, {
       ...values,
-      with: file ? [...sources, await store(file)] : sources,
+      sources: await choices.sources(),
       target: target.trim() || undefined,
       table: table.trim() || undefined,
       image: image && (await contentOf(image)),
@@ -89,8 +109,16 @@ function Requests({ project }: { project: string }) {
           <Code>{`troupe serve --app agents ${setup.data.setupFlags}`}</Code>
         </Stack>
       )}
+      {listed.data?.warning && <Notice tone="warn">{listed.data.warning}</Notice>}
       <Grid>
-        <Card title="New pipeline">
+        <Card
+          title="New pipeline"
+          actions={
+            <Link page="pipelines" params={{ project, view: 'new' }}>
+              Write YAML instead
+            </Link>
+          }
+        >
           <Form submit="Generate" onSubmit={start}>
             <Field
               label="What should it produce?"
@@ -101,7 +129,20 @@ function Requests({ project }: { project: string }) {
               hint="English or Russian. Say when it should run, and whether it should keep earlier rows."
             />
             <SourcePicker project={project} chosen={sources} onChange={setSources} />
-            <Field label="Or upload a file" name="file" type="file" />
+            <Field
+              label="Or upload a file"
+              type="file"
+              onInput={({ target }) => receive((target as HTMLInputElement).files?.[0])}
+            />
+            {taken && (
+              <Notice tone="warn">
+                The project has a file {taken.name}.{' '}
+                <Button onClick={() => store(taken)}>Replace it for all pipelines</Button>{' '}
+                <Button onClick={() => setTaken(undefined)}>Keep it</Button>
+              </Notice>
+            )}
+            {problem && <Notice tone="bad">{problem}</Notice>}
+            {choices.fields}
             <Field
               label="Target"
               name="target"

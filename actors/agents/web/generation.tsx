@@ -45,9 +45,6 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                 <Status status={record.status} />
                 {record.status === 'running' && record.working && <span>Working: {record.working}</span>}
                 <span className="muted">${record.spentUsd.toFixed(4)} spent</span>
-                {record.check && !record.base && (
-                  <span className="muted">{record.check.casesPassed} adversarial inputs passed</span>
-                )}
                 {['running', 'ready'].includes(record.status) && (
                   <Button danger onClick={() => call('pipeline reject', { id, project })}>
                     {record.status === 'running' ? 'Stop' : 'Reject'}
@@ -67,11 +64,19 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                 </Notice>
               )}
               {['ready', 'approving'].includes(record.status) && (
-                <Form<{ name: string }>
+                <Form<{ name: string; title: string }>
                   inline
                   submit="Approve"
-                  onSubmit={({ name }) => call('pipeline approve', { id, project, name: name || undefined })}
+                  onSubmit={({ name, title }) =>
+                    call('pipeline approve', {
+                      id,
+                      project,
+                      title: title || undefined,
+                      name: name || undefined,
+                    })
+                  }
                 >
+                  <Field label="Title" name="title" placeholder={record.pipeline?.title ?? ''} />
                   {record.base?.version === undefined && (
                     <Field label="Pipeline name" name="name" placeholder={record.pipeline?.name ?? ''} />
                   )}
@@ -88,7 +93,12 @@ export function GenerationDetails({ id, project }: { id: string; project: string
             </Stack>
           </Card>
           {record.status === 'ready' && (
-            <RevisionCard project={project} base={{ draft: id }} explores={record.explores} />
+            <RevisionCard
+              project={project}
+              base={{ draft: id }}
+              explores={record.explores}
+              pipeline={record.pipeline}
+            />
           )}
           <Tabs
             tabs={[
@@ -127,11 +137,6 @@ function Difference({ text }: { text: string }) {
 function Result({ pipeline, check, yaml, suggestions = [] }: GenerationView) {
   return (
     <Stack>
-      {pipeline && (
-        <Card title="Tasks">
-          <Dag pipeline={pipeline} />
-        </Card>
-      )}
       {check?.output && (
         <Card title={`Sample of ${check.output.rowCount} rows`} flush>
           <RowsTable
@@ -140,9 +145,19 @@ function Result({ pipeline, check, yaml, suggestions = [] }: GenerationView) {
           />
         </Card>
       )}
-      <Card title="Definition">
-        <Code>{yaml}</Code>
-      </Card>
+      <details>
+        <summary>Tasks and definition</summary>
+        <Stack>
+          {pipeline && (
+            <Card title="Tasks">
+              <Dag pipeline={pipeline} />
+            </Card>
+          )}
+          <Card title="Definition">
+            <Code>{yaml}</Code>
+          </Card>
+        </Stack>
+      </details>
       {suggestions.length > 0 && (
         <Card title="Suggested connector settings">
           {suggestions.map((text) => (

@@ -34,6 +34,7 @@ export const sourceOptions: Options = {
     ),
     choices: ['continue', 'restart'],
   },
+  hide: onRead('list', 'columns whose values the pipeline agents never show to a model'),
   cursorInclusive: onRead('boolean', 'also read the rows with the last value again'),
 }
 
@@ -44,7 +45,11 @@ const login: Options = {
 const encoding = onRead('text', 'such as windows-1251; detected by default')
 const records = onRead('text', 'the path of the list of records, such as data.items')
 const batchRows = onRead('count', 'the number of messages or changes after which a run stops reading')
-const onlyNew = onRead('boolean', 'read only the files that earlier runs have not read')
+const severalFiles: Options = {
+  onlyNew: onRead('boolean', 'read only the files that earlier runs have not read'),
+  series: onRead('boolean', 'count a copy of a file once, and fail if a file lacks a used column'),
+  rename: onRead('map', 'the name to use for each column that some files call otherwise'),
+}
 const onGap: OptionSpec = {
   ...onRead('text', 'what to do if the broker has dropped unread messages; default fail'),
   choices: ['fail', 'warn'],
@@ -139,7 +144,7 @@ function file(name: FormatName, title: string): Connector {
     options: {
       path: required('path', 'the file; * in its name reads several'),
       mode: replace,
-      onlyNew,
+      ...severalFiles,
       ...formatOptions[name],
     },
     load: async () => (await import('./files.ts')).fileDriver(name),
@@ -268,7 +273,7 @@ const builtIn: readonly Connector[] = [
       path: required('text', 'the object key; * in its name reads several'),
       format: { type: 'text', summary: 'default: by the extension', choices: Object.keys(formatOptions) },
       mode: replace,
-      onlyNew,
+      ...severalFiles,
       ...formatOptions.csv,
       ...formatOptions.json,
       ...formatOptions.xlsx,

@@ -5,7 +5,15 @@ import { DecimalSpelling } from '../data/decimal-spelling.ts'
 import { Workspace } from '../data/workspace.ts'
 import type { Column, Table } from '../data/columns.ts'
 
+export interface LocalFile {
+  readonly name: string
+  readonly path: string
+}
+
+export type ReadFile = (file: LocalFile, workspace: Workspace) => Promise<FileTable>
+
 export interface FileTable {
+  readonly name: string
   readonly table: Table
   /** Reads the file again, with these columns as the text that it has. */
   readAsText(workspace: Workspace, names: readonly string[]): Promise<Table>

@@ -54,6 +54,10 @@ export interface ReadContext extends ConnectorContext {
   /** Set in a run. See `WriteContext`. */
   readonly loadId?: string | undefined
   readonly typing: TypingOptions
+  /** For each sink, the queries and scripts before it. Unknown in a preview. */
+  readonly transforms?: readonly (readonly unknown[])[] | undefined
+  /** Receives the names of the files whose rows were read. */
+  readonly onFiles?: ((names: readonly string[]) => void) | undefined
   /** The rows go to PostgreSQL sinks only, and through no other task. */
   readonly isPostgresCopy?: boolean | undefined
 }

@@ -11,19 +11,23 @@ import { formatOfPath, formats } from '../formats/formats.ts'
 import { publishFile } from '../storage/files.ts'
 import { combineFiles } from './combine-files.ts'
 import { newFiles } from './new-files.ts'
+import { compareFiles } from './series/copies.ts'
+import { hasPlainLayout, readJoined } from './series/joined-csv.ts'
+import { checkUsedColumns, hideRenamed, newName, withNames } from './series/file-columns.ts'
 import type { Transform } from 'node:stream'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { FormatOptions } from '../formats/format.ts'
 import type { FormatName } from '../formats/formats.ts'
 import type { S3Options } from 'troupe'
-import type { FileTable } from './combine-files.ts'
+import type { FileTable, LocalFile } from './combine-files.ts'
 import type { Driver, ReadContext, ReadResult } from './connector.ts'
 import type { Listed } from './new-files.ts'
 
 interface FileOptions extends FormatOptions {
   readonly path: string
   readonly format?: FormatName
+  readonly hide?: readonly string[]
   readonly onlyNew?: boolean
 }
 
@@ -31,15 +35,7 @@ export function fileDriver(format: FormatName): Driver<FileOptions> {
   return {
     async read(options, context) {
       const folder = dirname(options.path)
-      const pattern = basename(options.path)
-      const names =
-        pattern.includes('*') && existsSync(folder)
-          ? (await readdir(folder)).filter((name) => matchesGlob(name, pattern))
-          : [pattern]
-      const listed = names.flatMap((name) => {
-        const stats = statSync(join(folder, name), { throwIfNoEntry: false })
-        return stats?.isFile() === true ? [{ name, version: `${stats.size} ${stats.mtimeMs}` }] : []
-      })
+      const listed = await listFiles(options.path)
       return readListed(
         listed,
         (name) => Promise.resolve(join(folder, name)),
@@ -51,6 +47,32 @@ export function fileDriver(format: FormatName): Driver<FileOptions> {
       await publishFile(await encode(workspace, table, { ...options, format }), options.path)
     },
   }
+}
+
+async function listFiles(path: string): Promise<Listed[]> {
+  const folder = dirname(path)
+  const pattern = basename(path)
+  const names =
+    pattern.includes('*') && existsSync(folder)
+      ? (await readdir(folder)).filter((name) => matchesGlob(name, pattern))
+      : [pattern]
+  return names.flatMap((name) => {
+    const stats = statSync(join(folder, name), { throwIfNoEntry: false })
+    return stats?.isFile() === true ? [{ name, version: `${stats.size} ${stats.mtimeMs}`, stats }] : []
+  })
+}
+
+/** The sheets of a workbook, or of the last one that a pattern matches. */
+export async function sheetsAt(path: string, workspace: Workspace): Promise<string[]> {
+  const last = (await listFiles(path)).at(-1)
+  if (last === undefined) throw fileMissing(path)
+  return (await import('../formats/xlsx.ts')).sheetNames(workspace, join(dirname(path), last.name))
+}
+
+function fileMissing(path: string): Fault {
+  return new Fault('file-missing', `There is no file ${path}`, {
+    hint: 'Check the path. On disk, * matches only in the name of the file, not of a folder.',
+  })
 }
 
 export const s3: Driver<FileOptions & S3Options> = {
@@ -105,36 +127,52 @@ async function readFiles(
   names: readonly string[],
   open: (name: string) => Promise<string>,
   options: FileOptions,
-  { workspace, limit, typing }: ReadContext,
+  context: ReadContext,
 ): Promise<ReadResult> {
-  const format = await formats[formatOf(options)]()
-  const files: FileTable[] = []
-  for (const name of names.toSorted()) {
-    const stored = await open(name)
-    const previous = files.at(-1)?.table.columns ?? typing.previous
+  const { workspace, limit, typing } = context
+  const formatName = formatOf(options)
+  const format = await formats[formatName]()
+  if (names.length === 0) throw fileMissing(options.path)
+  let { previous } = typing
+
+  async function read({ name, path }: LocalFile, target: Workspace): Promise<FileTable> {
     const settings = { ...options, ...typing, previous, limit }
     try {
-      const file = await gunzip(workspace, name, stored)
-      files.push({
-        table: await format.read(workspace, file, settings),
-        readAsText(scratch, columns) {
-          const types = { ...settings.types, ...Object.fromEntries(columns.map((each) => [each, 'VARCHAR'])) }
-          return format.read(scratch, file, { ...settings, types })
+      const file = await gunzip(target, name, path)
+      const table = await format.read(target, file, settings)
+      previous = table.columns
+      return {
+        name,
+        table: await withNames(target, table, options.rename),
+        async readAsText(scratch, columns) {
+          const types = { ...settings.types }
+          for (const column of table.columns)
+            if (columns.includes(newName(column.name, options.rename))) types[column.name] = 'VARCHAR'
+          return withNames(scratch, await format.read(scratch, file, { ...settings, types }), options.rename)
         },
-      })
+      }
     } catch (error) {
       throw Fault.is(error)
         ? Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}` })
         : error
     }
   }
-  const [first] = files
-  if (first === undefined) {
-    throw new Fault('file-missing', `There is no file ${options.path}`, {
-      hint: 'Check the path. On disk, * matches only in the name of the file, not of a folder.',
-    })
-  }
-  return { table: files.length === 1 ? first.table : await combineFiles(workspace, files) }
+
+  const files: LocalFile[] = []
+  for (const name of names.toSorted()) files.push({ name, path: await open(name) })
+  const isSeries = options.series === true
+  const isText = /^(csv|jsonl)$/.test(formatName) && !/\.gz$/i.test(options.path)
+  const { counted, position } = await compareFiles(files, { isSeries, isText, read }, context)
+  const tables: FileTable[] = []
+  if (isSeries && isText && formatName === 'csv' && hasPlainLayout(options))
+    tables.push(...(await readJoined(counted, read, workspace)))
+  else for (const file of counted) tables.push(await read(file, workspace))
+  checkUsedColumns(tables, isSeries, context)
+  context.onFiles?.(counted.map(({ name }) => name))
+  const [first, second] = tables
+  const all = first && !second ? first.table : await combineFiles(workspace, tables)
+  const hidden = options.hide?.map((name) => newName(name, options.rename)) ?? []
+  return { table: hideRenamed(all, tables, hidden), position }
 }
 
 async function gunzip(workspace: Workspace, name: string, file: string): Promise<string> {

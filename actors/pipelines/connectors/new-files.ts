@@ -10,6 +10,8 @@ export interface Listed {
   readonly name: string
   /** Changes with the content. */
   readonly version: string
+  /** Of a file on disk, whose version consists of these. */
+  readonly stats?: { readonly size: number; readonly mtimeMs: number }
 }
 
 const short = (text: string): string => hash('sha256', text, 'base64url').slice(0, 12)
@@ -25,12 +27,28 @@ export function newFiles(
     })
   }
   const known = (position ?? {}) as Readonly<Record<string, string>>
-  const entries = listed.map(({ name, version }) => ({ name, id: short(name), version: short(version) }))
-  const unread = entries.filter(({ id, version }) => known[id] !== version)
+  const entries = listed.map(({ name, version, stats }) => ({
+    name,
+    stats,
+    id: short(name),
+    version: short(version),
+  }))
+  const unread = entries.filter(
+    ({ id, version, stats }) => known[id] !== version && !isRestored(stats, known[id]),
+  )
   for (const { name, id } of unread)
     if (known[id] !== undefined) workspace.warn(`${name} has changed, so all of its rows are read again`)
   return {
     names: unread.map(({ name }) => name),
     position: Object.fromEntries(entries.map(({ id, version }) => [id, version])),
   }
+}
+
+/** A restore can set the time of a file only to about a microsecond, and the position has a hash of the exact one. */
+function isRestored(stats: Listed['stats'], known: string | undefined): boolean {
+  if (stats === undefined || known === undefined) return false
+  const stepMs = 2 ** -13
+  for (let errorMs = -32 * stepMs; errorMs <= 32 * stepMs; errorMs += stepMs)
+    if (short(`${stats.size} ${stats.mtimeMs + errorMs}`) === known) return true
+  return false
 }

@@ -34,6 +34,7 @@ function storedAs({ existing }: ColumnTarget, name: string): StoredColumn | unde
 
 /** Returns the rows to write, which have other types than the given ones where a column needs that. */
 export async function prepareColumns(workspace: Workspace, load: Load, target: ColumnTarget): Promise<Table> {
+  workspace.isTargetNew = target.existing.length === 0
   const columns = load.rows.columns.filter(({ name }) => !load.key.includes(name))
   const mayBeUntyped = ({ name, inferred }: Column): boolean =>
     inferred === undefined && storedAs(target, name)?.comment !== ''

@@ -4,6 +4,7 @@ import { familyOf, fitsNumber, quoteName, scaleOf } from './columns.ts'
 import { DecimalSpelling } from './decimal-spelling.ts'
 import { notations } from './notations.ts'
 import { nullWords } from '../../shared/text/notations.ts'
+import { conventionAnswers } from './question.ts'
 import type { NumberRange, TypeFamily } from './columns.ts'
 import type { Notation } from './notations.ts'
 
@@ -266,6 +267,7 @@ export class ColumnProfile {
       `Column ${column} is ambiguous: "${this.#example}" could have ${problem}`,
       {
         hint,
+        details: { answers: conventionAnswers[kind] },
       },
     )
   }

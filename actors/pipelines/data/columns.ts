@@ -5,6 +5,8 @@ import { Fault } from 'troupe'
 export interface Column {
   readonly name: string
   readonly type: string
+  /** Its source lists it under `hide`. */
+  readonly isHidden?: boolean
   /** The declaration in a PostgreSQL source, as long as the values are unchanged. */
   readonly postgresType?: string
   readonly postgresEnum?: PostgresEnum

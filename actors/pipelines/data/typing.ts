@@ -25,6 +25,8 @@ import type { Workspace } from './workspace.ts'
 export interface TypingOptions extends Conventions {
   /** Types by column name, or `*` for all other columns. Rows that do not fit are rejected. */
   readonly types?: Readonly<Record<string, string>> | undefined
+  /** Columns that get another name after they are read. `types` may use either name. */
+  readonly rename?: Readonly<Record<string, string>>
   /** Decides columns with only values such as `1.234`, or false to refuse them. Default: the point. */
   readonly usualDecimal?: string | false | undefined
   /** The columns of the previous run, which give types to columns without values. */
@@ -68,6 +70,11 @@ export async function typeColumns(
 ): Promise<Table> {
   const types = new Map(Object.entries(options.types ?? {}))
   const columns = plans.map(({ name }) => ({ name, type: 'VARCHAR' }))
+  for (const [name, renamed] of Object.entries(options.rename ?? {})) {
+    const type = types.get(renamed)
+    if (type === undefined || !plans.some((plan) => plan.name === name)) continue
+    types.set(name, types.get(name) ?? type).delete(renamed)
+  }
   for (const name of types.keys()) if (name !== '*') requireColumn(columns, name)
   const asKnown = (plan: ColumnPlan): ColumnPlan =>
     plan.families?.includes('time') && !types.has(plan.name) && options.textColumns?.includes(plan.name)

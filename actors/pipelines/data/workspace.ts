@@ -31,6 +31,10 @@ export class Workspace implements AsyncDisposable {
   readonly log: (message: string) => void
   /** What the user must know about a result: assumptions, and rows that were left out. */
   readonly warnings: string[] = []
+  /** The warnings that suggest a wrong result. */
+  readonly alerts: string[] = []
+  /** Set by a sink that has not found its table. */
+  isTargetNew = false
   readonly #options: WorkspaceOptions
   #folder: string | undefined
   #files = 0
@@ -47,7 +51,19 @@ export class Workspace implements AsyncDisposable {
   /** Logs the message, and adds it to the warnings of the run. */
   warn(message: string): void {
     this.log(message)
-    if (this.warnings.length < taskWarningsMax) this.warnings.push(message.slice(0, 500))
+    if (this.warnings.length < taskWarningsMax && !this.warnings.includes(message))
+      this.warnings.push(message.slice(0, 500))
+  }
+
+  /** Warns, and alerts the pipeline's recipients. The message must quote no data. */
+  alert(message: string): void {
+    this.warn(message)
+    if (this.alerts.length < taskWarningsMax) this.alerts.push(message.slice(0, 500))
+  }
+
+  /** The zone in which SQL takes the date of an instant, and prints it. Call it before `confine`. */
+  async useTimeZone(timeZone: string | undefined): Promise<void> {
+    if (timeZone !== undefined) await this.query(`SET TimeZone = ${quoteText(timeZone)}`)
   }
 
   get folder(): string {

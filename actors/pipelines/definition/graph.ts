@@ -68,6 +68,8 @@ export interface Consumers {
   readonly transforms: readonly (readonly unknown[])[]
   /** There are sinks, and no other task receives the rows. */
   readonly isDirect: boolean
+  /** All files that the pipeline names. */
+  readonly paths?: readonly string[]
 }
 
 export function consumersOf(pipeline: Pipeline, name: string): Consumers {
@@ -82,5 +84,8 @@ export function consumersOf(pipeline: Pipeline, name: string): Consumers {
         ([, task]): unknown => task.sql ?? task.javascript ?? task.python ?? task.redact ?? [],
       ),
     )
-  return { sinks, transforms, isDirect: sinks.length > 0 && sinks.length === reached.size }
+  const paths = Object.values(pipeline.tasks)
+    .flatMap(({ read, write }) => (read ?? write)?.['path'] ?? [])
+    .map(String)
+  return { sinks, transforms, paths, isDirect: sinks.length > 0 && sinks.length === reached.size }
 }

@@ -2,7 +2,7 @@
 import { Fault, nextCronTime } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { dependenciesOf, taskOrder } from './graph.ts'
-import { formatIssue, kindOf, namePattern, pipelineTasksMax, taskKinds } from './pipeline.ts'
+import { formatIssue, kindOf, namePattern, pipelineTasksMax, scheduleZoneOf, taskKinds } from './pipeline.ts'
 import type { Issue, Pipeline, TaskSpec } from './pipeline.ts'
 
 /** Characters in a pipeline definition. */
@@ -129,6 +129,9 @@ function* structureIssues(pipeline: Pipeline): Generator<Issue> {
     for (const problem of taskProblems(task, names)) yield error(`tasks.${name}`, problem)
   }
   yield* issuesThrown('tasks', () => taskOrder(pipeline))
+  const { timeZone } = pipeline
+  if (timeZone !== undefined)
+    yield* issuesThrown('timeZone', () => new Intl.DateTimeFormat('en', { timeZone }))
   yield* issuesThrown('schedule', () => nextScheduled(pipeline, 0))
 }
 
@@ -146,6 +149,7 @@ function* taskProblems(task: TaskSpec, names: readonly string[]): Generator<stri
 }
 
 /** The next time of the pipeline's schedule, if it has one. */
-export function nextScheduled({ schedule }: Pipeline, afterMs: number): number | undefined {
-  return schedule && nextCronTime({ pattern: schedule.cron, timeZone: schedule.timeZone ?? 'UTC' }, afterMs)
+export function nextScheduled(pipeline: Pipeline, afterMs: number): number | undefined {
+  const { schedule } = pipeline
+  return schedule && nextCronTime({ pattern: schedule.cron, timeZone: scheduleZoneOf(pipeline) }, afterMs)
 }

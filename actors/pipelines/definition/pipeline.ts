@@ -97,7 +97,11 @@ export interface Pipeline {
   /** The version of this format. */
   readonly format?: 1
   readonly name: string
+  /** Shown instead of the name, in any script. */
+  readonly title?: string
   readonly description?: string
+  /** For the dates of its SQL, the times in its exports, and its schedule. Default UTC. */
+  readonly timeZone?: string
   readonly schedule?: {
     readonly cron: string
     readonly timeZone?: string
@@ -124,6 +128,10 @@ export interface Issue {
 /** Types a pipeline that is written in TypeScript. Export the result as the default. */
 export function definePipeline(pipeline: Pipeline): Pipeline {
   return pipeline
+}
+
+export function scheduleZoneOf({ schedule, timeZone }: Pipeline): string {
+  return schedule?.timeZone ?? timeZone ?? 'UTC'
 }
 
 export function kindOf(task: TaskSpec): TaskKind {

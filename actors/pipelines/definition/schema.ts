@@ -81,11 +81,13 @@ const pipeline = S.Struct({
   $schema: S.optionalKey(S.String),
   format: S.optionalKey(S.Literal(1)),
   name: S.String,
+  title: optional(S.String.check(S.isMaxLength(200)), 'Shown instead of the name, in any script'),
+  timeZone: optional(S.String, 'For SQL, exports and the schedule, such as Europe/Berlin; default UTC'),
   ...common,
   schedule: S.optionalKey(
     S.Struct({
       cron: S.String,
-      timeZone: optional(S.String, 'Such as Europe/Berlin; default UTC'),
+      timeZone: optional(S.String, "Such as Europe/Berlin; default the pipeline's"),
       catchUp: optional(S.Literals(['once', 'each', 'skip']), 'What to do about missed times; default once'),
     }),
   ),

@@ -11,7 +11,7 @@ const sqlToken =
 
 /** By full name, such as `run.date`. `logicalMs` is the scheduled time of the run, or its start. */
 export function variablesOf(pipeline: Pipeline, params: Params, run: number, logicalMs: number): Params {
-  const timeZone = pipeline.schedule?.timeZone
+  const timeZone = pipeline.schedule?.timeZone ?? pipeline.timeZone
   const time = new Date(logicalMs).toISOString()
   return {
     ...prefixed('params', params),

@@ -18,6 +18,9 @@ import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 /** Time for one attempt of a pipeline task. */
 const taskTimeoutMsDefault = 3_600_000
 
+/** Files that the status of a pipeline task lists. */
+const taskFilesMax = 1_000
+
 export function timeoutOf(pipeline: Pipeline, task: TaskSpec): number {
   return task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0)
 }
@@ -39,6 +42,7 @@ export interface TaskJob {
   readonly consumers?: Consumers | undefined
   readonly sourceCursor?: string | undefined
   readonly timeoutMs: number
+  readonly timeZone?: string | undefined
 }
 
 export interface Outcome {
@@ -48,6 +52,10 @@ export interface Outcome {
   transferred?: number | undefined
   checkpoint?: Checkpoint | undefined
   warnings?: readonly string[] | undefined
+  alerts?: readonly string[]
+  /** The last of the files that a source has read. */
+  files?: readonly string[]
+  isTargetNew?: boolean
   fault?: FaultRecord | undefined
 }
 
@@ -96,6 +104,7 @@ export async function runAttempt(
       store,
       inputs,
       loadId,
+      onFiles: (names) => void (outcome.files = names.slice(-taskFilesMax)),
       onWritten: (rows) => void (outcome.transferred = (outcome.transferred ?? 0) + rows),
     })
     const rejected = await workspace.rejectedRows()
@@ -108,6 +117,8 @@ export async function runAttempt(
     outcome.output = await keep(result.table)
     outcome.checkpoint = result.checkpoint
     if (workspace.warnings.length > 0) outcome.warnings = workspace.warnings
+    if (workspace.alerts.length > 0) outcome.alerts = workspace.alerts
+    if (workspace.isTargetNew) outcome.isTargetNew = true
   } catch (error) {
     outcome.fault = Fault.wrap(
       signal.aborted ? signal.reason : error,

@@ -117,6 +117,7 @@ export function evaluate(
           workspace,
           inputs,
           checkpoint,
+          timeZone: pipeline.timeZone,
           consumers: review && task.read && consumersOf(pipeline, name),
           formerCheckpoints: review && formerCheckpoints(options.checkpoints ?? {}, pipeline, name),
           taskId: 'troupe_preview',

@@ -22,6 +22,7 @@ export interface PipelinesConfig {
   readonly files?: string | undefined
   /** A folder, or `s3:NAME` for a connection of the system project. */
   readonly artifacts?: string | undefined
+  readonly backup?: boolean | undefined
   readonly artifactRuns: number
   readonly alerts?: readonly unknown[] | undefined
   /** The inspector's address, for the links in alerts. */

@@ -9,6 +9,7 @@ import { exposeInputs, parseQuery } from '../transforms/sql.ts'
 import { connectorOfPath, resolveEndpoint, withDriver } from './endpoint.ts'
 import { localEnvironment } from './environment.ts'
 import { readSource } from './read-source.ts'
+import type { FaultRecord } from 'troupe'
 import type { TableSchema } from '../connectors/connector.ts'
 import type { Column, Row, Table } from '../data/columns.ts'
 import type { Endpoint } from '../definition/pipeline.ts'
@@ -37,6 +38,8 @@ export interface Preview {
 export interface SourceTable extends TableSchema {
   /** The `read` of a task for this table. */
   readonly read: Endpoint
+  /** Why a sheet cannot be read. It then has no columns. */
+  readonly fault?: FaultRecord
 }
 
 /** Waits for the action to release its connections and files, also after the timeout. */
@@ -95,12 +98,14 @@ export function previewSource(
   })
 }
 
-/** The tables of a database with their keys. Any other source is one table. */
+/** The tables of a database with their keys or, with `sheet: '*'`, the visible sheets. Any other source is one table. */
 export async function describeSource(source: Endpoint, options: InspectOptions = {}): Promise<SourceTable[]> {
   const { environment = localEnvironment() } = options
   const saved =
     source.connection === undefined ? undefined : await environment.connection(source.connection, undefined)
   const connector = getConnector(source.connector ?? saved?.connector ?? connectorOfPath(source['path']))
+  if (connector.name === 'xlsx' && source['sheet'] === '*')
+    return describeSheets(source, { ...options, environment })
   if ((await connector.load()).tables === undefined) {
     const { columns } = await previewSource(source, { ...options, limit: 0 })
     const stem = typeof source['path'] === 'string' ? basename(source['path']).replace(/\..*/, '') : ''
@@ -121,6 +126,28 @@ export async function describeSource(source: Endpoint, options: InspectOptions =
     const place = schema === undefined ? { table: name } : { schema, table: name.slice(schema.length + 1) }
     return { ...table, read: { ...source, ...place } }
   })
+}
+
+async function describeSheets(
+  source: Endpoint,
+  options: InspectOptions & { environment: Environment },
+): Promise<SourceTable[]> {
+  const { sheetsAt } = await import('../connectors/files.ts')
+  const path = String((await resolveEndpoint(source, 'read', options)).options['path'])
+  const names = await inWorkspace(options, (workspace) => sheetsAt(path, workspace))
+  const { sheet: _, ...workbook } = source
+  const tables: SourceTable[] = []
+  for (const name of names) {
+    // The only sheet of a daily file is often named after its day.
+    const read = names.length === 1 ? workbook : { ...workbook, sheet: name }
+    try {
+      for (const table of await describeSource(read, options)) tables.push({ ...table, name })
+    } catch (error) {
+      if (!Fault.is(error)) throw error
+      tables.push({ name, read, columns: [], primaryKey: [], foreignKeys: [], fault: error.toJSON() })
+    }
+  }
+  return tables
 }
 
 /**

@@ -18,15 +18,18 @@ import { isIncremental, resolveEndpoint, withDriver } from './endpoint.ts'
 import { readSource } from './read-source.ts'
 import { originOf } from './source-edit.ts'
 import { childRowWarnings, needsOfSinks } from './targets.ts'
+import { unreadFilesWarning } from '../connectors/series/unread-files.ts'
+import { inTimeZone } from '../formats/local-times.ts'
 import type { Consumers } from '../definition/graph.ts'
-import type { WriteContext } from '../connectors/connector.ts'
+import type { ReadContext, WriteContext } from '../connectors/connector.ts'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Endpoint, Params, TaskSpec } from '../definition/pipeline.ts'
 import type { EndpointScope, Resolved } from './endpoint.ts'
 import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 
-export interface TaskContext extends WriteContext, EndpointScope {
+export interface TaskContext extends WriteContext, EndpointScope, Pick<ReadContext, 'onFiles'> {
+  readonly timeZone?: string | undefined
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */
   readonly mode: 'run' | 'dry-run' | 'validate'
   readonly inputs: ReadonlyMap<string, Table>
@@ -69,13 +72,16 @@ export async function performTask(
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,
       drift: task.drift,
+      transforms: context.consumers?.transforms,
       scope: scopeOf(stable),
       origin: source.options['cursor'] === undefined ? undefined : originOf(task.read, stable, params),
       ...needs,
     })
+    alertOfUnreadFiles(task.read, source, context)
     // A message cannot be corrected in its broker, so a bad one would block all later ones.
     return { ...result, toleratesRejected: source.connector.isBroker === true }
   }
+  if ((task.sql ?? task.check) !== undefined) await workspace.useTimeZone(context.timeZone)
   if (task.sql !== undefined) return { table: await query(task.sql, context) }
   if (task.waitMs !== undefined || input === undefined) {
     if (mode === 'run' && task.waitMs !== 0)
@@ -123,10 +129,29 @@ export async function performTask(
         (each) => (options[each] ?? []) as string | string[],
       ))
         requireColumn(rows.columns, name)
-    if (mode === 'run')
-      await withDriver(sink, workspace.signal, (driver) => driver.write?.(options, rows, context))
+    if (mode !== 'run') return { table: input }
+    const exported = await inTimeZone(workspace, rows, sink.connector.name, context.timeZone)
+    await withDriver(sink, workspace.signal, (driver) => driver.write?.(options, exported, context))
   }
   return { table: input }
+}
+
+function alertOfUnreadFiles(
+  read: Endpoint,
+  { connector, options }: Resolved,
+  { consumers, workspace }: TaskContext,
+): void {
+  // A path with variables chooses its file on purpose.
+  if (
+    connector.isLocal !== true ||
+    connector.options['series'] === undefined ||
+    String(read['path']).includes('${')
+  )
+    return
+  const warning =
+    consumers?.paths &&
+    unreadFilesWarning(String(options['path']), options['series'] === true, consumers.paths)
+  if (warning !== undefined) workspace.alert(warning)
 }
 
 /** The variables of a run and the location of the pipeline's folder do not make a source or sink another one. */

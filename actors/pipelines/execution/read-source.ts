@@ -11,6 +11,7 @@ import { afterEdit, afterRename, editedScope, restartsForTargets } from './sourc
 import { targetChange } from './targets.ts'
 import { hasOptionalFields, withKnownColumns } from './stored-schema.ts'
 import { untypedNames } from '../connectors/untyped-columns.ts'
+import { newName } from '../connectors/series/file-columns.ts'
 import type { ConnectorContext, ReadContext, ReadResult } from '../connectors/connector.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -20,7 +21,8 @@ import type { CursorOptions, Fetched } from './cursor.ts'
 import type { Resolved } from './endpoint.ts'
 import type { SinkNeeds } from './targets.ts'
 
-export interface SourceRequest extends ConnectorContext, Partial<SinkNeeds> {
+export interface SourceRequest
+  extends ConnectorContext, Partial<SinkNeeds>, Pick<ReadContext, 'transforms' | 'onFiles'> {
   readonly checkpoint?: Checkpoint | undefined
   readonly formerCheckpoints?: Checkpoints | undefined
   /** Identifies the selected data. Default: by the resolved options. */
@@ -112,14 +114,30 @@ export async function readSource(
     columns.filter((column) => !isTyped(column)),
   )
   if (cursorOptions === undefined)
-    return { table: { ...current, columns }, checkpoint: { ...next, columns, untyped } }
+    return {
+      table: { ...current, columns: withHidden(columns, resolved) },
+      checkpoint: { ...next, columns, untyped },
+    }
   const { table, state } = await applyCursor(
     { ...fetched, table: current },
     cursorOptions,
     last,
     cursorContext,
   )
-  return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns, untyped } }
+  return {
+    table: { ...table, columns: withHidden(columns, resolved) },
+    checkpoint: { ...next, ...state, columns, untyped },
+  }
+}
+
+function withHidden(columns: readonly Column[], { options }: Resolved): Column[] {
+  const rename = options['rename'] as Record<string, string> | undefined
+  const hidden = new Set(
+    ((options['hide'] ?? []) as string[]).map((name) => newName(name, rename).toLowerCase()),
+  )
+  return Array.from(columns, (column) =>
+    hidden.has(column.name.toLowerCase()) ? { ...column, isHidden: true } : column,
+  )
 }
 
 /** What a source of records remembers if its rows join those of earlier runs. */

@@ -188,8 +188,12 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
 async function mayHaveFooter(file: string): Promise<boolean> {
   await using handle = await open(file)
   const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
-  const lines = buffer.toString().split(/[\r\n]/)
-  return lines
+  return mayEndInFooter(buffer.toString())
+}
+
+export function mayEndInFooter(tail: string): boolean {
+  return tail
+    .split(/[\r\n]/)
     .map((line) => line.split(/[,;\t|"]/))
     .filter((cells) => cells.some(isFilled))
     .slice(-totalRowsFromEndMax)

@@ -14,6 +14,8 @@ export interface FormatOptions extends TypingOptions {
   readonly header?: boolean
   readonly skipRows?: number
   readonly footerRows?: number
+  /** The file is one of many, of which only some may have the footer. */
+  readonly series?: boolean
   readonly sheet?: string
   readonly records?: string
   readonly escapeFormulas?: boolean

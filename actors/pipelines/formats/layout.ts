@@ -13,6 +13,7 @@ import {
   repeatsHeader,
   totalLabel,
 } from '../../shared/text/layout.ts'
+import { footerAnswers } from '../data/question.ts'
 import type { TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { FormatOptions } from './format.ts'
@@ -204,19 +205,51 @@ export async function* bodyRows<T extends { cells: TextRow }>(
   }
   if (nulls.length > 0)
     workspace.warn(`The table has one column; ${nulls.length} empty rows at its end are skipped`)
+  if (total !== undefined && options.series === true && options.footerRows)
+    throw new Fault(
+      'value-ambiguous',
+      `A row above the footer starts with "${total.label}" and may be a total`,
+      {
+        hint: 'Raise footerRows, or remove the row.',
+      },
+    )
   if (options.footerRows === undefined && total !== undefined) {
     throw new Fault('value-ambiguous', `A row at the end starts with "${total.label}" and may be a total`, {
       hint: `Set footerRows (--footer-rows) to ${count - total.count + noteCount} to skip it, or to 0 to keep it.`,
+      details: { answers: footerAnswers(count - total.count + noteCount) },
     })
   }
+  if (options.series === true && noteCount === 0)
+    yield* recordsInFooter(
+      workspace,
+      held.map(({ row }) => row),
+      layout,
+    )
   if (noteCount === 0) return
   const note = held[0]?.row.cells[0]?.slice(0, 60)
   if (!isFooter) {
     throw new Fault('value-ambiguous', `A row at the end starts with "${note}" and may be a footer`, {
       hint: `Set footerRows (--footer-rows) to ${noteCount} to skip it, or to 0 to keep it.`,
+      details: { answers: footerAnswers(noteCount) },
     })
   }
   workspace.warn(`The footer that starts with "${note}" is skipped; set footerRows to 0 if it is data`)
+}
+
+/** A file of a series may come without its usual footer. Its last rows are then records. */
+function* recordsInFooter<T extends { cells: TextRow }>(
+  workspace: Workspace,
+  footer: readonly T[],
+  { names }: Layout,
+): Generator<T> {
+  for (const row of footer) {
+    const { cells } = row
+    if (totalLabel(cells) !== undefined || isNoteRow(cells, names.length)) return
+    if (!isFilled(cells[0]) || hasOnlyFirstCell(cells))
+      return workspace.warn('A last row without the label of a total is skipped as the footer')
+    workspace.warn('A file does not end in a total or a note, so its last row is read as data')
+    yield row
+  }
 }
 
 /** Removes the columns that have neither a name nor values, and renumbers the others. */

@@ -36,6 +36,7 @@ export async function prepareWorkbook(
       )
     },
   })
+  matchPartNames(parts)
   const workbook = new TextDecoder().decode(parts['xl/workbook.xml'])
   const applyFormats = formatApplier(new TextDecoder().decode(parts['xl/styles.xml']), workbook)
   let uncalculated = 0
@@ -62,4 +63,21 @@ function countUncalculated(xml: string): number {
     .matchAll(uncalculatedFormula)
     .filter(({ index }) => !xml.slice(xml.lastIndexOf('<c ', index), index).includes('t="str"'))
     .reduce((count) => count + 1, 0)
+}
+
+/** The names of a workbook's parts ignore case, but the parser looks for the spelling by which they are referred to. */
+function matchPartNames(parts: Record<string, Uint8Array>): void {
+  function spellAs(wanted: string): void {
+    const [name, part] =
+      Object.entries(parts).find(([each]) => each.toLowerCase() === wanted.toLowerCase()) ?? []
+    if (name === undefined || part === undefined) return
+    Reflect.deleteProperty(parts, name)
+    parts[wanted] = part
+  }
+  const relations = 'xl/_rels/workbook.xml.rels'
+  for (const name of [relations, 'xl/workbook.xml', 'xl/styles.xml', 'xl/sharedStrings.xml']) spellAs(name)
+  for (const tag of tagsOf(new TextDecoder().decode(parts[relations]), 'Relationship')) {
+    const target = attributeOf(tag, 'Target') ?? ''
+    spellAs(target.startsWith('/') ? target.slice(1) : `xl/${target}`)
+  }
 }

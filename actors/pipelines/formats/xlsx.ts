@@ -84,17 +84,29 @@ export const xlsx: Format = {
   },
 }
 
-/** The named sheet, or the first visible one that has a table. */
-async function readSheet(
+interface Sheet {
+  readonly sheet: string
+  readonly data: SheetCell[][]
+}
+
+/** The visible sheets that have any cell. */
+export async function sheetNames(workspace: Workspace, file: string): Promise<string[]> {
+  const { visible } = await readWorkbook(workspace, file)
+  return visible.filter(({ data }) => data.length > 0).map(({ sheet }) => sheet)
+}
+
+async function readWorkbook(
   workspace: Workspace,
   file: string,
-  name: string | undefined,
-): Promise<SheetCell[][]> {
+): Promise<{ sheets: Sheet[]; visible: Sheet[] }> {
   await checkDocumentSize(file)
   const library = await loadLibrary('read-excel-file', () => import('read-excel-file/node'))
   const { sheets, hidden } = await prepareWorkbook(workspace, file)
     .then(async (prepared) => ({
-      sheets: await library.default(prepared.bytes, { trim: false, parseNumber: (digits) => ({ digits }) }),
+      sheets: (await library.default(prepared.bytes, {
+        trim: false,
+        parseNumber: (digits) => ({ digits }),
+      })) as unknown as Sheet[],
       hidden: prepared.hidden,
     }))
     .catch((error: unknown) => {
@@ -103,8 +115,17 @@ async function readSheet(
         hint: 'Save it as an Excel workbook (.xlsx) without a password.',
       })
     })
+  return { sheets, visible: sheets.filter(({ sheet }) => !hidden.includes(sheet)) }
+}
+
+/** The named sheet, or the first visible one that has a table. */
+async function readSheet(
+  workspace: Workspace,
+  file: string,
+  name: string | undefined,
+): Promise<SheetCell[][]> {
+  const { sheets, visible } = await readWorkbook(workspace, file)
   const names = sheets.map(({ sheet }) => `"${sheet}"`).join(', ')
-  const visible = sheets.filter(({ sheet }) => !hidden.includes(sheet))
   const chosen =
     name === undefined
       ? (visible.find(({ data }) => data.length > 1 && (data[0]?.length ?? 0) > 1) ?? visible[0] ?? sheets[0])
@@ -115,7 +136,7 @@ async function readSheet(
     })
   }
   if (name === undefined && sheets.length > 1) workspace.warn(`Reading sheet "${chosen.sheet}" of ${names}`)
-  return chosen.data as unknown as SheetCell[][]
+  return chosen.data
 }
 
 function isNumber(value: SheetCell | undefined): boolean {

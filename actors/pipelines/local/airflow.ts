@@ -4,6 +4,7 @@ import { Fault } from 'troupe'
 import { listConnectors } from '../connectors/catalog.ts'
 import { dependenciesOf, taskOrder } from '../definition/graph.ts'
 import { commitTask } from './external-task.ts'
+import { scheduleZoneOf } from '../definition/pipeline.ts'
 import type { Pipeline, TaskSpec } from '../definition/pipeline.ts'
 
 /** JSON strings, numbers and their lists are also Python. */
@@ -59,7 +60,7 @@ with DAG(
     dag_id=${literal(name)},
     description=${literal(description)},
     schedule=${literal(schedule?.cron)},
-    start_date=pendulum.parse("${today}", tz=${literal(schedule?.timeZone ?? 'UTC')}).subtract(days=1),
+    start_date=pendulum.parse("${today}", tz=${literal(scheduleZoneOf(pipeline))}).subtract(days=1),
     catchup=${literal(schedule?.catchUp === 'each')},
     max_active_runs=1,
     max_active_tasks=${parallelism},

@@ -85,6 +85,7 @@ export async function runExternalTask(
       consumers: task.read && consumersOf(pipeline, name),
       sourceCursor: task.write && cursorOf(pipeline, name),
       timeoutMs: timeoutOf(pipeline, task),
+      timeZone: pipeline.timeZone,
     }
   }
 

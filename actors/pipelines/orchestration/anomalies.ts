@@ -30,6 +30,27 @@ export function findAnomalies(run: RunSummary, history: readonly RunSummary[]): 
   })
 }
 
+/** Signs that a target lacks rows. They need only one earlier run. */
+export function* findLosses(
+  run: RunSummary,
+  history: readonly RunSummary[],
+  newTargets: readonly string[],
+): Generator<string> {
+  const earlier = history.filter(({ status, rowsRead = 0 }) => status === 'succeeded' && rowsRead > 0)
+  const writing = earlier.filter(({ rowsWritten = 0 }) => rowsWritten > 0)
+  if (
+    run.status === 'succeeded' &&
+    run.rowsRead &&
+    run.rowsWritten === 0 &&
+    writing.length > earlier.length / 2
+  )
+    yield `The run read ${run.rowsRead} rows and wrote none, unlike most earlier runs`
+  // Another version may have had another target.
+  if (writing.some(({ version }) => version === run.version))
+    for (const task of newTargets)
+      yield `${task}: The target had vanished, and now has only the rows of this run`
+}
+
 function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0
 }

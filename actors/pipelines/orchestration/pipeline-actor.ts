@@ -4,7 +4,7 @@ import { appSettings, defineActor, Fault } from 'troupe'
 import { lineageOf } from '../definition/lineage.ts'
 import { nextScheduled } from '../definition/parse.ts'
 import { resolveParams } from '../definition/variables.ts'
-import { findAnomalies } from './anomalies.ts'
+import { findAnomalies, findLosses } from './anomalies.ts'
 import { latestDue, skippedWarnings } from './catch-up.ts'
 import { initialState, isFinished, pipelineEvents } from './pipeline-state.ts'
 import { recipientQueue, reportRun } from './report.ts'
@@ -145,9 +145,16 @@ export const pipelineActor = defineActor('pipeline', {
     },
     cancel,
 
-    async finished(self: PipelineSelf, result: RunResult): Promise<void> {
+    async finished(
+      self: PipelineSelf,
+      { alerts = [], newTargets = [], ...result }: RunResult,
+    ): Promise<void> {
       const run = { ...requireRun(self.state, result.number), ...result, endedMs: self.now() }
-      const anomalies = findAnomalies(run, self.state.runs)
+      const anomalies = [
+        ...alerts,
+        ...findLosses(run, self.state.runs, newTargets),
+        ...findAnomalies(run, self.state.runs),
+      ]
       reportRun(self, self.state, { ...run, anomalies })
       dispatchSoon(self)
       const warnings = [

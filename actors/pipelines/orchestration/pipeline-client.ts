@@ -19,7 +19,8 @@ import { catalogActor } from './catalog-actor.ts'
 import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
 import { runActor } from './run-actor.ts'
-import { needsLevel5 } from './task-level.ts'
+import { needsLevel5, needsLevel7 } from './task-level.ts'
+import { changedKeyIssues } from '../review/changed-key.ts'
 import type { Node, RefOf } from 'troupe'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -38,6 +39,8 @@ export interface TaskView extends Pick<TaskState, 'status' | 'attempt' | 'node' 
   readonly rows: number | undefined
   readonly rejected: number
   readonly columns: readonly Column[]
+  /** The files that a source has read. */
+  readonly files?: readonly string[]
 }
 
 export interface RunView extends RunSummary {
@@ -84,14 +87,24 @@ export async function savePipeline(
   const { name } = await parsePipeline(source)
   const client = new PipelineClient(node, project, name)
   const environment = projectEnvironment(node, project)
+  const current = await client.find()
   const { pipeline, isValid, issues, text, incremental } = await validatePipeline(source, {
     environment,
-    checkpoints: (await client.find())?.checkpoints,
+    checkpoints: current?.checkpoints,
     allowUnreadable: true,
     params,
     signal,
   })
   if (pipeline === undefined || !isValid) throw pipelineInvalid(issues)
+  const keyIssues = current ? await changedKeyIssues(current.pipeline, pipeline, { environment, signal }) : []
+  if (node.behaviour.refusesUnfitKeys && keyIssues.some(({ severity }) => severity === 'error'))
+    throw pipelineInvalid(keyIssues)
+  if (needsLevel7(pipeline))
+    requireFormatLevel(
+      node,
+      formatLevels.pipelineReports,
+      'save a pipeline with title, timeZone, series, rename or hide',
+    )
   if (node.formatLevel < formatLevels.pipelineEntities)
     for (const [task, spec] of Object.entries(pipeline.tasks))
       if (await needsLevel5(spec, pipeline, environment))
@@ -113,7 +126,15 @@ export async function savePipeline(
   }
   await askCatalog(node, (ref) => ref.ask('addPipeline', { project, name }))
   const version = await client.ask((ref) => ref.ask('save', { pipeline, incremental, text, ...details }))
-  return { project, name, version, warnings: issues }
+  return {
+    project,
+    name,
+    version,
+    warnings: [
+      ...issues,
+      ...keyIssues.map(({ path, message }): Issue => ({ severity: 'warning', path, message })),
+    ],
+  }
 }
 
 export async function listPipelines(node: Node, project: string, runs: number): Promise<PipelineInfo[]> {
@@ -208,6 +229,7 @@ export class PipelineClient {
           fault,
           durationMs,
           ...counts,
+          ...(task.files && { files: task.files }),
         },
       ]
     })
@@ -252,6 +274,7 @@ export class PipelineClient {
     workspace: Workspace,
     task: string,
     number: number | undefined,
+    limit?: number,
   ): Promise<Table | undefined> {
     const run = await this.ask((ref) => ref.ask('run', number))
     const { pipeline } = await this.#tasks(run.number)
@@ -268,6 +291,7 @@ export class PipelineClient {
       workspace,
       substitute(write, variables) as Endpoint,
       projectEnvironment(this.#node, this.project),
+      limit,
     )
   }
 

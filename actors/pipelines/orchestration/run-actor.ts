@@ -189,6 +189,7 @@ function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
     consumers: task.read && consumersOf(pipeline, name),
     sourceCursor: task.write && cursorOf(pipeline, name),
     timeoutMs: timeoutOf(pipeline, task),
+    timeZone: pipeline.timeZone,
   }
 }
 

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { dependenciesOf, taskOrder } from '../definition/graph.ts'
 import { taskLogLinesMax } from './task-actor.ts'
 import type { FaultRecord, Ref } from 'troupe'
-import type { Params, Pipeline } from '../definition/pipeline.ts'
+import type { Endpoint, Params, Pipeline } from '../definition/pipeline.ts'
 import type { Outcome } from '../execution/attempt.ts'
 import type { Checkpoint } from '../execution/checkpoint.ts'
 import type { LogLine, Progress } from './task-actor.ts'
@@ -55,6 +55,9 @@ export interface RunResult {
   readonly rowsRejected: number
   /** The first warnings of the tasks, each after the name of its task. */
   readonly warnings?: readonly string[]
+  readonly alerts?: readonly string[]
+  /** The sinks that keep rows in a fixed table, and had to create it. */
+  readonly newTargets?: readonly string[]
   readonly fault: FaultRecord | undefined
   /** A sink may have rows that the checkpoints do not cover yet, or that a new run would repeat. */
   readonly isPartlyLoaded: boolean
@@ -177,6 +180,10 @@ export function afterProgress(
   return withLog({ ...failed, status: 'retrying', retryAtMs: nowMs + waitMs }, { atMs: nowMs, message })
 }
 
+function keepsRows(write: Endpoint = {}): boolean {
+  return /^(append|upsert)$/.test(String(write['mode'])) && !JSON.stringify(write).includes('${')
+}
+
 export function resultOf(
   { number, pipeline, incremental }: RunJob,
   tasks: Tasks,
@@ -201,6 +208,12 @@ export function resultOf(
     warnings: entries
       .flatMap(([task, { warnings = [] }]) => warnings.map((warning) => `${task}: ${warning}`))
       .slice(0, runWarningsMax),
+    alerts: entries
+      .flatMap(([task, { alerts = [] }]) => alerts.map((alert) => `${task}: ${alert}`))
+      .slice(0, runWarningsMax),
+    newTargets: entries.flatMap(([task, { isTargetNew }]) =>
+      isTargetNew && keepsRows(pipeline.tasks[task]?.write) ? task : [],
+    ),
     fault: failed?.fault && {
       code: failed.fault.code,
       message: `${name}: ${failed.fault.message}`,

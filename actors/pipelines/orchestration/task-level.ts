@@ -1,4 +1,4 @@
-// Finds the tasks that a node of release 0.3.0 could not run.
+// Finds the tasks that a node of an earlier release could not run.
 import { isBuiltIn } from '../connectors/catalog.ts'
 import type { Pipeline, TaskSpec } from '../definition/pipeline.ts'
 import type { Environment } from '../execution/environment.ts'
@@ -22,4 +22,12 @@ export async function needsLevel5(
     Object.values(endpoint['search'] ?? {}).some(Array.isArray) ||
     (read !== undefined && inputs.length > 0)
   )
+}
+
+const hasNewOption = ({ read = {} }: TaskSpec): boolean =>
+  (read.connector === undefined || isBuiltIn(read.connector)) &&
+  ['series', 'rename', 'hide'].some((option) => option in read)
+
+export function needsLevel7({ title, timeZone, tasks }: Pipeline): boolean {
+  return (title ?? timeZone) !== undefined || Object.values(tasks).some(hasNewOption)
 }

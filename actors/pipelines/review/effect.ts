@@ -1,7 +1,7 @@
 // Computes what the next run would do to a target, by comparing the run's rows with the stored ones.
 import { Fault } from 'troupe'
 import { isStale } from '../connectors/load-rule.ts'
-import { changeColumn, nameList, quoteName, quoteText, scan } from '../data/columns.ts'
+import { changeColumn, familyOf, nameList, quoteName, quoteText, scan } from '../data/columns.ts'
 import { readTarget } from '../execution/stored-rows.ts'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -126,6 +126,24 @@ export async function storedMatches(
     ),
   )
   return { matched, unmatched: stored.rows - matched }
+}
+
+/** Stored rows of days or groups that the result does not have at all cannot be computed again. */
+export async function warnOfLostRows(
+  workspace: Workspace,
+  write: Endpoint,
+  rows: Table,
+  environment: Environment,
+): Promise<void> {
+  const columns = rows.columns.filter(({ type }) => familyOf(type) !== 'number')
+  const stored = await readTarget(workspace, write, environment, 1)
+  const key = columns.filter(({ name }) => stored?.columns.some((column) => column.name === name))
+  if (key.length === 0 || write['scope'] !== undefined) return
+  const { unmatched } = await storedMatches(workspace, write, { ...rows, columns: key }, environment)
+  if (unmatched > 0)
+    workspace.warn(
+      `${unmatched} stored rows will be lost: the new result has no row with their ${nameList(key)}. If their inputs are gone, download the report first`,
+    )
 }
 
 function columnsOnlyIn(table: Table, other: Table): string {

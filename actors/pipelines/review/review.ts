@@ -1,15 +1,23 @@
 // A dry run for a person who must approve a pipeline: it also checks the queries, and computes the effect on the targets.
 import { Fault } from 'troupe'
 import { ruleOf } from '../connectors/load-rule.ts'
-import { cursorOf, sourcesOf } from '../definition/graph.ts'
+import { cursorOf, sourcesOf, taskOrder } from '../definition/graph.ts'
 import { resolveParams, substitute, substituteSql, variablesOf } from '../definition/variables.ts'
 import { evaluate } from '../execution/dry-run.ts'
 import { isIncremental, resolveEndpoint } from '../execution/endpoint.ts'
 import { localEnvironment } from '../execution/environment.ts'
 import { inWorkspace } from '../execution/inspect.ts'
 import { exposeInputs } from '../transforms/sql.ts'
-import { changesText, rowChanges, scheduleText, storedMatches, warnOfNewColumns } from './effect.ts'
+import {
+  changesText,
+  rowChanges,
+  scheduleText,
+  storedMatches,
+  warnOfLostRows,
+  warnOfNewColumns,
+} from './effect.ts'
 import { queryWarnings } from './query-checks.ts'
+import { scheduleZoneOf } from '../definition/pipeline.ts'
 import type { Row, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Endpoint, Pipeline } from '../definition/pipeline.ts'
@@ -86,7 +94,7 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
 
   async function warnOfQuery(name: string, sql: string): Promise<void> {
     const { timeZone = 'UTC' } = pipeline.schedule ?? {}
-    if (timeZone !== 'UTC' && /\b(current_date|today\(\))/i.test(sql))
+    if (pipeline.timeZone === undefined && timeZone !== 'UTC' && /\b(current_date|today\(\))/i.test(sql))
       doubts.add(`The query's current date is in UTC. Use \${run.date} for the date in ${timeZone}`)
     if (!(await readsIncrements(name))) return
     if (
@@ -124,8 +132,17 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
       `${target} (${mode}): ${changes ? changesText(changes) : `writes ${rows.rows} rows, may delete stored rows`}`,
     )
     if (changes && mode !== 'replace') await warnOfKeptRows(target, write, rows)
-    if (changes?.deleted)
+    if (changes?.deleted) {
       warnings.push(`Each run replaces ${target}. The next run deletes its ${changes.deleted} stored rows`)
+      await attempt(`compare the rows of ${target}`, (workspace) =>
+        warnOfLostRows(workspace, write, rows, environment),
+      )
+    }
+    const hasTotals = taskOrder(pipeline, [name]).some(([, { sql = '' }]) => /\bGROUP\s+BY\b/i.test(sql))
+    if (mode === 'upsert' && hasTotals)
+      warnings.push(
+        `If a corrected row leaves a group empty, the group's old total stays in ${target}. The mode replace recomputes all totals`,
+      )
     const isDated = /\$\{run\.|current_date|today\(|now\(/i.test(JSON.stringify(pipeline.tasks))
     if (mode === 'append' && !isDated && !(await readsIncrements(name)))
       warnings.push(
@@ -148,6 +165,7 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
       if (sql === undefined) return
       await warnOfQuery(name, sql)
       await attempt(`check the filters and joins of "${name}"`, async (workspace) => {
+        await workspace.useTimeZone(pipeline.timeZone)
         await exposeInputs(workspace, inputs)
         const readOnce = new Set<string>()
         for (const input of inputs.keys()) if (await readsIncrements(input)) readOnce.add(input)
@@ -162,7 +180,7 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
     masked,
     doubts: [...doubts],
     warnings: [...new Set(warnings)],
-    effect: `${effects.join('; ') || 'Writes nothing'}, ${scheduleText(pipeline.schedule)}`,
+    effect: `${effects.join('; ') || 'Writes nothing'}, ${scheduleText(pipeline.schedule && { ...pipeline.schedule, timeZone: scheduleZoneOf(pipeline) })}`,
   }
 }
 

@@ -14,6 +14,7 @@ import { replicaCommands } from './replica-commands.ts'
 import { runCommands } from './run-commands.ts'
 import { addWebhookRoute, webhookCommand } from './webhooks.ts'
 import { parseAlertTargets } from '../../shared/alerts/targets.ts'
+import { join } from 'node:path'
 import type { App } from 'troupe'
 import type { EventExport } from '../execution/environment.ts'
 
@@ -37,10 +38,23 @@ export const app: App = defineApp({
       param.count('runs of each pipeline whose rows are kept', { min: 1, max: 500 }),
       10,
     ),
+    backup: param.optional(
+      param.flag("include the projects' files and the stored rows in backups; default with '0.6'"),
+    ),
     alerts: param.option(param.json<unknown[]>('webhook, Slack or SMTP targets for failed and unusual runs')),
     url: param.option(param.text("the inspector's address, for the links in alerts")),
     exports: param.option(param.json<EventExport[]>('sinks for run, task and audit events')),
   },
+  folders: ({ config, dataDir }) =>
+    (['files', 'artifacts'] as const)
+      .map((name) => ({
+        name,
+        path: config[name] ?? join(dataDir, name),
+        isIncluded: config.backup,
+        leftOut:
+          'the uploaded files, reports and stored rows of pipelines; set pipelines.backup=true to include them',
+      }))
+      .filter(({ path }) => !path.startsWith('s3:')),
   start(context) {
     const { config, dataDir, cluster, log } = context
     const { exports = [], artifacts, alerts } = config

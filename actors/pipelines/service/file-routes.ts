@@ -3,14 +3,18 @@ import { hash, randomUUID } from 'node:crypto'
 import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { Fault } from 'troupe'
-import { inWorkspace } from '../execution/inspect.ts'
+import { inWorkspace, previewOf } from '../execution/inspect.ts'
 import { receivePart, requireFile } from '../storage/project-files.ts'
 import { enterProject } from './project-command.ts'
+import { inTimeZone } from '../formats/local-times.ts'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { AppContext } from 'troupe'
 
 /** Time to prepare a result for download. */
 const exportMsMax = 600_000
+
+/** Rows of a result that a page shows. */
+const shownRowsMax = 1_000
 
 type Route<Query> = { Params: { project: string }; Querystring: Query }
 type UploadQuery = { path: string; upload?: string; offset?: number; size?: number }
@@ -19,7 +23,7 @@ type ResultQuery = {
   task: string
   run?: number
   rows: 'output' | 'rejected' | 'target'
-  format: 'csv' | 'xlsx'
+  format: 'csv' | 'xlsx' | 'json'
   decimal: '.' | ','
 }
 
@@ -93,7 +97,7 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
       task: text,
       run: count,
       rows: choice('output', 'rejected', 'target'),
-      format: choice('csv', 'xlsx'),
+      format: choice('csv', 'xlsx', 'json'),
       decimal: choice('.', ','),
     }),
     async (request, reply) => {
@@ -103,15 +107,18 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
       reply.raw.once('close', () => closed.abort())
       await inWorkspace({ environment, signal: closed.signal, timeoutMs: exportMsMax }, async (workspace) => {
         const table = await (rows === 'target'
-          ? pipeline(name).targetTable(workspace, task, run)
+          ? pipeline(name).targetTable(workspace, task, run, format === 'json' ? shownRowsMax + 1 : undefined)
           : pipeline(name).taskTable(workspace, task, { run, rejected: rows === 'rejected' }))
         if (table === undefined)
           throw new Fault('artifact-missing', `The task "${task}" has no ${rows} rows`, {
             hint: 'Choose a task that has succeeded.',
             details: { status: 404 },
           })
+        const { timeZone } = (await pipeline(name).info()).pipeline
+        const local = await inTimeZone(workspace, table, 'xlsx', timeZone)
+        if (format === 'json') return void reply.send(await previewOf(workspace, local, shownRowsMax))
         const { exportForExcel } = await import('../formats/excel-export.ts')
-        const file = await exportForExcel(workspace, table, format, decimal)
+        const file = await exportForExcel(workspace, local, format, decimal)
         app.audit({
           action: 'pipeline download',
           caller: request.caller,

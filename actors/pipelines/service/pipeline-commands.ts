@@ -19,6 +19,7 @@ import type { RunStatus } from '../orchestration/run-state.ts'
 
 export interface PipelineSummary {
   readonly name: string
+  readonly title?: string
   readonly version: number
   readonly state: 'active' | 'paused' | 'deleted'
   readonly schedule: string | undefined
@@ -32,6 +33,8 @@ export interface PipelineSummary {
 export interface PipelineDetails extends PipelineSummary {
   readonly text: string
   readonly pipeline: Pipeline
+  /** The latest run that has succeeded. */
+  readonly lastSuccess: number | undefined
   readonly hasWebhook: boolean
   readonly recipients: readonly string[]
   readonly partlyLoaded: number | undefined
@@ -54,6 +57,7 @@ function summaryOf({
   const liveState = isPaused ? 'paused' : 'active'
   return {
     name,
+    ...(pipeline.title && { title: pipeline.title }),
     version,
     state: isDeleted ? 'deleted' : liveState,
     schedule: pipeline.schedule?.cron,
@@ -181,7 +185,7 @@ export const pipelineCommands: readonly AppCommand[] = [
     parameters: { name: pipelineName, at: versionNumber('an earlier version') },
     http: { method: 'GET', path: '/pipelines/:name' },
     async run({ name, at }, { pipeline }): Promise<PipelineDetails> {
-      const info = await pipeline(name).info(3)
+      const info = await pipeline(name).info(Infinity)
       const version = at ?? info.version
       const text = (await pipeline(name).ask((ref) => ref.ask('versions'))).find(
         (each) => each.version === version,
@@ -198,6 +202,7 @@ export const pipelineCommands: readonly AppCommand[] = [
         version,
         text,
         pipeline: parsed,
+        lastSuccess: info.runs.find(({ status }) => status === 'succeeded')?.number,
         hasWebhook,
         recipients: info.recipients ?? [],
         partlyLoaded: info.partlyLoaded,

@@ -101,7 +101,16 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
     if (task.write !== undefined || task.waitMs !== undefined) return inputs.values().next().value
     const workspace = newWorkspace(task)
     if (task.read !== undefined) return readAll(name, task.read, workspace, inputs.values().next().value)
-    return (await performTask(task, { ...common, mode: 'run', workspace, inputs, loadId: '' })).table
+    return (
+      await performTask(task, {
+        ...common,
+        mode: 'run',
+        workspace,
+        inputs,
+        loadId: '',
+        timeZone: pipeline.timeZone,
+      })
+    ).table
   }
 
   async function verifySink(

@@ -23,7 +23,7 @@ const partBytes = 4 * 2 ** 20
 
 type FileList = { files: ProjectFile[]; warning?: string }
 
-function urlOf(route: string, query: Record<string, string | number>): string {
+export function urlOf(route: string, query: Record<string, string | number>): string {
   const pairs = Object.entries(query).map(([name, value]) => [name, String(value)])
   return `/files/pipelines/${route}?${new URLSearchParams(pairs).toString()}`
 }

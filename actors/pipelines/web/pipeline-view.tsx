@@ -26,6 +26,9 @@ import { Dag } from './dag.tsx'
 import { PipelineEditor } from './editor.tsx'
 import { RevisionCard } from './request-form.tsx'
 import { RunHistory, RunPanel } from './run-view.tsx'
+import { InputFiles, Results } from './result-view.tsx'
+import { scheduleZoneOf } from '../definition/pipeline.ts'
+import type { Saved } from '../orchestration/pipeline-client.ts'
 import type { ReactNode } from 'react'
 import type { PipelineDetails } from '../service/pipeline-commands.ts'
 import type { ProjectProps } from './project.tsx'
@@ -76,11 +79,11 @@ function Details(props: DetailProps): ReactNode {
         <Dag pipeline={pipeline} />
       </Card>
     ) : (
-      <RunPanel {...target} latest={lastRun} can={can} />
+      <RunPanel {...target} latest={lastRun} pipeline={pipeline} can={can} />
     )
   return (
     <Page
-      title={name}
+      title={pipeline.title ?? name}
       description={pipeline.description ?? `Version ${version}`}
       actions={
         <>
@@ -96,6 +99,7 @@ function Details(props: DetailProps): ReactNode {
           Run {partlyLoaded} may have loaded part of its rows. It must succeed before new rows are read.
         </Notice>
       )}
+      {can('editor') && <Results {...props} />}
       <Tabs
         tabs={[
           { id: 'run', title: 'Run', content: latest },
@@ -115,7 +119,10 @@ function Details(props: DetailProps): ReactNode {
         ]}
       />
       {can('editor') && details.state !== 'deleted' && (
-        <RevisionCard project={project} base={{ revise: name }} />
+        <>
+          <InputFiles {...props} onChanged={() => start(project, name)} />
+          <RevisionCard project={project} base={{ revise: name }} pipeline={pipeline} />
+        </>
       )}
     </Page>
   )
@@ -128,13 +135,16 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
     { project, name },
   )
   const shown = useCommand<PipelineDetails>('pipeline show', { project, name, at })
-  const revert = () =>
-    call('pipeline save', {
+  const [warnings, setWarnings] = useState<Saved['warnings']>([])
+  async function revert(): Promise<void> {
+    const saved = await call<Saved>('pipeline save', {
       project,
       definition: shown.data?.text,
       baseVersion: latest,
       message: `Revert to version ${at}`,
     })
+    setWarnings(saved.warnings)
+  }
   return (
     <Grid>
       <Card flush>
@@ -169,6 +179,11 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
           </Button>
         }
       >
+        {warnings.map(({ message }) => (
+          <Notice key={message} tone="warn">
+            {message}
+          </Notice>
+        ))}
         <Loaded query={shown}>{({ text }) => <Code>{text}</Code>}</Loaded>
       </Card>
     </Grid>
@@ -200,7 +215,7 @@ function Triggers({
         <Facts
           items={{
             Cron: pipeline.schedule?.cron ?? 'none',
-            'Time zone': pipeline.schedule?.timeZone ?? 'UTC',
+            'Time zone': scheduleZoneOf(pipeline),
             'Next run': nextRun ? formatTime(nextRun) : 'none',
           }}
         />

@@ -13,6 +13,7 @@ import {
   Stats,
   Table,
   useCommand,
+  useSession,
   useUrlState,
 } from 'troupe/inspector'
 import { PipelineEditor } from './editor.tsx'
@@ -59,8 +60,12 @@ function Dashboard({ project, can, picker }: ProjectProps): ReactNode {
   )
   const live = query.data?.filter(({ state }) => state !== 'deleted') ?? []
   const alerts = live.filter(({ alert }) => alert !== undefined).length
+  const hasAgents = useSession().apps.includes('agents')
+  const model = useCommand<{ model: string | null }>('agents model', hasAgents ? {} : null)
+  const open = (): void =>
+    model.data?.model ? navigate('agents', { project }) : navigate('pipelines', { project, view: 'new' })
   const create = (
-    <Button primary disabled={!can('editor')} onClick={() => navigate('pipelines', { project, view: 'new' })}>
+    <Button primary disabled={!can('editor') || model.isLoading} onClick={open}>
       New pipeline
     </Button>
   )
@@ -95,9 +100,9 @@ function Dashboard({ project, can, picker }: ProjectProps): ReactNode {
               columns={[
                 {
                   title: 'Name',
-                  cell: ({ name }) => (
+                  cell: ({ name, title }) => (
                     <Link page="pipelines" params={{ project, name }}>
-                      {name}
+                      {title ?? name}
                     </Link>
                   ),
                 },

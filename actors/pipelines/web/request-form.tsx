@@ -2,6 +2,8 @@
 import { useState } from 'react'
 import { call, Card, Field, Form, navigate, useCommand, useSession } from 'troupe/inspector'
 import { useFiles } from './files.tsx'
+import { useSourceChoices } from './source-choices.tsx'
+import type { Pipeline } from '../definition/pipeline.ts'
 import type { ReactNode } from 'react'
 
 export async function startRequest(project: string, input: object): Promise<void> {
@@ -21,7 +23,13 @@ export function SourcePicker({
 }): ReactNode {
   const files = useFiles(project).data?.files ?? []
   const connections = useCommand<{ name: string }[]>('connector list', { project }).data ?? []
-  const names = [...connections.map(({ name }) => name), ...files.map(({ path }) => path).toSorted()]
+  const names = [
+    ...new Set([
+      ...connections.map(({ name }) => name),
+      ...files.map(({ path }) => path).toSorted(),
+      ...chosen,
+    ]),
+  ]
   return (
     <div role="group" aria-label="Sources" style={{ maxHeight: 240, overflowY: 'auto' }}>
       <span className="muted">
@@ -48,7 +56,7 @@ export function ExploreField({ isChecked = true }: { isChecked?: boolean | undef
       type="checkbox"
       name="explore"
       defaultChecked={isChecked}
-      label="Let the model look at the data, with detected personal data masked"
+      label="Let the model look at the data, with hidden columns and detected personal data masked"
     />
   )
 }
@@ -58,26 +66,39 @@ export function RevisionCard({
   project,
   base,
   explores,
+  pipeline,
 }: {
   project: string
   base: { revise?: string; draft?: string; repair?: number }
   explores?: boolean | undefined
+  pipeline: Pipeline | undefined
 }): ReactNode {
   const [sources, setSources] = useState<string[]>([])
+  const [isOpen, setOpen] = useState(false)
+  const reads = Object.entries(pipeline?.tasks ?? {}).flatMap(([task, { read }]) =>
+    read ? [[task, read] as const] : [],
+  )
+  const choices = useSourceChoices(project, sources, Object.fromEntries(reads))
   if (!useSession().apps.includes('agents')) return null
   const isRepair = base.repair !== undefined
   return (
     <Card title={isRepair ? 'Repair' : 'Revise in words'}>
       <Form
         submit={isRepair ? 'Suggest a repair' : 'Revise'}
-        onSubmit={(values) =>
-          startRequest(project, { request: `Repair run ${base.repair}`, ...values, ...base, with: sources })
+        onSubmit={async (values) =>
+          startRequest(project, {
+            request: `Repair run ${base.repair}`,
+            ...values,
+            ...base,
+            sources: await choices.sources(),
+          })
         }
       >
         {!isRepair && <Field label="What should change?" name="request" rows={2} required />}
-        <details>
-          <summary>Add sources</summary>
+        <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+          <summary>Add sources or hide columns</summary>
           <SourcePicker project={project} chosen={sources} onChange={setSources} />
+          {isOpen && choices.fields}
         </details>
         <ExploreField isChecked={explores} />
       </Form>

@@ -25,6 +25,7 @@ import { RevisionCard } from './request-form.tsx'
 import { RowsTable } from './rows-table.tsx'
 import { Status, toneOf } from './status.tsx'
 import { VerificationCard } from './verification.tsx'
+import type { Pipeline } from '../definition/pipeline.ts'
 import type { ReactNode } from 'react'
 import type { Preview } from '../execution/inspect.ts'
 import type { RunView, TaskView } from '../orchestration/pipeline-client.ts'
@@ -41,7 +42,8 @@ export function RunPanel({
   name,
   latest,
   can,
-}: Access & { project: string; name: string; latest: number }): ReactNode {
+  pipeline,
+}: Access & { pipeline: Pipeline; project: string; name: string; latest: number }): ReactNode {
   const [number] = useUrlState('run', String(latest))
   const query = useCommand<RunView>(
     'pipeline status',
@@ -49,11 +51,18 @@ export function RunPanel({
     { refreshMs: 1000 },
   )
   return (
-    <Loaded query={query}>{(run) => <Run run={run} can={can} isLatest={run.number === latest} />}</Loaded>
+    <Loaded query={query}>
+      {(run) => <Run pipeline={pipeline} run={run} can={can} isLatest={run.number === latest} />}
+    </Loaded>
   )
 }
 
-function Run({ run, can, isLatest }: Access & { run: RunView; isLatest: boolean }): ReactNode {
+function Run({
+  run,
+  can,
+  isLatest,
+  pipeline,
+}: Access & { pipeline: Pipeline; run: RunView; isLatest: boolean }): ReactNode {
   const [selected, select] = useUrlState('task')
   const task =
     run.tasks.find(({ name }) => name === selected) ??
@@ -91,16 +100,27 @@ function Run({ run, can, isLatest }: Access & { run: RunView; isLatest: boolean 
         </Notice>
       ))}
       {run.status === 'failed' && can('editor') && (
-        <RevisionCard project={run.project} base={{ revise: run.pipeline, repair: run.number }} />
+        <RevisionCard
+          project={run.project}
+          base={{ revise: run.pipeline, repair: run.number }}
+          pipeline={pipeline}
+        />
       )}
-      <Card title="Tasks" actions={action}>
+      <details open={selected !== '' || !can('editor')}>
+        <summary>Tasks and their rows</summary>
         <Stack>
-          <RunDag run={run} selected={task?.name} onSelect={select} />
-          <p className="muted">Critical path: {run.criticalPath.join(' → ')}</p>
+          <Card title="Tasks" actions={action}>
+            <Stack>
+              <RunDag run={run} selected={task?.name} onSelect={select} />
+              <p className="muted">Critical path: {run.criticalPath.join(' → ')}</p>
+            </Stack>
+          </Card>
+          <VerificationCard run={run} canVerify={isLatest && run.status === 'succeeded' && can('editor')} />
+          {task && (
+            <Task key={`${task.name} ${task.attempt} ${task.status}`} run={run} task={task} can={can} />
+          )}
         </Stack>
-      </Card>
-      <VerificationCard run={run} canVerify={isLatest && run.status === 'succeeded' && can('editor')} />
-      {task && <Task key={`${task.name} ${task.attempt} ${task.status}`} run={run} task={task} can={can} />}
+      </details>
     </Stack>
   )
 }
@@ -120,9 +140,6 @@ function Task({ run, task, can }: Access & { run: RunView; task: TaskView }): Re
               : `Attempt ${task.attempt} on ${task.node}, ${formatDuration(task.durationMs)}`}
           </p>
           {task.fault && <Notice tone="bad">{task.fault.message}</Notice>}
-          {can('editor') && task.kind === 'write' && task.status === 'succeeded' && (
-            <Downloads {...address} rows="target" label="the whole target" />
-          )}
           {showsRows && task.rows !== undefined && (
             <Downloads {...address} rows="output" label="this run's rows" />
           )}

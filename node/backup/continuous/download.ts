@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { writeDurably } from '../durable-copy.ts'
 import { openSnapshot } from '../file-snapshot.ts'
-import { backupDamaged, headerFiles, pathInBackup } from '../manifest.ts'
+import { appFolderFile, backupDamaged, headerFiles, pathInBackup } from '../manifest.ts'
 import { settleAll } from '../write-backup.ts'
 import { tokenOf } from './archive.ts'
 import { eraseAgain } from './erase-again.ts'
@@ -52,9 +52,10 @@ export async function download(
   const journals = new Map(headers.map((file) => [file.node, dirname(pathInBackup(folder, file))]))
   const files: Contents['files'][number][] = wanted.filter(({ kind }) => kind === 'cluster')
   const isCluster = files.length > 0
+  const ofApps = wanted.filter(({ path }) => appFolderFile.test(path))
   for (const [name, journal] of journals) {
     if (erased.length > 0) await eraseAgain(journal, { name, clock, isCluster }, erased)
-    const snapshot = await openSnapshot(journal, 'journal')
+    const snapshot = await openSnapshot(journal, 'journal', false)
     await snapshot.close()
     for (const file of snapshot.files) files.push({ ...file, node: name, kind: 'journal' })
   }
@@ -62,7 +63,10 @@ export async function download(
   const at = new Date(timeOfCut(head, cut.atMs)).toISOString()
   return {
     at,
-    files,
+    files: [...files, ...ofApps],
+    ...(ofApps.length === 0 && {
+      leftOut: ['the files of pipelines and of the academy, if the service had any'],
+    }),
     identityKey: cut.identityKey,
     folder,
     journals,

@@ -75,7 +75,7 @@ export class Lineage {
   async #hasShippedLog(archive: Archive, head: Head): Promise<boolean> {
     const { files } = await archive.cut(head.atMs)
     const logs = files.filter(({ kind, path }) => kind === 'journal' && path.endsWith('.log'))
-    const snapshot = await openSnapshot(this.#link.folder, 'journal')
+    const snapshot = await openSnapshot(this.#link.folder, 'journal', false)
     const isLocal = async (file: (typeof logs)[number]): Promise<boolean> => {
       const local = snapshot.files.find(({ path }) => path === file.path)
       if (local === undefined || local.identity !== file.identity || local.bytes < file.bytes) return false

@@ -227,12 +227,13 @@ async function passphraseOf(
 
 function summaryText(
   action: string,
-  { nodes, bytes, at, missing: gaps, unpaused }: BackupSummary,
+  { nodes, bytes, at, missing: gaps, unpaused, leftOut = [] }: BackupSummary,
   style: Style,
 ): string {
   const done = style.paint('good', `${style.characters.ok} ${action} ${style.safe(nodes.join(', '))}`)
   const line = `${done}: ${sizeText(bytes)} as of ${style.safe(at)}`
   const warnings = gaps.length === 0 ? [] : [`This backup is partial. It lacks ${missingText(gaps)}.`]
+  for (const folder of leftOut) warnings.push(`Not in this backup: ${style.safe(folder)}.`)
   if (unpaused !== undefined)
     warnings.push(
       `This backup is not one consistent cut: nodes of an earlier version kept writing (${style.safe(unpaused.join(', '))}).`,

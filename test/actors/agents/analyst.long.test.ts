@@ -59,7 +59,7 @@ test.skipIf(!hasChromium)(
 
     await upload(files)
     await click('Pipeline agents', 'link')
-    for (const name of Object.keys(files)) await page.getByLabel(name).check()
+    for (const name of Object.keys(files)) await page.getByLabel(name, { exact: true }).check()
     await page.getByLabel('What should it produce?').fill(request)
     model.answers(report)
     await click('Generate')
@@ -102,6 +102,7 @@ test.skipIf(!hasChromium)(
       [2, 'Омск', '=1+1', 20.25],
       [4, 'Омск', 'Чай', 31.5],
     ])
+    await page.getByText('Tasks and their rows').click()
     expect(String(await download("Download this run's rows as CSV"))).toMatch(
       /^\uFEFFid,город,название,сумма\n4,Омск,Чай,31.50?\n$/,
     )

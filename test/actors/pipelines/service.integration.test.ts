@@ -186,6 +186,7 @@ test.skipIf(!hasChromium)(
     await click('Save version')
     await click('Run now')
     await see('call [PHONE]')
+    await page.getByText('Tasks and their rows').click()
     await page.getByRole('button', { name: /^checked/ }).click()
     await page.getByRole('cell', { name: 'amount is below 0' }).first().waitFor()
     await click('Verify')

@@ -7,6 +7,7 @@ const formatNumber = "No wrong result: it expects its own release's format numbe
 /** Tests that describe the release itself, and not what a program can rely on. */
 const ofOwnRelease: readonly Difference[] = [
   ['test/node/journal/log/log-damage.test.ts: identity a newer format is refused', formatNumber],
+  ['test/node/backup/backup.test.ts: a backup with a newer format', formatNumber],
   ['test/node/console/json.test.ts: cluster finalize answers', formatNumber],
   ['test/node/cluster/consensus/cluster-version.test.ts: only finalize raises the level', formatNumber],
   [

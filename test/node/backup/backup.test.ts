@@ -82,7 +82,7 @@ test.each<[string, string, (backup: string) => void]>([
     'backup-damaged',
     editManifest((text) => text.replace('log/', '../journal/log/')),
   ],
-  ['a newer format', 'backup-newer', editManifest((text) => text.replace('"format": 1', '"format": 3'))],
+  ['a newer format', 'backup-newer', editManifest((text) => text.replace('"format": 1', '"format": 4'))],
 ])('a backup with %s fails with %s and restores nothing', async (_, code, damage) => {
   const { backup, restored, backUp, restore } = await setUp()
   await backUp()

@@ -103,6 +103,7 @@ export const duckdb: Driver<DuckDbOptions> = {
       reportStale(workspace, plan, rows.rows - Number(written))
     }
     await own.query('COMMIT')
+    workspace.isTargetNew = own.isTargetNew
     for (const warning of own.warnings) workspace.warn(warning)
   },
 

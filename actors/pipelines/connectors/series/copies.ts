@@ -1,0 +1,147 @@
+// Finds the files of a pattern that repeat another one, and those that a series has lost.
+import { createHash, hash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { Fault } from 'troupe'
+import { Workspace } from '../../data/workspace.ts'
+import { stemOf } from '../../definition/file-names.ts'
+import type { LocalFile, ReadFile } from '../combine-files.ts'
+import type { ReadContext } from '../connector.ts'
+
+/** Files in one series. */
+const seriesFilesMax = 5_000
+const headRows = 32
+const headBytes = 16_384
+
+interface Content extends LocalFile {
+  /** The first rows. */
+  readonly head: readonly string[]
+  /** A file that is equal for equal rows, apart from line ends. */
+  readonly rowsPath: string
+}
+
+/** A series leaves out its copies. Any other pattern counts them, with a warning. Throws `value-ambiguous`. */
+export async function compareFiles(
+  files: readonly LocalFile[],
+  { isSeries, isText, read }: { isSeries: boolean; isText: boolean; read: ReadFile },
+  context: ReadContext,
+): Promise<{ counted: readonly LocalFile[]; position?: Record<string, string> }> {
+  const { workspace } = context
+  if (!isSeries && files.length === 1) return { counted: files }
+  if (isSeries && files.length > seriesFilesMax)
+    throw new Fault(
+      'option-invalid',
+      `A series has at most ${seriesFilesMax} files, but ${files.length} match`,
+      {
+        hint: 'Merge the older files, or use a narrower pattern.',
+      },
+    )
+  await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+  const contents: Content[] = []
+  for (const file of files) {
+    // A workbook that is saved again has other bytes.
+    const table = isSeries && !isText ? (await read(file, scratch)).table : undefined
+    const head = table
+      ? (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row))
+      : await firstLines(file.path)
+    contents.push({ ...file, head, rowsPath: table?.file ?? file.path })
+  }
+  const copies = await findCopies(contents)
+  const outcome = isSeries ? 'is counted once' : 'is counted twice; set series to true to count it once'
+  if (copies.size > 0) {
+    const pairs = Array.from(copies, ([copy, original]) => `${copy.name} of ${original.name}`)
+    workspace.warn(`A copy of a file ${outcome}: ${pairs.toReversed().join(', ')}`)
+  }
+  if (!isSeries) return { counted: files }
+  const counted = contents.filter((file) => !copies.has(file))
+  refuseRivals(contents, copies)
+  alertOfOverlaps(counted, workspace)
+  const position = Object.fromEntries(counted.map((file) => [file.name, headId(file)]))
+  alertOfLostFiles(position, context)
+  return { counted, position }
+}
+
+const headId = ({ head }: Content): string => hash('sha256', head.join('\n'), 'base64url').slice(0, 12)
+
+/** Without the header, unless the file is JSON. */
+async function firstLines(path: string): Promise<string[]> {
+  await using handle = await open(path)
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes))
+  const lines = buffer
+    .toString('latin1', 0, bytesRead)
+    .split(/[\r\n]+/, headRows)
+    .filter(Boolean)
+  return lines[0]?.includes('{') ? lines : lines.slice(1)
+}
+
+/** Maps each copy to its original, which has the shortest name. Only files that begin alike are read to their ends. */
+async function findCopies(files: readonly Content[]): Promise<Map<Content, Content>> {
+  const copies = new Map<Content, Content>()
+  for (const alike of Map.groupBy(
+    files.filter(({ head }) => head.length > 0),
+    headId,
+  ).values()) {
+    if (alike.length === 1) continue
+    const originals = new Map<string, Content>()
+    for (const file of alike.toSorted((a, b) => a.name.length - b.name.length)) {
+      const original = originals.getOrInsert(await digestOf(file.rowsPath), file)
+      if (original !== file) copies.set(file, original)
+    }
+  }
+  return copies
+}
+
+/** Text is compared without its byte order mark and the spelling of its line ends. */
+async function digestOf(path: string): Promise<string> {
+  const digest = createHash('sha256')
+  let last = ''
+  for await (const chunk of createReadStream(path, 'latin1') as AsyncIterable<string>) {
+    digest.update(last, 'latin1')
+    last =
+      chunk.includes('\0') || path.endsWith('.parquet') ? chunk : chunk.replaceAll(/^\xEF\xBB\xBF|\r/g, '')
+  }
+  return digest.update(last.trimEnd(), 'latin1').digest('hex')
+}
+
+/** `sales_16 (1).csv` beside `sales_16.csv` may correct it or add to it, and only the user knows which. */
+function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Content>): void {
+  const byStem = new Map(files.map((file) => [stemOf(file.name), file]))
+  const originalOf = (file: Content): Content => copies.get(file) ?? file
+  for (const [stem, file] of byStem) {
+    for (const { index } of stem.matchAll(/(?<=\d.*)\D/g)) {
+      const rival = byStem.get(stem.slice(0, index))
+      if (rival === undefined || originalOf(rival) === originalOf(file)) continue
+      throw new Fault(
+        'value-ambiguous',
+        `${file.name} may be another version of ${rival.name}, and has other rows`,
+        {
+          hint: 'Delete the outdated file. If both count, give both a suffix, such as _part1 and _part2.',
+        },
+      )
+    }
+  }
+}
+
+/** An export that begins with the rows of another file is cumulative, or corrects it. */
+function alertOfOverlaps(files: readonly Content[], workspace: Workspace): void {
+  const owners = new Map<string, string>()
+  for (const { name, head } of files) {
+    for (const [owner, rows] of Map.groupBy(head, (row) => owners.get(row)))
+      if (owner !== undefined && rows.length > 1 && rows.length >= head.length / 2)
+        workspace.alert(
+          `${name} begins with rows of ${owner}, and both files are counted; delete one if it is outdated`,
+        )
+    for (const row of head) owners.set(row, name)
+  }
+}
+
+function alertOfLostFiles(now: Readonly<Record<string, string>>, { position, workspace }: ReadContext): void {
+  const ids = new Set(Object.values(now))
+  const lost = Object.entries((position ?? {}) as typeof now).filter(
+    ([name, id]) => !(name in now) && !ids.has(id),
+  )
+  if (lost.length > 0)
+    workspace.alert(
+      `Files of the last run are gone, and so are their rows: ${lost.map(([name]) => name).join(', ')}`,
+    )
+}

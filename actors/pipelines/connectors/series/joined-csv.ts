@@ -1,0 +1,94 @@
+// Reads CSV files with the same header as one file, because finding the layout and the types of each costs more
+// than its rows. At any irregularity the files are read one by one, which also names the one at fault.
+import { isUtf8 } from 'node:buffer'
+import { appendFile, readFile, rename, stat } from 'node:fs/promises'
+import { Fault } from 'troupe'
+import { familyOf } from '../../data/columns.ts'
+import { Workspace } from '../../data/workspace.ts'
+import { mayEndInFooter } from '../../formats/csv.ts'
+import type { FormatOptions } from '../../formats/format.ts'
+import type { FileTable, LocalFile, ReadFile } from '../combine-files.ts'
+
+/** A larger file gains nothing. */
+const joinedFileBytes = 16 * 2 ** 20
+
+interface Group {
+  readonly header: string | undefined
+  readonly path: string
+  readonly files: [LocalFile, ...LocalFile[]]
+}
+
+export function hasPlainLayout({
+  header = true,
+  skipRows = 0,
+  footerRows = 0,
+  comment,
+}: FormatOptions): boolean {
+  return header && skipRows === 0 && footerRows === 0 && comment === undefined
+}
+
+export async function readJoined(
+  files: readonly LocalFile[],
+  read: ReadFile,
+  workspace: Workspace,
+): Promise<FileTable[]> {
+  const tables: FileTable[] = []
+  for (const group of await joinFiles(files, workspace)) {
+    const joined = group.files.length > 1 ? await readGroup(group, read, workspace) : undefined
+    if (joined !== undefined) tables.push(joined)
+    else for (const file of group.files) tables.push(await read(file, workspace))
+  }
+  return tables
+}
+
+async function joinFiles(files: readonly LocalFile[], workspace: Workspace): Promise<Group[]> {
+  const groups: Group[] = []
+  for (const file of files) {
+    workspace.signal.throwIfAborted()
+    const bytes = (await stat(file.path)).size > joinedFileBytes ? Buffer.alloc(0) : await readFile(file.path)
+    const header = headerOf(bytes)
+    let group = groups.at(-1)
+    if (header !== undefined && group?.header === header) group.files.push(file)
+    else {
+      group = { header, path: workspace.file('csv'), files: [file] }
+      groups.push(group)
+    }
+    if (header === undefined) continue
+    await appendFile(group.path, bytes.subarray(group.files.length === 1 ? 0 : header.length))
+    if (bytes.at(-1) !== 0x0a) await appendFile(group.path, header.endsWith('\r\n') ? '\r\n' : '\n')
+  }
+  return groups
+}
+
+/** The bytes of the first line. Undefined unless the rest of the file can follow the rows of another. */
+function headerOf(bytes: Buffer): string | undefined {
+  const line = bytes.toString('latin1', 0, bytes.indexOf('\n') + 1)
+  const isWhole = /[,;\t|]/.test(line) && !/\0|^\W*sep=|#/.test(line) && line.split('"').length % 2 === 1
+  return isWhole && isUtf8(bytes) && !mayEndInFooter(bytes.subarray(-1024).toString()) ? line : undefined
+}
+
+/** Undefined unless the files read together as the first one reads alone: without remarks, and with the same types. */
+async function readGroup(
+  { files: [first], path }: Group,
+  read: ReadFile,
+  workspace: Workspace,
+): Promise<FileTable | undefined> {
+  await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+  try {
+    const alone = await read(first, scratch)
+    const joined = await read({ name: first.name, path }, scratch)
+    const isRegular = scratch.warnings.length === 0 && (await scratch.rejectedRows()) === undefined
+    if (!isRegular || shapeOf(alone) !== shapeOf(joined)) return undefined
+    const file = workspace.file('parquet')
+    await rename(joined.table.file, file)
+    return { ...joined, table: { ...joined.table, file } }
+  } catch (error) {
+    workspace.signal.throwIfAborted()
+    if (Fault.is(error)) return undefined
+    throw error
+  }
+}
+
+function shapeOf({ table }: FileTable): string {
+  return table.columns.map(({ name, type }) => `${name} ${familyOf(type)}`).join()
+}

@@ -1,0 +1,164 @@
+// A generated report over a month of new, late, corrected, repeated and renamed files, and one week of it in Chromium.
+import { readFileSync } from 'node:fs'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { hasChromium, openInspector } from '../../support/browser.ts'
+import { serveInProcess, serveProcesses } from '../../support/serve.ts'
+import { eventually } from '../pipelines/fixtures.ts'
+import { restoredCopy } from '../pipelines/restored-copy.ts'
+import { finished, run, startModel } from './analyst.ts'
+import { Expenses, linesOf, nameOf, renaming, splitByCard, timeZone, totalsBy } from './daily-files.ts'
+
+const request = 'Расходы по дням и статьям'
+const draft = { name: 'report', title: 'Мои расходы', sql: totalsBy('Статья') }
+
+test(
+  'the report is right on each of 30 days, through a revision, a kill and a restore',
+  { timeout: 600_000 },
+  async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const model = cleanup.use(await startModel())
+    const options = { apps: ['agents'], config: model.config }
+    let [service] = cleanup.use(await serveProcesses({ ...options, args: ['--compatibility=0.6'] })).nodes
+    const expenses = new Expenses(31)
+    const upload = (name, text) => service.call('pipeline upload', { file: { name, text } })
+    const remove = (path) => service.call('pipeline file delete', { path })
+    const saved = (at) => service.call('pipeline show', { name: 'report', at })
+    async function generate(input, answer) {
+      model.answers(answer)
+      const { id, error } = await finished(
+        service,
+        await service.call('agents start', { request, timeZone, ...input }),
+      )
+      expect(error).toBeUndefined()
+      await service.call('pipeline approve', { id })
+    }
+    async function fails(cause) {
+      const { number, fault } = await run(service, 'report')
+      expect(fault.message).toContain(cause)
+      return number
+    }
+    await upload(nameOf(1), expenses.write(1))
+    await generate({ with: ['расходы_*.csv'] }, draft)
+
+    const kinds = ['late', 'corrected', 'repeated', 'renamed', 'rival', 'plain']
+    const plan = fc
+      .sample(fc.shuffledSubarray(kinds, { minLength: kinds.length }), { seed: 31, numRuns: 6 })
+      .flat()
+    const late = []
+    let isByCard = false
+    for (let day = 2; day <= 30; day++) {
+      const kind = day === 9 ? 'column' : plan[day]
+      const copy = nameOf(day).replace('.csv', ' (1).csv')
+      if (day % 5 === 0)
+        for (const missed of late.splice(0)) await upload(nameOf(missed), expenses.write(missed))
+      if (kind === 'late') late.push(day)
+      else await upload(nameOf(day), expenses.write(day, kind === 'column' ? 'Стоимость' : undefined))
+      if (kind === 'column')
+        await generate(
+          { revise: 'report', repair: await fails(`${nameOf(day)} has no column "Сумма"`) },
+          renaming,
+        )
+      if (kind === 'corrected') await upload(nameOf(1), expenses.write(1))
+      if (kind === 'repeated') await upload(copy, `\uFEFF${expenses.text(day).replaceAll('\n', '\r\n')}`)
+      if (kind === 'renamed') {
+        await run(service, 'report')
+        await upload(`расходы_${day} марта.csv`, expenses.text(day))
+        await remove(nameOf(day))
+      }
+      if (kind === 'rival') {
+        await upload(copy, expenses.write(day))
+        await fails(`${copy} may be another version of ${nameOf(day)}`)
+        await remove(nameOf(day))
+      }
+      if (day === 12) await generate({ revise: 'report' }, splitByCard((await saved()).pipeline))
+      if (day === 26) await service.call('pipeline save', { definition: (await saved(2)).text })
+      if (day === 12 || day === 26) isByCard = !isByCard
+      if (day === 15 || day === 20) await service.call('pipeline run', { name: 'report' })
+      if (day === 15) {
+        await service.kill()
+        await service.restart()
+      }
+      if (day === 20) {
+        const { data } = await restoredCopy(service.data)
+        await service.kill()
+        service = cleanup.use(await serveInProcess({ ...options, data, compatibility: '0.6' }))
+      }
+      const { fault, warnings, anomalies } = await run(service, 'report')
+      expect(fault, `day ${day}`).toBeUndefined()
+      expect(
+        anomalies.filter((text) => !text.startsWith('Seconds')),
+        `day ${day}`,
+      ).toEqual([])
+      if (kind === 'repeated') expect(warnings.join()).toContain(`counted once: ${copy}`)
+      const report = await service.fetch('/files/pipelines/default?path=output/report.csv')
+      expect(linesOf(await report.text()), `day ${day}`).toEqual(expenses.report(isByCard))
+    }
+  },
+)
+
+test.skipIf(!hasChromium)('a week needs only the pages, and no setting', { timeout: 600_000 }, async () => {
+  await using model = await startModel()
+  await using service = await serveInProcess({ apps: ['agents'], config: model.config })
+  await using ui = await openInspector(service, 'pipelines')
+  const { page } = ui
+  await (
+    await page.context().newCDPSession(page)
+  ).send('Emulation.setTimezoneOverride', { timezoneId: timeZone })
+  const expenses = new Expenses(7)
+  const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click()
+  const choose = (label, name, text) =>
+    page.getByLabel(label).setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) })
+  const saved = () => service.call('pipeline show', { name: 'report' })
+  let lastRun = 0
+  async function runs(button, status = 'succeeded') {
+    await click(button)
+    await expect.poll(saved, eventually).toMatchObject({ lastRun: ++lastRun, status })
+  }
+  async function add(name, text, status) {
+    await choose('Add a file', name, text)
+    await runs('Upload and run', status)
+  }
+  async function approve(button, answer) {
+    model.answers(answer)
+    await click(button)
+    await page.getByText('Effect on the current data').waitFor()
+    await click('Approve')
+    expect(JSON.stringify(model.seen)).not.toMatch(/Виза|Мир/)
+    await click('Open report to run it', 'link')
+    await runs('Run now')
+  }
+  async function expectReport(expected) {
+    const link = page.locator(`a[href*="run=${(await saved()).lastSuccess}&"]`, {
+      hasText: 'the whole target as CSV',
+    })
+    const [file] = await Promise.all([page.waitForEvent('download'), link.click()])
+    expect(linesOf(readFileSync(await file.path(), 'utf8'))).toEqual(expected)
+  }
+
+  await click('New pipeline')
+  await page.getByLabel('What should it produce?').fill(request)
+  await choose('Or upload a file', nameOf(1), `${expenses.write(1)}Итого;;;1,00\n`)
+  await click('Skip the final total or note')
+  await page.getByLabel('Карта').check()
+  expect(await ui.axe()).toEqual([])
+  await approve('Generate', draft)
+  await page.getByRole('heading', { name: 'Мои расходы' }).waitFor()
+  for (const day of [2, 4, 3, 2, 5]) {
+    await add(nameOf(day), expenses.write(day))
+    await expectReport(expenses.report())
+  }
+  await add('расходы_2026-03-05 (1).csv', expenses.text(5))
+  await page.getByText('is counted once').first().waitFor()
+  const before = expenses.report()
+  await add(nameOf(6), expenses.write(6, 'Стоимость'), 'failed')
+  await page.getByText('The latest run has failed').waitFor()
+  await expectReport(before)
+  expect(await ui.axe()).toEqual([])
+  await approve('Suggest a repair', renaming)
+  await add(nameOf(7), expenses.write(7))
+  await page.getByLabel('What should change?').fill('Разбей по картам')
+  await approve('Revise', splitByCard((await saved()).pipeline))
+  await expectReport(expenses.report(true))
+  expect(ui.errors).toEqual([])
+})

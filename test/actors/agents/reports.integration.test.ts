@@ -1,0 +1,193 @@
+// What keeps a report right after its first day: sheets, keys, time zones, alerts, hidden values and backups.
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { unzipSync, zipSync } from 'fflate'
+import { afterAll, expect, test, vi } from 'vitest'
+import writeWorkbook from 'write-excel-file/node'
+import { serveInProcess } from '../../support/serve.ts'
+import { restoredCopy } from '../pipelines/restored-copy.ts'
+import { finished, run, startModel } from './analyst.ts'
+
+vi.setConfig({ testTimeout: 240_000 })
+const model = await startModel()
+const service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.6' })
+afterAll(async () => {
+  await service.stop()
+  await model[Symbol.asyncDispose]()
+})
+
+const file = (name) => `${service.data}/apps/pipelines/files/default/${name}`
+const upload = (name, content, on = service) =>
+  on.call('pipeline upload', { file: { name, base64: Buffer.from(content).toString('base64') } })
+function save({ read, sql = 'FROM a', write, ...rest }, on = service) {
+  const tasks = { a: { read }, query: { inputs: ['a'], sql }, load: { inputs: ['query'], write } }
+  return on.call('pipeline save', { definition: JSON.stringify({ ...rest, tasks }) })
+}
+async function generate(input, ...answers) {
+  model.answers(...answers)
+  return finished(service, await service.call('agents start', { request: 'A report', ...input }))
+}
+
+test('each sheet is a table, and the request answers its question', async () => {
+  const sheets = {
+    Заказы: [
+      ['Товар', 'Штук'],
+      ['Чай', 2],
+      ['Кофе', 3],
+      ['Итого', 5],
+    ],
+    Цены: [
+      ['Товар', 'Цена'],
+      ['Чай', 100],
+      ['Кофе', 500],
+    ],
+  }
+  const book = await writeWorkbook(
+    Object.entries(sheets).map(([sheet, data]) => ({ sheet, data })),
+  ).toBuffer()
+  const { 'xl/sharedStrings.xml': strings, ...parts } = unzipSync(book)
+  await upload('shop.xlsx', zipSync({ ...parts, 'xl/SharedStrings.xml': strings }))
+  const sql = 'SELECT count(*) AS n, sum(Штук * Цена) AS total FROM Заказы LEFT JOIN Цены USING (Товар)'
+  expect((await generate({ source: 'shop.xlsx' }, { sql })).error).toMatch(/Итого.*Add to the request/)
+  const { check } = await generate({ source: 'shop.xlsx' }, { sql, answers: { Заказы: { footerRows: 1 } } })
+  expect(check.output.rows).toEqual([{ n: 2, total: 1700 }])
+})
+
+test('a new key rebuilds its target or is refused, and rows without inputs are announced', async () => {
+  await upload('sales.csv', 'day,shop,n\n2026-03-15,a,1\n2026-03-16,a,2\n')
+  const write = { path: 'keys.duckdb', table: 't', mode: 'upsert', key: ['day'] }
+  const first = {
+    name: 'keys',
+    read: { path: 'sales.csv' },
+    sql: 'SELECT day, sum(n) AS n FROM a GROUP BY ALL',
+    write,
+  }
+  await save(first)
+  await run(service, 'keys')
+  await upload('sales.csv', 'day,shop,n\n2026-03-16,a,2\n2026-03-16,b,4\n')
+  const split = (change) => ({
+    patch: { tasks: { query: { sql: first.sql.replace('day', 'day, shop') }, load: { write: change } } },
+  })
+  expect((await generate({ revise: 'keys' }, split({ key: ['day', 'shop'] }))).error).toContain(
+    '"shop" of the new key',
+  )
+  const { id, check, pipeline } = await generate(
+    { revise: 'keys', timeZone: 'Asia/Tokyo' },
+    split({ mode: 'replace', key: null }),
+  )
+  expect(check.warnings.join()).toContain('1 stored rows will be lost')
+  expect(pipeline.timeZone).toBeUndefined()
+  await service.call('pipeline approve', { id })
+  await run(service, 'keys')
+  await expect(save(first)).rejects.toThrow('copies of one row')
+})
+
+test.for([
+  [undefined, '2026-02-28T22:30:00Z,2026-02-28'],
+  ['Asia/Vladivostok', '2026-03-01T08:30:00+10:00,2026-03-01'],
+  ['Asia/Kolkata', '2026-03-01T04:00:00+05:30,2026-03-01'],
+])('SQL and exports use the time zone %s', async ([timeZone, line]) => {
+  await upload('times.csv', 'id,t\n1,2026-03-01T08:30:00+10:00\n')
+  await save({
+    name: 'zone',
+    timeZone,
+    read: { path: 'times.csv' },
+    sql: 'SELECT t, t::DATE AS day FROM a',
+    write: { path: 'zone.csv' },
+  })
+  await run(service, 'zone')
+  expect(readFileSync(file('zone.csv'), 'utf8')).toBe(`t,day\n${line}\n`)
+})
+
+test.for(['duckdb', 'sqlite'])(
+  'a run alerts of unread files, no written rows and a vanished %s target',
+  async (name) => {
+    const anomalies = async () => (await run(service, name)).anomalies
+    await upload(`${name}_01.csv`, 'id,state\n1,paid\n')
+    await save({
+      name,
+      read: { path: `${name}_01.csv` },
+      sql: "FROM a WHERE state = 'paid'",
+      write: { path: `t.${name}`, table: 't', mode: 'append' },
+    })
+    expect([await anomalies(), await anomalies()]).toEqual([[], []])
+    rmSync(file(`t.${name}`))
+    expect(await anomalies()).toEqual([expect.stringContaining('had vanished')])
+    await upload(`${name}_01.csv`, 'id,state\n1,PAID\n')
+    expect(await anomalies()).toEqual([expect.stringContaining('wrote none')])
+    await upload(`${name}_02.csv`, 'id,state\n2,paid\n')
+    expect((await anomalies())[0]).toContain(`${name}_02.csv`)
+  },
+)
+
+test('a deployed pattern keeps its result, and warns at every run', async () => {
+  for (const [index, text] of ['id,n\n1,5\n', 'id,n\n1,5\n', 'id,m\n2,7\n'].entries())
+    await upload(`old${index}.csv`, text)
+  await save({
+    name: 'old',
+    read: { path: 'old*.csv' },
+    sql: 'SELECT sum(n) AS n FROM a',
+    write: { path: 'sum.csv' },
+  })
+  await run(service, 'old')
+  expect((await run(service, 'old')).warnings.join()).toMatch(/counted twice.*old2.csv has no column "n"/)
+  expect(readFileSync(file('sum.csv'), 'utf8')).toBe('n\n10\n')
+})
+
+test('a series reads like its single files, whatever their conventions', async () => {
+  const bodies = ['2026-03-13;1,50\n', '14.03.2026;2.25', '2026-03-15;3\r\n', '', '2026-03-16;1 000,75\n']
+  for (const [index, body] of bodies.entries()) {
+    await upload(`mixed${index}.csv`, `day;n\n${body}`)
+    const rows = async (series) =>
+      (await service.call('connector preview', { source: { path: 'mixed*.csv', series } })).rows
+    expect(await rows(true)).toEqual(await rows(false))
+  }
+})
+
+test.for([
+  { sources: [{ path: 'pay.csv', hide: ['code', 'pay'] }] },
+  { sources: [{ path: 'pay.csv', hide: ['its former name'] }] },
+  { source: 'pay.csv', explore: false },
+  { source: 'pay.csv', explore: false, full: false },
+])('hidden values stay out of samples and errors: %j', async (input) => {
+  await upload('pay.csv', 'unit,code,pay\nnorth,zebra,731942\n')
+  const queries = [
+    'SELECT code::INT FROM pay',
+    'SELECT pay::TINYINT FROM pay',
+    'SELECT upper(code) AS code, pay FROM pay',
+  ]
+  const { check } = await generate(input, ...queries.map((sql) => ({ sql })))
+  expect(check.output.rows).toEqual([{ code: 'ZEBRA', pay: 731942 }])
+  expect(JSON.stringify(model.seen)).not.toMatch(/zebra|731942/i)
+})
+
+test('a restored pipeline continues at its cursor, even from a backup during its runs', async () => {
+  const options = { apps: ['pipelines'], config: { pipelines: { backup: true } } }
+  await using original = await serveInProcess(options)
+  const target = { path: 'all.duckdb', table: 't' }
+  await save(
+    { name: 'load', read: { path: 'in*.csv', onlyNew: true }, write: { ...target, mode: 'append' } },
+    original,
+  )
+  for (const id of [1, 2, 3]) {
+    await upload(`in${id}.csv`, `id,n\n${id},0\n`, original)
+    await (id < 3 ? run(original, 'load') : original.call('pipeline run', { name: 'load' }))
+  }
+  await using restored = await serveInProcess({ ...options, data: (await restoredCopy(original.data)).data })
+  expect(await run(restored, 'load')).toMatchObject({ status: 'succeeded', rowsRead: 0 })
+  expect((await restored.call('connector preview', { source: target })).rows.map(({ id }) => id)).toEqual([
+    1, 2, 3,
+  ])
+
+  const { data } = await restoredCopy(original.data)
+  mkdirSync(`${data}/apps/pipelines/files`, { recursive: true })
+  writeFileSync(`${data}/apps/pipelines/files/newer.csv`, '')
+  await expect(serveInProcess({ ...options, data })).rejects.toThrow('the folder is not empty')
+})
+
+test('without a setting, a backup and its restore say what they leave out', async () => {
+  await using original = await serveInProcess({ apps: ['pipelines'] })
+  await upload('in.csv', 'id\n1\n', original)
+  const { made, restored } = await restoredCopy(original.data)
+  for (const { leftOut } of [made, restored])
+    expect(leftOut).toEqual([expect.stringContaining('pipelines.backup')])
+})
