@@ -74,7 +74,7 @@ export const check: CliCommand = defineCliCommand({
       clock,
       signal,
       progress,
-      compatibility: settings.compatibility,
+      compatibility: () => settings.compatibility,
     })
     const hasIndex = findings.some(({ type }) => definitions.find(type)?.spec.index !== undefined)
     return { findings, lacksIndexes: hasIndex && stores.every(({ indexes }) => indexes === undefined) }

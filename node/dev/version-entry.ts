@@ -93,7 +93,7 @@ async function checkData({ node }: Service): Promise<void> {
     const store = { ...durability, indexes: await node.queries.database() }
     const findings = await checkRelease(node.definitions, [store], {
       clock,
-      compatibility: node.runtime.host.compatibility(),
+      compatibility: () => node.runtime.host.compatibility(),
     })
     const lines = findingLines(
       findings.filter(({ example, type }) => example !== undefined && type !== '(actors)'),

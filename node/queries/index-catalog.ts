@@ -23,6 +23,8 @@ export interface Declaration {
 /** The rows of `query_notes` for one table, each as JSON. Releases before 0.6.0 ignore them. */
 export interface TableNotes {
   readonly declaration?: Declaration
+  /** The `propertyDigest` of the first release that has opened the table. */
+  readonly properties?: string
   /** When the table first had every stored entity. */
   readonly builtMs?: number
   /** The last path that the build has taken; null after the last. */

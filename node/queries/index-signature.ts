@@ -34,6 +34,13 @@ export function indexSignature(definition: ActorDefinition): string {
   )
 }
 
+/** A digest of the property names in the code of `index`. It changes with an added field, and survives a minifier. */
+export function propertyDigest({ spec }: ActorDefinition): string {
+  const property = /"(?:key|property)":\{"type":"\w+","(?:name|value)":("[^"]*")/g
+  const names = Array.from(withoutFormatting(String(spec.index)).matchAll(property), ([, name = '']) => name)
+  return digestOf([...new Set(names)].toSorted().join())
+}
+
 /** Lets a node tell whether another node lacks a field because of its code, or only because of its entities. */
 export interface IndexRelease {
   readonly code: string

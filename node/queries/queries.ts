@@ -249,17 +249,17 @@ function incomplete(type: string, parts: readonly Matches[]): Fault {
   const waiting = waitingIn(parts)
   const problem = backlogs.find((backlog) => backlog.problem !== null)?.problem ?? undefined
   const count = `${backlogs.some(({ isListing }) => isListing) ? 'at least ' : ''}${waiting}`
+  const progress =
+    waiting === 0
+      ? 'its index is catching up with the journal'
+      : `its index is being built, and ${count} entities are waiting`
   const remedy = backlogs.some(({ lacksField }) => lacksField === true)
     ? 'Finish the rollout'
     : 'Fix the definition or erase that entity'
-  return new Fault(
-    'index-incomplete',
-    `Cannot query "${type}": ${problem ?? `its index is being built, and ${count} entities are waiting`}`,
-    {
-      hint: `${problem === undefined ? 'Retry later or raise timeoutMs' : remedy}, or pass allowIncomplete.`,
-      details: { waiting },
-    },
-  )
+  return new Fault('index-incomplete', `Cannot query "${type}": ${problem ?? progress}`, {
+    hint: `${problem === undefined ? 'Retry later or raise timeoutMs' : remedy}, or pass allowIncomplete.`,
+    details: { waiting },
+  })
 }
 
 function waitingIn(parts: readonly Matches[]): number {

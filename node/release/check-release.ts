@@ -55,7 +55,7 @@ export interface CheckedStore extends Durability {
 export interface CheckOptions {
   readonly clock: Clock
   /** Default: what the apps pin. */
-  readonly compatibility?: Compatibility | undefined
+  readonly compatibility?: () => Compatibility | undefined
   readonly signal?: AbortSignal | undefined
   readonly progress?: ((paths: number) => void) | undefined
 }
@@ -105,7 +105,7 @@ class ReleaseCheck {
     this.#definitions = definitions
     this.#clock = clock
     this.#behaviour = behaviourOf({
-      compatibility: () => compatibility ?? pinnedCompatibility(apps) ?? 'current',
+      compatibility: () => compatibility?.() ?? pinnedCompatibility(apps) ?? 'current',
     })
     this.#roots = new Set(
       apps.flatMap(({ singletons, perNode }) => [...singletons.keys(), ...perNode.keys()].map(typeOf)),
@@ -167,11 +167,9 @@ class ReleaseCheck {
 
   /** Has a `previous` table only if that table would answer queries. */
   async #tablesIn(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
-    const { previous, ...choice } = await chooseTable(store, definition)
-    const isOnline =
-      this.#behaviour.buildsIndexesOnline &&
-      previous !== undefined &&
-      canAnswerMeanwhile(store.database, previous)
+    const buildsOnline = this.#behaviour.buildsIndexesOnline
+    const { previous, ...choice } = await chooseTable(store, definition, { buildsOnline })
+    const isOnline = buildsOnline && previous !== undefined && canAnswerMeanwhile(store.database, previous)
     return { ...choice, previous: isOnline ? previous : undefined }
   }
 

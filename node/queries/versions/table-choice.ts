@@ -3,7 +3,7 @@
 import { comparedFields, searchField } from '../../../runtime/durable/state/index-fields.ts'
 import { digestOf } from '../../../runtime/durable/keys/digest.ts'
 import { entriesOf, notesOf, retiredPrefix } from '../index-catalog.ts'
-import { indexSignature, initialFields } from '../index-signature.ts'
+import { indexSignature, initialFields, propertyDigest } from '../index-signature.ts'
 import { IndexTable } from '../index-table.ts'
 import { computeFields } from '../stored-states.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
@@ -46,9 +46,14 @@ export function declarationOf({ spec }: ActorDefinition): Declaration {
   return { indexVersion, orders, carries, hasSearch: spec.search !== undefined }
 }
 
-export async function chooseTable(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
+export async function chooseTable(
+  store: IndexStore,
+  definition: ActorDefinition,
+  { buildsOnline }: { readonly buildsOnline: boolean },
+): Promise<TableChoice> {
   const versions = await versionsOf(store.database, definition.name)
-  const signature = await signatureAmong(store, definition, versions)
+  const plain = buildsOnline ? signatureByProperties(definition, versions) : indexSignature(definition)
+  const signature = await signatureAmong(store, definition, plain, versions)
   const own = versions.find((version) => version.signature === signature)
   const others: Version[] = []
   for (const version of versions)
@@ -88,6 +93,16 @@ async function versionsOf(database: IndexDatabase, type: string): Promise<Versio
   return versions
 }
 
+/** Neither the initial state nor a sample shows a field that few entities have, so code that names other properties gets its own table. */
+function signatureByProperties(definition: ActorDefinition, versions: readonly Version[]): string {
+  const [plain, properties] = [indexSignature(definition), propertyDigest(definition)]
+  const own = digestOf(plain + properties)
+  if (versions.some(({ signature }) => signature.startsWith(own))) return own
+  const related = versions.filter(({ signature }) => signature.startsWith(plain))
+  const fits = related.some(({ notes }) => (notes.properties ?? properties) === properties)
+  return related.length === 0 || fits ? plain : own
+}
+
 /**
  * A signature covers the fields of the initial state. If `index` leaves that state out, only stored entities show that
  * a release has added a field. The signature then gets a suffix, and a release takes the smallest table that has its fields.
@@ -95,9 +110,9 @@ async function versionsOf(database: IndexDatabase, type: string): Promise<Versio
 async function signatureAmong(
   store: IndexStore,
   definition: ActorDefinition,
+  plain: string,
   versions: readonly Version[],
 ): Promise<string> {
-  const plain = indexSignature(definition)
   if (definition.spec.indexVersion === undefined || initialFields(definition).length > 0) return plain
   const related = versions.filter(({ signature }) => signature.startsWith(plain))
   const sampled = new Set<string>()

@@ -3,12 +3,14 @@ import { EntityIndex } from '../entity-index.ts'
 import {
   createCatalog,
   entriesOf,
+  notesOf,
   openIndexTable,
   replaceSignature,
   retiredPrefix,
+  saveNote,
 } from '../index-catalog.ts'
 import { IndexReader } from '../index-reader.ts'
-import { indexRelease } from '../index-signature.ts'
+import { indexRelease, propertyDigest } from '../index-signature.ts'
 import { tablePrefix } from '../index-table.ts'
 import { hasWords } from '../query-plan.ts'
 import { ItemRepair } from './item-repair.ts'
@@ -129,7 +131,9 @@ export class TypeIndex implements WriteListener {
     // An index that is ahead of its journal has seen records that are lost.
     for (const { name, position } of database.isShared ? [] : await entriesOf(database, definition.name))
       if (position > journal.tip) await replaceSignature(database, name, retiredPrefix)
-    const { signature, fields, other, previous } = await chooseTable(this.#deps, definition)
+    const { signature, fields, other, previous } = await chooseTable(this.#deps, definition, {
+      buildsOnline: this.#deps.buildsOnline(),
+    })
     const table = await openIndexTable(database, {
       type: definition.name,
       signature,
@@ -139,6 +143,8 @@ export class TypeIndex implements WriteListener {
       fields,
       declaration: declarationOf(definition),
     })
+    if ((await notesOf(database, table.name)).properties === undefined)
+      await saveNote(database, table.name, 'properties', propertyDigest(definition))
     this.#other = other
     this.#previous =
       previous !== undefined && canAnswerMeanwhile(database, previous)

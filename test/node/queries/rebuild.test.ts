@@ -32,3 +32,25 @@ test('every row ends as the new code computes it', async () => {
     expect(new Map((await all()).rows.map(({ key, fields }) => [key, fields.shown / factor]))).toEqual(model)
   }
 })
+
+test.for([
+  ['an optional field', (state) => ({ value: state.value, ...(state.isRare && { isRare: true }) })],
+  ['the whole state', (state) => state],
+])('a release that adds %s finds the one stored entity that has it', async ([, added]) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-rebuild-'))
+  for (const index of [({ value }) => ({ value }), added, added]) {
+    await using node = await startNode({ journal: folder.path, log: false, compatibility: '0.6' })
+    const meter = defineEntity('meter', {
+      state: () => ({ value: 0 }),
+      index,
+      indexVersion: 1,
+      on: { set: ({ state }, fields) => void Object.assign(state, fields) },
+    })
+    const count = async (where) => (await node.query(meter, { where, count: true, timeoutMs: 60_000 })).total
+    if (index === added) expect(await count({ isRare: true })).toBe(1)
+    else
+      for (let key = 0; key < 100; key++)
+        await node.entity(meter, `k${key}`).ask('set', { value: 1, ...(key === 57 && { isRare: true }) })
+    expect(await count({ value: 1 })).toBe(100)
+  }
+})
