@@ -1,10 +1,11 @@
 // Drains a node for shutdown or maintenance by moving its actors to other nodes under live traffic.
 import { planDrain } from '../../../runtime/cluster/placement/drain-plan.ts'
+import { decodeSpawnSpec } from '../roots/spawn-spec.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { DrainPlanOptions } from '../../../runtime/cluster/placement/drain-plan.ts'
 import type { MoveAllOptions, MoveEnd, NodeMoves, MoveTarget } from './moves.ts'
-import type { OnLoss } from '../../../runtime/cluster/state/home.ts'
+import type { Home, OnLoss } from '../../../runtime/cluster/state/home.ts'
 
 /** The subset of `Cluster` that draining needs. */
 export interface DrainContext {
@@ -60,7 +61,7 @@ function missingDefinition(fault: Fault | undefined): string | undefined {
   return fault?.code === 'definition-unhosted' && typeof definition === 'string' ? definition : undefined
 }
 
-/** Moves this node's roots, except `wait` and `stop` roots. @returns the faults that another attempt may avoid */
+/** Moves what `selectRoots` selects. @returns the faults that another attempt may avoid */
 export async function moveFailoverRoots(
   cluster: DrainContext,
   options: MoveAllOptions = {},
@@ -73,9 +74,21 @@ export async function moveFailoverRoots(
   )
 }
 
-/** Selects the roots that fail over rather than wait or stop. */
+/** Selects the roots that fail over rather than wait or stop, and the placed children that restart in place. */
 export async function selectRoots({ moves, member }: DrainContext): Promise<DrainPlanOptions> {
-  return { isWanted: failsOver, nameless: (await moves.nameless(member)).filter(failsOver) }
+  return {
+    isWanted: (home) => failsOver(home) || isPlacedChild(home),
+    nameless: (await moves.nameless(member)).filter(failsOver),
+  }
+}
+
+function isPlacedChild(home: Home): boolean {
+  try {
+    return decodeSpawnSpec(home, 0, (path) => ({ path })).options.remoteParent !== undefined
+  } catch {
+    // A root that cannot be started elsewhere may have no readable spec.
+    return false
+  }
 }
 
 function failsOver({ onLoss }: { readonly onLoss: OnLoss }): boolean {

@@ -127,11 +127,14 @@ class SupervisionModel {
 
   #restart(actor: Actor): string | undefined {
     const { down, child, path } = actor
-    if (down === undefined) return `"${path}" is started again, and was not down`
+    // The supervisor decides about a placed child's proxy, which is checked on the supervisor's node.
+    const isPlaced = child.remoteParent !== undefined
+    if (down === undefined && !isPlaced) return `"${path}" is started again, and was not down`
     actor.down = undefined
     actor.hasStarted = false
     this.decisionCount++
     this.#incarnations.set(actor.id, this.#incarnationOf(actor.id) + 1)
+    if (down === undefined || isPlaced) return undefined
     if (down.isLast === true) return `"${path}" is started again, and was to end`
     if (down.by === 'order') return undefined
     if (down.by === 'sibling') {
