@@ -3,6 +3,9 @@ import { eventsUnavailable, serveEvents } from './cluster-server.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isOutage } from '../../runtime/messaging/outage.ts'
 import { isReadable, ownerOf, reportingMembers } from './committed-records.ts'
+import { isForgetting } from '../../runtime/durable/state/replay.ts'
+import { isKeyStream } from '../../runtime/durable/keys/key-archive.ts'
+import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { Behaviour } from '../../runtime/compatibility.ts'
 import type { ActorSeq, EventCluster } from './committed-records.ts'
 import type { ActorRecords, Changes, ScanCursor } from './cluster-server.ts'
@@ -17,6 +20,7 @@ export const eventOutageMsMax = 60_000
 export interface ClusterReaderContext extends JournalReaderContext {
   /** Undefined on a standalone node. */
   cluster?(): EventCluster | undefined
+  readonly codec: CommitCodec
   warn?(message: string): void
   behaviour?(): Behaviour
 }
@@ -37,6 +41,8 @@ export class ClusterReader implements RecordReader {
   isClosed = false
   /** Records that were discovered and not yet read. */
   lag = 0
+  /** Whether records were deleted before they could be read. */
+  isTruncated = false
   readonly #context: ClusterReaderContext
   readonly #options: ClusterReaderOptions
   /** The last sequence number read, by actor. */
@@ -172,11 +178,23 @@ export class ClusterReader implements RecordReader {
     const { tags } = this.#options.filter
     const records: JournalRecord[] = []
     for (const record of read) {
+      this.#noteGap(record)
       this.#read.set(record.id, record.seq)
       if (tags?.some((tag) => record.tags.includes(tag)) === false) continue
       records.push({ ...record, position: this.#position++ })
     }
     return { records, next: this.#position }
+  }
+
+  /** Saved states replace each other, so a gap before one is no loss. */
+  #noteGap({ id, seq, kind, body }: JournalRecord): void {
+    if (this.isTruncated || seq <= (this.#read.get(id) ?? 0) + 1) return
+    if (this.#options.filter.statesOf !== undefined || isKeyStream(id)) return
+    if (kind !== 'commit' && !isForgetting(kind, this.#context.codec.decode(body))) return
+    this.isTruncated = true
+    this.#context.warn?.(
+      `A reader of the cluster's events is truncated: records of "${id}" were deleted before it read them.`,
+    )
   }
 
   async #request(member: number, request: object): Promise<unknown> {

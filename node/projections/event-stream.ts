@@ -42,6 +42,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
   readonly #upcast: Upcast | undefined
   readonly #from: number
   #isTruncated: boolean | undefined = undefined
+  #reader: RecordReader | undefined = undefined
 
   /** @throws {Fault} `position-invalid` `filter-invalid` */
   constructor(context: EventStreamContext, options: EventOptions) {
@@ -61,7 +62,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
 
   /** Whether the journal has been truncated past the start position. Undefined until iteration starts. */
   get truncated(): boolean | undefined {
-    return this.#isTruncated
+    return this.#reader instanceof ClusterReader ? this.#reader.isTruncated : this.#isTruncated
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<RecordedEvent, void, void> {
@@ -76,6 +77,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
       scope === 'cluster'
         ? new ClusterReader(this.#context, { filter: this.#filter, isLive: live })
         : new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
+    this.#reader = reader
     const leave = this.#context.enter(reader)
     const close = (): void => reader.close()
     signal?.addEventListener('abort', close, { once: true })

@@ -29,8 +29,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   readonly name: string
   /** Resolves when the projection stops, with its fault if any. */
   readonly ended: Promise<Fault | undefined>
-  /** Whether the journal had been truncated past the start position. */
-  readonly truncated: boolean
+  readonly #startsTruncated: boolean
   readonly #context: CheckpointContext
   readonly #spec: AnyProjectionSpec
   readonly #record: CheckpointStore
@@ -51,7 +50,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   constructor(options: FoldOptions, spec: AnyProjectionSpec, begin: ProjectionStart) {
     const { context, record, filter } = options
     this.name = spec.name
-    this.truncated = begin.truncated
+    this.#startsTruncated = begin.truncated
     this.#context = context
     this.#spec = spec
     this.#record = record
@@ -63,6 +62,11 @@ export class Projection<S = unknown> implements AsyncDisposable {
         ? new ClusterReader(context, { filter, isLive: true, actors, position: this.#savedNext + 1 })
         : new JournalReader(context, { from: this.#savedNext, tags: filter.tags })
     this.ended = this.#runToEnd()
+  }
+
+  /** Whether the journal had been truncated past the start position, or a cluster has deleted unread records. */
+  get truncated(): boolean {
+    return this.#startsTruncated || (this.#reader instanceof ClusterReader && this.#reader.isTruncated)
   }
 
   /** The live state. It is mutated in place, so copy what you need to keep. */

@@ -17,7 +17,7 @@ export const projectionsMax = 64
 /** Maximum concurrent event streams per node. */
 export const eventStreamsMax = 256
 
-export interface ProjectionsContext extends Omit<ClusterReaderContext, 'journal'> {
+export interface ProjectionsContext extends Omit<ClusterReaderContext, 'journal' | 'codec'> {
   /** Whether other nodes write events to journals of their own, as in an embedded cluster. */
   hasOtherJournals?(): boolean
   /** Undefined on a node without a journal. */

@@ -128,6 +128,11 @@ const sourced = {
   },
 }
 export const eventEntity = defineEntity('event-entity', sourced)
+export const cart = defineEntity('cart', {
+  state: () => ({}),
+  events: { sold() {} },
+  on: { sell: (self) => self.persist('sold'), close: (self) => self.forget() },
+})
 export const eventActor = defineActor('event-actor', sourced)
 export const gatedActor = defineActor('gated-actor', { ...sourced, outputGate: true })
 export const typed = defineTypedActor()('typed', { state, on: common })

@@ -5,7 +5,7 @@ import { startTestNode } from 'troupe/testing'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
-import { actor, entity, eventEntity, spreadPool, worker } from './app.ts'
+import { actor, cart, entity, eventEntity, parent, spreadPool, worker } from './app.ts'
 import { load } from './run.ts'
 
 function warningsOf(node) {
@@ -147,3 +147,43 @@ test("a projection with one node's checkpoint is not rebuilt by a default", asyn
   await cluster.through(node.project({ ...spec, scope: 'node' }).then((projection) => projection.stop()))
   await expect(cluster.through(node.project(spec))).rejects.toMatchObject({ code: 'projection-invalid' })
 })
+
+test('placed children keep their state and their supervisor when their node shuts down', async () => {
+  await using cluster = new TestCluster()
+  const [a] = await cluster.startAll(['a', 'b', 'c'], { load })
+  const supervisor = await cluster.through(a.node.spawn(parent, { name: 'top', place: { node: 'a' } }))
+  const children = []
+  while (children.length < 9)
+    children.push(await cluster.through(supervisor.ask('start', { place: 'anywhere' })))
+  const counts = () => cluster.through(Promise.all(children.map((child) => child.ask('count'))))
+  await counts()
+  await cluster.through(cluster.stop('b'))
+  await cluster.advance(10_000)
+  expect(await counts()).toEqual(children.map(() => 2))
+})
+
+test.for([
+  [0, true],
+  [2_000, false],
+])(
+  'a cluster projection says whether a deletion after %i ms cost it events',
+  async ([delayMs, truncated]) => {
+    await using cluster = new TestCluster()
+    const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load })
+    const sales = await cluster.through(
+      node.project({
+        name: 'sales',
+        definition: cart,
+        state: () => ({ count: 0 }),
+        on: { sold: (state) => void state.count++ },
+      }),
+    )
+    for (let key = 0; key < 10; key++) {
+      await cluster.through(node.entity(cart, `c${key}`).ask('sell'))
+      await cluster.advance(delayMs)
+      await cluster.through(node.entity(cart, `c${key}`).ask('close'))
+    }
+    await cluster.through(sales.reached())
+    expect([sales.truncated, sales.state.count < 10]).toEqual([truncated, truncated])
+  },
+)
