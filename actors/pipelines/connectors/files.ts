@@ -14,6 +14,7 @@ import { newFiles } from './new-files.ts'
 import { compareFiles } from './series/copies.ts'
 import { hasPlainLayout, readJoined } from './series/joined-csv.ts'
 import { checkUsedColumns, hideRenamed, newName, withNames } from './series/file-columns.ts'
+import { refuseMixedTimes } from '../formats/local-times.ts'
 import type { Transform } from 'node:stream'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -171,6 +172,7 @@ async function readFiles(
   context.onFiles?.(counted.map(({ name }) => name))
   const [first, second] = tables
   const all = first && !second ? first.table : await combineFiles(workspace, tables)
+  await refuseMixedTimes(workspace, all, typing)
   const hidden = options.hide?.map((name) => newName(name, options.rename)) ?? []
   return { table: hideRenamed(all, tables, hidden), position }
 }

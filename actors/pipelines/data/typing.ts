@@ -29,6 +29,8 @@ export interface TypingOptions extends Conventions {
   readonly rename?: Readonly<Record<string, string>>
   /** Decides columns with only values such as `1.234`, or false to refuse them. Default: the point. */
   readonly usualDecimal?: string | false | undefined
+  /** The zone of a time without an offset in a column that is declared as `TIMESTAMPTZ`. */
+  readonly timeZone?: string | undefined
   /** The columns of the previous run, which give types to columns without values. */
   readonly previous?: readonly Column[] | undefined
   /** Fields of records whose strings stay text, even if all of them look like dates. */
@@ -56,6 +58,9 @@ interface Conversion {
   /** Matches numbers that fit the type, but are longer than the examined ones or written differently. */
   readonly misspelt?: string | undefined
 }
+
+/** The end of a time that names its offset or zone. */
+export const zoneSuffix: string = String.raw`(?i):\d\d(\.\d+)? ?([ap]m )?(z|[+-]\d[\d:]*|[a-z]{3}\S*)\s*$`
 
 const sampleRows = 2048
 const longNumber = String.raw`[\d.,]{16}|[eE]-\d{3}`
@@ -218,7 +223,11 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
     const choice = profile.choose(evidence, options.usualDecimal ?? '.')
     if (choice !== undefined || declared !== undefined) {
       const type = choice?.type ?? declared ?? 'VARCHAR'
-      const value = parse(source, type, choice?.notation, declared !== undefined)
+      const as = (target: string): string => parse(source, target, choice?.notation, declared !== undefined)
+      const value =
+        declared === 'TIMESTAMPTZ' && options.timeZone !== undefined
+          ? `if(regexp_matches(${source}, ${quoteText(zoneSuffix)}), ${as(type)}, timezone(${quoteText(options.timeZone)}, ${as('TIMESTAMP')}))`
+          : as(type)
       const { notation, spelling } = choice ?? {}
       // A source that has numbers, as opposed to text, has no trailing zeros.
       const isText = plan.families === undefined

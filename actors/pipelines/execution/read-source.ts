@@ -28,6 +28,7 @@ export interface SourceRequest
   /** Identifies the selected data. Default: by the resolved options. */
   readonly scope?: string
   readonly origin?: Origin | undefined
+  readonly timeZone?: string | undefined
   readonly parents?: Table | undefined
   readonly loadId?: string | undefined
   readonly drift?: TaskSpec['drift']
@@ -60,7 +61,7 @@ export async function readSource(
     const context = {
       ...request,
       ...part,
-      typing: { types, previous, textColumns, history, fieldNames },
+      typing: { types, previous, textColumns, history, fieldNames, timeZone: request.timeZone },
       position: progress?.position,
       limit,
     }

@@ -104,7 +104,7 @@ async function readDialect(
   const isLarge = !dialect.isPadded && (options.footerRows ?? 0) === 0 && (await stat(file)).size > headBytes
   // DuckDB would expand wildcards in the path.
   async function readNatively(path: string, name: 'utf-8' | 'latin-1'): Promise<Table | undefined> {
-    if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path))) return undefined
+    if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path, options))) return undefined
     return convert(nativeRelation(path, name, dialect, options.limit)).catch((error: unknown) => {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
       return undefined
@@ -185,13 +185,15 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
   return { ...sniffed, layout: { ...layout, isDoubleSpaced: head.includes('\r\r\n') } }
 }
 
-async function mayHaveFooter(file: string): Promise<boolean> {
+async function mayHaveFooter(file: string, options: FormatOptions): Promise<boolean> {
   await using handle = await open(file)
   const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
-  return mayEndInFooter(buffer.toString())
+  return mayEndInFooter(buffer.toString(), options)
 }
 
-export function mayEndInFooter(tail: string): boolean {
+export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'series'>): boolean {
+  // A total may have no label.
+  if (series === true && /\n[,;\t|].*\s*$/.test(tail)) return true
   return tail
     .split(/[\r\n]/)
     .map((line) => line.split(/[,;\t|"]/))

@@ -14,6 +14,7 @@ import {
   totalLabel,
 } from '../../shared/text/layout.ts'
 import { footerAnswers } from '../data/question.ts'
+import { SeriesFooter } from './series-footer.ts'
 import type { TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { FormatOptions } from './format.ts'
@@ -68,6 +69,11 @@ export function findLayout(
     workspace.warn('The header is one field short, so the first field of each row is read as its name')
     labels = [null, ...labels]
   }
+  const twice =
+    options.series === true
+      ? labels.find((cell, position) => isFilled(cell) && labels.indexOf(cell) < position)
+      : undefined
+  if (twice) workspace.warn(`A file has two columns "${twice}", and only the first keeps that name`)
   return {
     start: index + (hasUnits || hasSubheader ? 2 : 1),
     header,
@@ -147,6 +153,7 @@ export async function* bodyRows<T extends { cells: TextRow }>(
 ): AsyncGenerator<T> {
   const held: { row: T; nulls: T[] }[] = []
   const hasNullRows = layout.names.length === 1 && layout.isDoubleSpaced !== true
+  const footer = options.series === true ? new SeriesFooter() : undefined
   let nulls: T[] = []
   let nullCount = 0
   let total: { label: string; count: number } | undefined
@@ -199,6 +206,7 @@ export async function* bodyRows<T extends { cells: TextRow }>(
         subtotal = total.label
         total = undefined
       }
+      footer?.addRecord(next.cells)
       yield next
       if (++count >= (options.limit ?? Infinity)) return
     }
@@ -219,11 +227,12 @@ export async function* bodyRows<T extends { cells: TextRow }>(
       details: { answers: footerAnswers(count - total.count + noteCount) },
     })
   }
-  if (options.series === true && noteCount === 0)
-    yield* recordsInFooter(
+  if (options.footerRows === undefined) footer?.checkLastRecord()
+  else if (footer !== undefined)
+    yield* footer.recordsIn(
       workspace,
       held.map(({ row }) => row),
-      layout,
+      layout.names.length,
     )
   if (noteCount === 0) return
   const note = held[0]?.row.cells[0]?.slice(0, 60)
@@ -234,22 +243,6 @@ export async function* bodyRows<T extends { cells: TextRow }>(
     })
   }
   workspace.warn(`The footer that starts with "${note}" is skipped; set footerRows to 0 if it is data`)
-}
-
-/** A file of a series may come without its usual footer. Its last rows are then records. */
-function* recordsInFooter<T extends { cells: TextRow }>(
-  workspace: Workspace,
-  footer: readonly T[],
-  { names }: Layout,
-): Generator<T> {
-  for (const row of footer) {
-    const { cells } = row
-    if (totalLabel(cells) !== undefined || isNoteRow(cells, names.length)) return
-    if (!isFilled(cells[0]) || hasOnlyFirstCell(cells))
-      return workspace.warn('A last row without the label of a total is skipped as the footer')
-    workspace.warn('A file does not end in a total or a note, so its last row is read as data')
-    yield row
-  }
 }
 
 /** Removes the columns that have neither a name nor values, and renumbers the others. */

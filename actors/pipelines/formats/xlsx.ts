@@ -9,7 +9,7 @@ import { bodyRows, dropEmptyColumns, findLayout } from './layout.ts'
 import { prepareWorkbook } from './xlsx-archive.ts'
 import type { Cell } from 'write-excel-file/node'
 import type { Table } from '../data/columns.ts'
-import type { Format } from './format.ts'
+import type { Format, FormatOptions } from './format.ts'
 
 /** Cells in a workbook that a pipeline writes. */
 const sheetCellsMax = 2_000_000
@@ -18,7 +18,7 @@ type SheetCell = string | boolean | Date | { digits: string } | null
 
 export const xlsx: Format = {
   async read(workspace, file, options) {
-    const data = await readSheet(workspace, file, options.sheet)
+    const data = await readSheet(workspace, file, options)
     const rows = data.map((values) => ({ values, cells: values.map(textOf) }))
     const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
     const layout = findLayout(workspace, sample, options)
@@ -122,10 +122,17 @@ async function readWorkbook(
 async function readSheet(
   workspace: Workspace,
   file: string,
-  name: string | undefined,
+  { sheet: name, series }: FormatOptions,
 ): Promise<SheetCell[][]> {
   const { sheets, visible } = await readWorkbook(workspace, file)
   const names = sheets.map(({ sheet }) => `"${sheet}"`).join(', ')
+  const tables = sheets.filter(({ data }) => data.length > 1)
+  // The files of a series may order or hide their sheets differently.
+  if (series === true && name === undefined && tables.length > 1)
+    throw new Fault('value-ambiguous', `The workbook has several sheets: ${names}`, {
+      hint: 'Set sheet to the one that the series reads.',
+      details: { answers: tables.map(({ sheet }) => ({ label: `Read "${sheet}"`, options: { sheet } })) },
+    })
   const chosen =
     name === undefined
       ? (visible.find(({ data }) => data.length > 1 && (data[0]?.length ?? 0) > 1) ?? visible[0] ?? sheets[0])

@@ -8,6 +8,8 @@ test.skipIf(!hasChromium)('generates and approves in the browser', async () => {
   const { page } = ui
   await page.getByLabel('What should it produce?').fill('выручка по месяцам и странам')
   await page.getByLabel('Or upload a file').setInputFiles(file('invoices.csv'))
+  await page.getByRole('button', { name: 'Replace it for all pipelines' }).click()
+  await page.getByRole('checkbox', { name: 'invoices.csv', checked: true }).waitFor()
   await page.getByRole('button', { name: 'Generate' }).click()
   await page.getByLabel('Pipeline name').fill('from-browser', { timeout: 120_000 })
   await page.getByRole('cell', { name: 'Japan' }).waitFor()

@@ -16,6 +16,8 @@ const headBytes = 16_384
 interface Content extends LocalFile {
   /** The first rows. */
   readonly head: readonly string[]
+  /** The last rows of a text file. */
+  readonly tail: readonly string[]
   /** A file that is equal for equal rows, apart from line ends. */
   readonly rowsPath: string
 }
@@ -44,9 +46,16 @@ export async function compareFiles(
     const head = table
       ? (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row))
       : await firstLines(file.path)
-    contents.push({ ...file, head, rowsPath: table?.file ?? file.path })
+    contents.push({
+      ...file,
+      head,
+      tail: isSeries && isText ? await lastLines(file.path) : [],
+      rowsPath: table?.file ?? file.path,
+    })
   }
-  const copies = await findCopies(contents)
+  const copies = await findCopies(contents, async (file) =>
+    digestOf(isSeries && isText ? (await read(file, scratch)).table.file : file.rowsPath),
+  )
   const outcome = isSeries ? 'is counted once' : 'is counted twice; set series to true to count it once'
   if (copies.size > 0) {
     const pairs = Array.from(copies, ([copy, original]) => `${copy.name} of ${original.name}`)
@@ -61,7 +70,8 @@ export async function compareFiles(
   return { counted, position }
 }
 
-const headId = ({ head }: Content): string => hash('sha256', head.join('\n'), 'base64url').slice(0, 12)
+const headId = ({ head }: Pick<Content, 'head'>): string =>
+  hash('sha256', head.join('\n'), 'base64url').slice(0, 12)
 
 /** Without the header, unless the file is JSON. */
 async function firstLines(path: string): Promise<string[]> {
@@ -71,11 +81,32 @@ async function firstLines(path: string): Promise<string[]> {
     .toString('latin1', 0, bytesRead)
     .split(/[\r\n]+/, headRows)
     .filter(Boolean)
-  return lines[0]?.includes('{') ? lines : lines.slice(1)
+  return lines[0]?.includes('{') ? lines : lines.slice(1).map(withoutDialect)
+}
+
+async function lastLines(path: string): Promise<string[]> {
+  await using handle = await open(path)
+  const position = Math.max(0, (await handle.stat()).size - headBytes)
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes), { position })
+  const lines = buffer
+    .toString('latin1', 0, bytesRead)
+    .split(/[\r\n]+/)
+    .filter(Boolean)
+  // The first rows of a shorter file are all its rows.
+  return lines.length > headRows ? lines.slice(-headRows).map(withoutDialect) : []
+}
+
+/** A file that is saved again may have other separators, quotes and trailing zeros. */
+function withoutDialect(line: string): string {
+  const withPoints = /[;\t]/.test(line) ? line.replaceAll(/(?<=\d),(?=\d)/g, '.') : line
+  return withPoints.replaceAll(/"|\.0+\b|(?<=\.\d{1,9})0+\b/g, '').replaceAll(/[;\t|]/g, ',')
 }
 
 /** Maps each copy to its original, which has the shortest name. Only files that begin alike are read to their ends. */
-async function findCopies(files: readonly Content[]): Promise<Map<Content, Content>> {
+async function findCopies(
+  files: readonly Content[],
+  digest: (file: Content) => Promise<string>,
+): Promise<Map<Content, Content>> {
   const copies = new Map<Content, Content>()
   for (const alike of Map.groupBy(
     files.filter(({ head }) => head.length > 0),
@@ -84,7 +115,7 @@ async function findCopies(files: readonly Content[]): Promise<Map<Content, Conte
     if (alike.length === 1) continue
     const originals = new Map<string, Content>()
     for (const file of alike.toSorted((a, b) => a.name.length - b.name.length)) {
-      const original = originals.getOrInsert(await digestOf(file.rowsPath), file)
+      const original = originals.getOrInsert(await digest(file), file)
       if (original !== file) copies.set(file, original)
     }
   }
@@ -106,8 +137,11 @@ async function digestOf(path: string): Promise<string> {
 /** `sales_16 (1).csv` beside `sales_16.csv` may correct it or add to it, and only the user knows which. */
 function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Content>): void {
   const byStem = new Map(files.map((file) => [stemOf(file.name), file]))
+  const named = [...byStem]
+  // Two downloads are rivals even if the first one is gone.
+  for (const [stem, file] of named) byStem.getOrInsert(stem.replace(/ ?\(\d+\)$/, ''), file)
   const originalOf = (file: Content): Content => copies.get(file) ?? file
-  for (const [stem, file] of byStem) {
+  for (const [stem, file] of named) {
     for (const { index } of stem.matchAll(/(?<=\d.*)\D/g)) {
       const rival = byStem.get(stem.slice(0, index))
       if (rival === undefined || originalOf(rival) === originalOf(file)) continue
@@ -122,26 +156,27 @@ function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Co
   }
 }
 
-/** An export that begins with the rows of another file is cumulative, or corrects it. */
+/** An export that begins or ends with the rows of another file is cumulative, or corrects it. */
 function alertOfOverlaps(files: readonly Content[], workspace: Workspace): void {
   const owners = new Map<string, string>()
-  for (const { name, head } of files) {
-    for (const [owner, rows] of Map.groupBy(head, (row) => owners.get(row)))
-      if (owner !== undefined && rows.length > 1 && rows.length >= head.length / 2)
-        workspace.alert(
-          `${name} begins with rows of ${owner}, and both files are counted; delete one if it is outdated`,
-        )
-    for (const row of head) owners.set(row, name)
+  for (const { name, head, tail } of files) {
+    for (const [verb, edge] of Object.entries({ begins: head, ends: tail }))
+      for (const [owner, rows] of Map.groupBy(edge, (row) => owners.get(row)))
+        if (owner !== undefined && rows.length > 1 && rows.length >= edge.length / 2)
+          workspace.alert(
+            `${name} ${verb} with rows of ${owner}, and both files are counted; delete one if it is outdated`,
+          )
+    for (const row of [...head, ...tail]) owners.set(row, name)
   }
 }
 
 function alertOfLostFiles(now: Readonly<Record<string, string>>, { position, workspace }: ReadContext): void {
   const ids = new Set(Object.values(now))
   const lost = Object.entries((position ?? {}) as typeof now).filter(
-    ([name, id]) => !(name in now) && !ids.has(id),
+    ([name, id]) => (!(name in now) || now[name] === headId({ head: [] })) && !ids.has(id),
   )
   if (lost.length > 0)
     workspace.alert(
-      `Files of the last run are gone, and so are their rows: ${lost.map(([name]) => name).join(', ')}`,
+      `Files of the last run are gone or empty, and their rows have left the result: ${lost.map(([name]) => name).join(', ')}`,
     )
 }

@@ -64,7 +64,9 @@ async function joinFiles(files: readonly LocalFile[], workspace: Workspace): Pro
 function headerOf(bytes: Buffer): string | undefined {
   const line = bytes.toString('latin1', 0, bytes.indexOf('\n') + 1)
   const isWhole = /[,;\t|]/.test(line) && !/\0|^\W*sep=|#/.test(line) && line.split('"').length % 2 === 1
-  return isWhole && isUtf8(bytes) && !mayEndInFooter(bytes.subarray(-1024).toString()) ? line : undefined
+  return isWhole && isUtf8(bytes) && !mayEndInFooter(bytes.subarray(-1024).toString(), { series: true })
+    ? line
+    : undefined
 }
 
 /** Undefined unless the files read together as the first one reads alone: without remarks, and with the same types. */

@@ -1,0 +1,80 @@
+// Tells a total from a record at the end of a file in a series, where only some files may have the footer.
+import { Fault } from 'troupe'
+import { footerAnswers } from '../data/question.ts'
+import { hasOnlyFirstCell, isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
+import type { TextRow } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+
+export class SeriesFooter {
+  /** Of each column, over the records before the last. */
+  readonly #sums: number[] = []
+  #last: TextRow = []
+  #count = 0
+
+  addRecord(cells: TextRow): void {
+    for (const [column, cell] of this.#last.entries())
+      this.#sums[column] = (this.#sums[column] ?? 0) + (amountOf(cell) ?? 0)
+    this.#last = cells
+    this.#count++
+  }
+
+  /** For a source without `footerRows`. Throws `value-ambiguous` if the last record is a total without a label. */
+  checkLastRecord(): void {
+    if (isFilled(this.#last[0]) || !this.#isAllSums) return
+    throw new Fault('value-ambiguous', 'The last row has the sums of the rows above it and may be a total', {
+      hint: 'Set footerRows to 1 to skip it, or to 0 to keep it.',
+      details: { answers: footerAnswers(1) },
+    })
+  }
+
+  /** The rows that `footerRows` would skip although they are records. Throws `value-ambiguous`. */
+  *recordsIn<T extends { cells: TextRow }>(
+    workspace: Workspace,
+    footer: readonly T[],
+    width: number,
+  ): Generator<T> {
+    for (const row of footer) {
+      const { cells } = row
+      this.addRecord(cells)
+      if (isNoteRow(cells, width)) return
+      const label = totalLabel(cells)
+      if (label !== undefined) return this.#checkLabel(label)
+      if (!isFilled(cells[0]) || hasOnlyFirstCell(cells) || this.#isAllSums)
+        return workspace.warn('A last row without the label of a total is skipped as the footer')
+      workspace.warn('A file does not end in a total or a note, so its last row is read as data')
+      yield row
+    }
+  }
+
+  /** "Total sales" is a total, but "Total Energies" is a customer. */
+  #checkLabel(label: string): void {
+    const matches = this.#matches()
+    if (!label.includes(' ') || matches.length === 0 || matches.includes(true)) return
+    throw new Fault(
+      'value-ambiguous',
+      `The last row starts with "${label}", but has no sum of the rows above it`,
+      {
+        hint: 'Remove the row if it is a total. If it is data, add a row "Total" below it.',
+      },
+    )
+  }
+
+  get #isAllSums(): boolean {
+    const matches = this.#matches()
+    return this.#count > 2 && matches.length > 0 && !matches.includes(false)
+  }
+
+  /** For each number of the last row, whether it is the sum of its column. */
+  #matches(): boolean[] {
+    return this.#last.flatMap((cell, column) => {
+      const amount = amountOf(cell)
+      return amount === undefined ? [] : Math.abs(amount - (this.#sums[column] ?? 0)) < 0.011
+    })
+  }
+}
+
+/** The notation of the column is not known yet, so a mark before exactly three digits counts as grouping. */
+function amountOf(cell: string | null): number | undefined {
+  const bare = cell?.replaceAll(/[\s\p{Sc}']|[.,](?=\d{3}(?!\d))/gu, '').replace(',', '.') ?? ''
+  return /^-?\d+(\.\d+)?$/.test(bare) ? Number(bare) : undefined
+}
