@@ -44,6 +44,7 @@ export const formatLevels = {
   connections: 6,
   recordedAsks: 6,
   sharedObjectsInEvents: 7,
+  seatClosures: 7,
   pipelineRecipients: 6,
 
   // Workflows and queries

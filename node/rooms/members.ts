@@ -2,9 +2,13 @@
 //
 // The timer of an online connection is never due. Any other delivers `disconnected`, and thereby deletes the connection:
 // at the end of the grace period for `lost`, and at once for `left` and `closed`.
+//
+// A seat may be offline when the room closes it. A further timer keeps the code for one grace period, for its return.
 import { connectionsTimer, isConnectionTimer } from '../../runtime/durable/room-context.ts'
 import { durableDelayMsMax, timerOf } from '../../runtime/durable/timers/durable-timer.ts'
 import { rollCallMs } from './room-protocol.ts'
+import { behaviourOf } from '../../runtime/compatibility.ts'
+import { formatLevels } from '../../runtime/format-level.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Disconnection } from '../../runtime/connections.ts'
 import type { TimerChange } from '../../runtime/contracts/commit.ts'
@@ -22,8 +26,19 @@ export interface Member extends Applicant {
   readonly status: 'online' | Disconnection['reason']
 }
 
+export interface Closure {
+  readonly code: number
+  readonly reason: string
+}
+
+const closurePrefix = keyOf('$closed ')
+
+export function isClosure({ key }: TimerChange): boolean {
+  return key.startsWith(closurePrefix)
+}
+
 export function memberOf(timer: TimerChange | undefined): Member | undefined {
-  return timer?.name !== undefined && isConnectionTimer(timer)
+  return timer?.name !== undefined && isConnectionTimer(timer) && !isClosure(timer)
     ? ((timer.payload ?? undefined) as Member | undefined)
     : undefined
 }
@@ -67,8 +82,7 @@ export class Members {
 
   /** The timer changes that store these members, with the roll call's timer while any member is online. */
   changesFor(members: readonly Member[]): TimerChange[] {
-    const { graceMs = connectionGraceMsDefault } = this.#cell.definition.spec.connections ?? {}
-    const delaysMs = { online: durableDelayMsMax, lost: graceMs, left: 0, closed: 0 }
+    const delaysMs = { online: durableDelayMsMax, lost: this.#graceMs, left: 0, closed: 0 }
     const changes: TimerChange[] = members.map((member) => ({
       ...this.#timerAfter(delaysMs[member.status]),
       key: keyOf(member.id),
@@ -88,6 +102,26 @@ export class Members {
   removals(): TimerChange[] {
     const keys = this.all().map(({ id }) => ({ key: keyOf(id) }))
     return keys.length === 0 ? [] : [...keys, { key: connectionsTimer }]
+  }
+
+  closureOf(id: string): Closure | undefined {
+    return timerOf(this.#durable, closurePrefix + id)?.payload as Closure | undefined
+  }
+
+  /** The timer changes that keep how these members were closed. A socket of another protocol never returns. */
+  closures(members: readonly Member[], payload: Closure): TimerChange[] {
+    const { host } = this.#cell
+    if (!behaviourOf(host).guardsRooms || host.formatLevel() < formatLevels.seatClosures) return []
+    const seats = members.filter((member) => !member.isRaw && !hasEnded(member))
+    return Array.from(seats, ({ id }) => ({
+      ...this.#timerAfter(this.#graceMs),
+      key: closurePrefix + id,
+      payload,
+    }))
+  }
+
+  get #graceMs(): number {
+    return this.#cell.definition.spec.connections?.graceMs ?? connectionGraceMsDefault
   }
 
   #timerAfter(delayMs: number): DurableTimer {

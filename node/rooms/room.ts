@@ -9,7 +9,7 @@ import { CallEnvelope } from '../../runtime/messaging/envelope.ts'
 import { checkWritable, currentMessage } from '../../runtime/work/activities.ts'
 import { countedView } from '../live/counted-view.ts'
 import { isolatedView } from '../live/state-copy.ts'
-import { hasEnded, memberOf, Members } from './members.ts'
+import { hasEnded, isClosure, memberOf, Members } from './members.ts'
 import { encodeMessage, RoomConnection } from './room-connection.ts'
 import { RoomSession } from './room-session.ts'
 import { RoomViews } from './room-views.ts'
@@ -20,6 +20,7 @@ import { behaviourOf } from '../../runtime/compatibility.ts'
 import { resourcesClosed } from '../../runtime/cell-flags.ts'
 import { askRoom } from './edge-channel.ts'
 import { liveUnavailable } from '../live/live-node.ts'
+import type { TimerChange } from '../../runtime/contracts/commit.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { BroadcastOptions, Connection } from '../../runtime/connections.ts'
@@ -150,7 +151,7 @@ class Room implements RoomContext, ConnectionOwner {
     if (!behaviourOf(cell.host).endsDeletedRooms) return
     for (const { link, socket } of this.#members.online())
       this.#emit(link, { type: 'close', socket, ...deleted }, this.#atomic.open)
-    for (const removal of this.#members.removals()) (this.#durable.stage().timers ??= []).push(removal)
+    this.#stageTimers([...this.#members.closures(this.#members.all(), deleted), ...this.#members.removals()])
     this.#atomic.onCommit(() => {
       this.#handles.clear()
       if (cell.definition.resources.length > 0) cell.flags |= resourcesClosed
@@ -236,8 +237,12 @@ class Room implements RoomContext, ConnectionOwner {
   #close(id: string, code: number, reason: string): void {
     const member = this.find(id)
     if (member === undefined || hasEnded(member)) return
-    if (this.#atomic.open === undefined) this.#store([{ ...member, status: 'closed' }])
-    else this.#stage({ ...member, status: 'closed' })
+    const changes = [
+      ...this.#members.changesFor([{ ...member, status: 'closed' }]),
+      ...this.#members.closures([member], { code, reason }),
+    ]
+    if (this.#atomic.open === undefined) this.#atomic.appendAside(changes)
+    else this.#stageTimers(changes)
     if (member.status === 'online')
       this.#emit(member.link, { type: 'close', socket: member.socket, code, reason }, this.#atomic.open)
   }
@@ -260,9 +265,8 @@ class Room implements RoomContext, ConnectionOwner {
   takeTimer(timer: DurableTimer, withReceipt: () => Envelope): Envelope | 'taken' {
     const member = memberOf(timer)
     if (member === undefined) {
-      // An edge reports a link that it no longer has.
-      this.#session?.sendToAll({ type: 'synced', token: 0 })
-      this.#stage()
+      if (isClosure(timer)) this.#stageTimers([{ key: timer.key }])
+      else this.#callRoll()
       if (this.#cell.accepted === 1) this.#cell.host.passivateSoon(this.#cell)
       return 'taken'
     }
@@ -354,6 +358,11 @@ class Room implements RoomContext, ConnectionOwner {
 
   /** @throws {Fault} `presence-too-large` `service-unavailable` */
   #join(member: Member, secret: string | undefined, envelope: Envelope): Envelope | undefined {
+    const closure = this.#members.closureOf(member.id)
+    if (closure !== undefined) {
+      this.#emit(member.link, { type: 'close', socket: member.socket, ...closure })
+      return undefined
+    }
     const known = this.find(member.id)
     const attempt = `Cannot join "${this.#cell.path}"`
     if (this.#cell.definition.spec.connections === undefined || (known !== undefined && hasEnded(known)))
@@ -394,6 +403,12 @@ class Room implements RoomContext, ConnectionOwner {
     return this.#messageFrom(member, envelope, frame, true)
   }
 
+  /** An edge reports a link that it no longer has. */
+  #callRoll(): void {
+    this.#session?.sendToAll({ type: 'synced', token: 0 })
+    this.#stage()
+  }
+
   #dropLink(link: LinkId): void {
     const lost = this.#members.online().filter((member) => member.link === link)
     if (lost.length > 0)
@@ -424,8 +439,11 @@ class Room implements RoomContext, ConnectionOwner {
 
   /** As a part of the message that is running or about to run. */
   #stage(...members: Member[]): void {
-    const changes = this.#members.changesFor(members)
-    ;(this.#durable.stage().timers ??= []).push(...changes)
+    this.#stageTimers(this.#members.changesFor(members))
+  }
+
+  #stageTimers(changes: readonly TimerChange[]): void {
+    for (const change of changes) (this.#durable.stage().timers ??= []).push(change)
   }
 
   /** In a record of their own. */

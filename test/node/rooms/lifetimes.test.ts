@@ -32,6 +32,22 @@ describe.each(['embedded', 'database'])('on the %s store', (store) => {
     await expect(venue.through(ada.entity.ask('say', 'new'))).rejects.toThrow('no seat')
   })
 
+  test.for([
+    ['kick', 4001],
+    ['remove', 4410],
+  ])('a seat that is offline during %s learns of it', async ([message, code]) => {
+    await using venue = await open()
+    const bob = await venue.join('bob', [...venue.edge], 'club')
+    bob.nodes.length = 0
+    await venue.advance(3_000)
+    expect(bob.seat.isConnected).toBe(false)
+    await venue.club(message, 'bob')
+    await venue.advance(5_000)
+    bob.nodes.push(...venue.edge)
+    await venue.advance(60_000)
+    expect([bob.seat.state.error?.details?.code, venue.isActive('club/main')]).toEqual([code, false])
+  })
+
   test('a slow handler drops no seat, and hides nothing', async () => {
     await using venue = await open()
     const [ada, bob] = [
