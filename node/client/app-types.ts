@@ -2,6 +2,7 @@
 import type { Client, CommandOptions, RemoteEntity, RequestOptions } from './client.ts'
 import type { Definition, DefinitionProtocol } from '../../runtime/actor.ts'
 import type { FileContent, InputOf } from '../commands/parameters.ts'
+import type { Checked, Unwrapped } from '../../runtime/schema-fit.ts'
 import type { Live } from './live.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
 
@@ -11,10 +12,6 @@ export interface AppTypes {
 }
 
 type Declared<A extends AppTypes> = NonNullable<A['types']>
-type Unwrapped<E> = E extends { readonly definition: infer D } ? D : E
-
-/** The compatibilities with which schemas type a client, and are compared with their handlers. */
-type Checked = '0.6'
 
 /** A message with a schema takes the schema's input. */
 type ParsedProtocol<Protocol, P> = {
@@ -44,27 +41,6 @@ type Entities<A extends AppTypes> = EntityOf<
   Unwrapped<Declared<A>['entities']>,
   Declared<A> extends { readonly compatibility?: Checked } ? true : false
 >
-
-/** A schema without a known output is not compared. */
-type Misfits<D> =
-  D extends Definition<never, infer _S, infer H, infer _B, infer _F, infer N, infer _V, infer _E, infer P>
-    ? {
-        [K in keyof P & keyof H & string]: P[K] extends [unknown, infer O]
-          ? unknown extends O
-            ? never
-            : H[K] extends (self: never, payload: O) => void
-              ? never
-              : `The schema of ${N}.${K} does not fit the payload type of its handler`
-          : never
-      }[keyof P & keyof H & string]
-    : never
-
-/** The compatibility `V` or, so that the compiler shows them, the messages whose schemas and handlers disagree. */
-export type IfSchemasFit<V, E> = [V] extends [Checked]
-  ? [Misfits<Unwrapped<E>>] extends [never]
-    ? V
-    : Misfits<Unwrapped<E>>
-  : V
 
 type Named<T, K> = T extends { name: infer N } ? (K extends N ? T : never) : never
 type Literal<T> = T extends { name: infer N } ? (string extends N ? never : T) : never

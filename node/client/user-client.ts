@@ -5,6 +5,7 @@ import { encodePayload } from './client.ts'
 import { subjectOf } from './initial-value.ts'
 import { systemPlatform } from './platform.ts'
 import { connectionLost, serviceUrl } from './service-urls.ts'
+import { timeoutMsDefault, timeoutMsMax } from '../../runtime/messaging/ask.ts'
 import { retryKeySuffix, retryOn } from '../../runtime/messaging/retry.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
@@ -50,6 +51,8 @@ export interface UserRequest {
   readonly json: string
   readonly idempotencyKey?: string | undefined
   readonly signal?: AbortSignal | undefined
+  /** How long the service may work on it. Undefined for a command, which has no limit. */
+  readonly timeoutMs?: number | undefined
 }
 
 export interface FetchClientOptions {
@@ -60,15 +63,24 @@ export interface FetchClientOptions {
 }
 
 const codec = 'exact'
+/** How long a response may take beyond the request's timeout. */
+const travelMs = 5_000
+const readMs = 30_000
 
-/** Acts as one user over `fetch`, as in a server action or a serverless function. @throws {Fault} `url-invalid` */
+/** Acts as one user over `fetch`, as in a server action or a serverless function. @throws {Fault} `url-invalid` `request-invalid` */
 export function fetchClient<A extends AppTypes = never>(
   url: string,
   { token, cookie }: FetchClientOptions = {},
 ): UserClient<A> {
-  const { href } = serviceUrl(url)
+  const { href } = serviceUrl(typeof url === 'string' ? url : '')
+  checkHeaders({ token, cookie })
   const login = { ...(token && { authorization: `Bearer ${token}` }), ...(cookie && { cookie }) }
-  return userClient(async ({ route, json: body, idempotencyKey, signal = null }) => {
+  return userClient(async ({ route, json: body, idempotencyKey, signal, timeoutMs }) => {
+    checkHeaders({ idempotencyKey })
+    const deadline =
+      timeoutMs === undefined
+        ? undefined
+        : AbortSignal.timeout(Math.min(Math.ceil(timeoutMs) + travelMs, timeoutMsMax))
     const headers = {
       ...login,
       'content-type': 'application/json',
@@ -78,14 +90,32 @@ export function fetchClient<A extends AppTypes = never>(
       signal?.throwIfAborted()
       throw connectionLost(href, String((cause as Error).cause ?? cause))
     }
-    const response = await fetch(`${href}api/v1/${route}`, { method: 'POST', headers, body, signal }).catch(
-      lost,
-    )
+    const response = await fetch(`${href}api/v1/${route}`, {
+      method: 'POST',
+      headers,
+      body,
+      // A redirection leads to another server's answer, such as a login page.
+      redirect: 'manual',
+      signal: AbortSignal.any([signal, deadline].filter((one) => one !== undefined)),
+    }).catch(lost)
     const unreadable = (): never => lost(`a response with the status ${response.status} is not Troupe's`)
     const result = (await response.json().catch(unreadable)) as { error?: FaultRecord } | null
     if (response.ok) return result
     throw Fault.from(result?.error?.code === undefined ? unreadable() : result.error)
   }) as UserClient<A>
+}
+
+/** The error of `fetch` would quote the secret. */
+function checkHeaders(values: Readonly<Record<string, unknown>>): void {
+  for (const [name, value] of Object.entries(values))
+    if (value && (typeof value !== 'string' || /[^ -\xFF]/.test(value)))
+      throw new Fault(
+        'request-invalid',
+        `Cannot send the ${name}: it is not a string that fits an HTTP header`,
+        {
+          hint: 'Pass one line of Latin characters.',
+        },
+      )
 }
 
 /** @param send resolves with the JSON of the route's response */
@@ -96,10 +126,12 @@ export function userClient(send: (request: UserRequest) => Promise<unknown>): Us
     {
       retry,
       signal,
-      idempotencyKey,
-    }: Pick<CommandOptions, 'retry' | 'signal'> & Pick<UserRequest, 'idempotencyKey'> = {},
+      ...rest
+    }: Pick<CommandOptions, 'retry' | 'signal'> & Pick<UserRequest, 'idempotencyKey' | 'timeoutMs'> = {
+      timeoutMs: readMs,
+    },
   ): Promise<T> {
-    const request = { route, json: JSON.stringify(body), signal, idempotencyKey }
+    const request = { route, json: JSON.stringify(body), signal, ...rest }
     return (await (retry
       ? retryOn(systemPlatform, () => send(request), { ...(retry !== true && retry), signal })
       : send(request))) as T
@@ -125,13 +157,15 @@ export function userClient(send: (request: UserRequest) => Promise<unknown>): Us
           idempotencyKey,
           retryKey,
         }
-        return decode((await post('actors/ask', body, { retry, signal })).reply)
+        return decode(
+          (await post('actors/ask', body, { retry, signal, timeoutMs: timeout ?? timeoutMsDefault })).reply,
+        )
       },
     }),
-    call: (name, input = {}, options = {}) =>
+    call: (name, input = {}, options?: CommandOptions) =>
       post(`commands/${encodeURIComponent(name)}`, input, {
         ...options,
-        idempotencyKey: options.idempotencyKey ?? (options.retry ? systemPlatform.randomKey() : undefined),
+        idempotencyKey: options?.idempotencyKey ?? (options?.retry ? systemPlatform.randomKey() : undefined),
       }),
     view: async (type, key) => ({
       subject: subjectOf(type, key),
@@ -139,7 +173,13 @@ export function userClient(send: (request: UserRequest) => Promise<unknown>): Us
     }),
     query: async (type, query = {}) => ({
       subject: subjectOf(type, query),
-      value: decode(await post('entities/query', { type, query: toExactJson(query), codec })) as QueryResult,
+      value: decode(
+        await post(
+          'entities/query',
+          { type, query: toExactJson(query), codec },
+          { timeoutMs: query.timeoutMs ?? readMs },
+        ),
+      ) as QueryResult,
     }),
     read: async (name, input = {}) => ({
       subject: subjectOf(`read ${name}`, input),

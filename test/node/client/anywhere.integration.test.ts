@@ -58,7 +58,7 @@ test('OpenAPI has dates, named schemas and the choices of a read', async () => {
 
 test('hooks share one watch, which ends with the last of them', async () => {
   using client = connect(service.url, { token: 'ada' })
-  const open = vi.fn(() => client.entity('board', 'ada').watch())
+  const open = vi.fn<() => any>(() => client.entity('board', 'ada').watch())
   const [last, ...others] = Array.from({ length: 1_100 }, () => shareWatch(client, 'board', open))
   await last.caughtUp()
   for (const one of others) one.close()
@@ -75,7 +75,7 @@ async function bundle(entry) {
   const [{ output }] = await build({
     configFile: false,
     logLevel: 'error',
-    build: { write: false, target: 'safari16.4', lib, rollupOptions: { external: ['react'] } },
+    build: { write: false, target: 'safari16.4', lib, rolldownOptions: { external: ['react'] } },
   })
   return output[0].code
 }
@@ -105,4 +105,18 @@ test('the client and the hooks use no built-in that Safari 16.4 lacks', async ()
     url: service.url,
   }
   expect(await runInNewContext(page, globals)).toBe('board/ada%20%C3%A9,0,255,payload-refused')
+})
+
+test('fetchClient takes neither silence nor a redirection for an answer, and never prints a token', async () => {
+  const server = createServer(({ url }, response) => {
+    if (url === '/login') response.end('{}')
+    else if (url.startsWith('/moved')) response.writeHead(302, { location: '/login' }).end()
+  })
+  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve))
+  using _ = { [Symbol.dispose]: () => server.close().closeAllConnections() }
+  for (const path of ['silent', 'moved']) {
+    const board = fetchClient(`http://127.0.0.1:${server.address().port}/${path}`).entity('board', 'a')
+    await expect(board.ask('add', 'tea', { timeoutMs: 1 })).rejects.toMatchObject({ code: 'connection-lost' })
+  }
+  expect(() => fetchClient(service.url, { token: 'a\nb' })).toThrow(/^Cannot send the token: .* header$/)
 })
