@@ -90,11 +90,12 @@ test.skipIf(!hasChromium)(
     )
     const next = 'node_modules/next/dist/bin/next'
     await run(process.execPath, next, 'build')
-    using _server = spawn(process.execPath, [next, 'start', '-H', '127.0.0.1', '-p', String(port)], {
+    using server = spawn(process.execPath, [next, 'start', '-H', '127.0.0.1', '-p', String(port)], {
       ...options,
       stdio: 'ignore',
     })
     await vi.waitFor(() => fetch(`${origin}/none`), 60_000)
+    expect(server.exitCode).toBeNull()
     const board = fetchClient(service.url, { token: 'ada' }).entity('board', 'ada')
     await board.ask('add', 'tea')
     await using browser = await launchChromium()
@@ -172,7 +173,7 @@ test.skipIf(postgresBin() === undefined)(
     await using database = await startPostgres()
     const order = defineEntity('order', {
       state: () => ({ total: 0 }),
-      on: { add: ({ state }, { price }) => (state.total += price) },
+      on: { add: ({ state }, { price }: { price: number }) => (state.total += price) },
     })
     await using service = await serveInProcess({
       apps: [defineApp({ name: 'shop', compatibility: '0.6', entities: [order] })],

@@ -112,7 +112,7 @@ test.each(['trusted', 'local'] as const)(
     const marked = (n: number): unknown => ({
       name: 'take',
       payload: { n },
-      ...(kind === 'local' && { isUntrusted: true }),
+      ...(kind === 'local' && { isExternal: true, isUntrusted: true }),
     })
     expect(on.dead()).toEqual([
       ['message-denied', marked(2)],

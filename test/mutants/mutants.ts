@@ -192,7 +192,7 @@ const lives: readonly Mutant[] = [
   {
     name: 'the name of an ended actor stays taken',
     file: 'runtime/lifecycle/termination.ts',
-    find: 'if (cell.hasName) host.registry.delete(cell.path)',
+    find: 'host.registry.delete(cell.path)',
     plant: '',
   },
   {
