@@ -18,7 +18,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Recipes',
     'recipes/',
-    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers',
+    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers graphql-subscriptions better-auth own-tables python-worker vue-and-svelte',
   ],
   [
     'Operate',
@@ -36,14 +36,14 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
     'actors handlers supervision durability reliable slow-work patterns projections threads placement migration sandbox',
   ],
   ['Self-healing', 'apps/healing/', 'healing governance ledger'],
-  ['Pipelines', 'apps/pipelines/', 'pipelines connectors entity-pipelines replicate pii'],
+  ['Pipelines', 'apps/pipelines/', 'pipelines reports connectors entity-pipelines replicate pii'],
   ['Agents and the gateway', 'apps/agents/', 'agents generation gateway'],
   ['Knowledge graph', 'apps/graph/', 'graph graph-queries graph-folder graph-sync graph-agents'],
   ['Academy', 'apps/academy/', 'academy academy-teaching'],
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration queries postgres workflows agents connectors rollouts metrics faults limits guarantees healing benchmarks',
+    'api/README commands console configuration queries postgres workflows agents connectors rooms rollouts metrics faults limits guarantees healing benchmarks',
   ],
   [
     'Internals',
