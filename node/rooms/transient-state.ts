@@ -101,7 +101,7 @@ export class TransientState {
   get #code(): string {
     const { spec } = this.#cell.definition
     const functions = Object.values<unknown>({ ...spec })
-      .concat(Object.values<unknown>(spec.on ?? {}))
+      .concat(Object.values(Object(spec.on) as Record<string, unknown>))
       .filter((one) => typeof one === 'function')
     return hash('sha1', functions.join(), 'base64url')
   }
