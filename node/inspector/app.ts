@@ -8,7 +8,7 @@ import { defineCommand } from '../apps/app-command.ts'
 import { actorUnknown } from '../commands/dispatch/actor-lookup.ts'
 import { durableActors, replayRange } from './journal.ts'
 import { recordTraces } from './trace-recording.ts'
-import { feed } from './feed.ts'
+import { feed, shared } from './feed.ts'
 import { builtInDefinitions } from './built-in-definitions.ts'
 import { latencyHistoryMsMax, latencySampleMs } from './latency-history.ts'
 import { LatencyMonitor } from './latency-monitor.ts'
@@ -20,6 +20,8 @@ import { busiest } from './app-health.ts'
 import { pathsOf } from './logs/log-store.ts'
 import { ClusterLog } from './logs/cluster-log.ts'
 import { entityDetails, listEntities, payloadSchema } from './entities.ts'
+import { actorPlaces } from './actor-places.ts'
+import type { ActorPlaces } from './actor-places.ts'
 import type { LogEntry } from './logs/log-store.ts'
 import type { LogView } from './logs/cluster-log.ts'
 import type { AppHealth } from './app-health.ts'
@@ -32,6 +34,7 @@ const actorRowsMax = 500
 
 interface State {
   readonly readCluster: () => Promise<ClusterView>
+  readonly readPlaces: () => Promise<ActorPlaces>
   readonly timeline: Timeline
   readonly latency: LatencyMonitor
   readonly log: ClusterLog
@@ -50,6 +53,12 @@ const commands = [
     name: 'inspector cluster',
     summary: 'Follow the statistics of all nodes.',
     run: (_input, { app, signal }: Context) => feed(app.state.readCluster, signal),
+  }),
+  defineCommand({
+    ...liveFeed,
+    name: 'inspector places',
+    summary: 'Follow where the actors run.',
+    run: (_input, { app, signal }: Context) => feed(app.state.readPlaces, signal),
   }),
   defineCommand({
     ...liveFeed,
@@ -226,7 +235,19 @@ export const inspectorApp: App = defineApp({
     latency
       .sample()
       .catch((error: unknown) => app.log.warn(`Cannot sample the latency histograms: ${String(error)}`))
-    return { readCluster: monitorCluster(app.node, timeline), timeline, latency, log: new ClusterLog(app) }
+    const readPlaces = shared(() =>
+      actorPlaces(
+        app.node,
+        entityTypes(app.node, () => true),
+      ),
+    )
+    return {
+      readPlaces,
+      readCluster: monitorCluster(app.node, timeline),
+      timeline,
+      latency,
+      log: new ClusterLog(app),
+    }
   },
   async stop({ state }) {
     state.timeline.close()

@@ -55,7 +55,15 @@ test.skipIf(!hasChromium)(
     expect(await ui.axe()).toEqual([])
     await open('Demo tour')
     expect(await ui.axe()).toEqual([])
+    await page
+      .getByRole('group', { name: 'Actors on n1' })
+      .getByRole('button', { name: /^payments/ })
+      .waitFor()
     await page.getByRole('button', { name: 'Kill n1' }).click()
+    await page
+      .getByRole('group', { name: /Actors on n[23]/ })
+      .getByRole('button', { name: /^payments/ })
+      .waitFor()
     await open('Show failovers')
     await page.getByRole('row', { name: /node lost n1/ }).waitFor()
     // The roots that recover on one node share a row, until a search selects one.
@@ -96,7 +104,10 @@ test.skipIf(!hasChromium)(
     }
 
     const { page } = ui
+    await page.setViewportSize({ width: 1366, height: 800 })
     await ui.goto('tour')
+    const navigation = page.getByRole('navigation', { name: 'Pages' })
+    expect(await navigation.evaluate((list) => list.scrollHeight - list.clientHeight)).toBe(0)
     for (const [index, noun] of ['loop', 'voter', 'avatar'].entries()) {
       await page.getByRole('button', { name: 'Move to n2' }).nth(index).click()
       await page.getByText(`The ${noun} is on n2`).waitFor()

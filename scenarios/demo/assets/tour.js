@@ -2,10 +2,11 @@
 
 /** @typedef {{ name: string, link: string }} NodeRow */
 /** @typedef {{ path: string, node: string, isSettled: boolean }} Home */
-/** @typedef {Record<'Page' | 'Card' | 'Grid' | 'Row' | 'Link' | 'Button' | 'Loaded' | 'Table' | 'Badge' | 'ActorLink', unknown>} Components */
+/** @typedef {Record<'Page' | 'Card' | 'Grid' | 'Row' | 'Link' | 'Button' | 'ActorMap', unknown>} Components */
 /**
  * @typedef {object} Functions
  * @property {(type: unknown, props: object | null, ...children: unknown[]) => unknown} h
+ * @property {() => { pages: { id: string, app: string, isListed: boolean }[] }} useSession
  * @property {(command: string, input: object) => Promise<unknown>} call
  * @property {(command: string, input: object, options: object) => { data?: { nodes?: NodeRow[], homes?: Home[] } }} useCommand
  */
@@ -19,10 +20,8 @@ export default function createTour({
   Row,
   Link,
   Button,
-  Loaded,
-  Table,
-  Badge,
-  ActorLink,
+  ActorMap,
+  useSession,
   call,
   useCommand,
 }) {
@@ -73,28 +72,16 @@ export default function createTour({
     await call('proposal show', { id, wait: true })
   }
 
-  /** @type {{ title: string, cell: (home: Home) => unknown }[]} */
-  const columns = [
-    { title: 'Actor', cell: ({ path }) => h(ActorLink, { path }) },
-    { title: 'Node', cell: ({ node }) => node },
-    {
-      title: 'State',
-      cell: ({ isSettled }) =>
-        h(Badge, { tone: isSettled ? 'good' : 'warn' }, isSettled ? 'placed' : 'recovering'),
-    },
+  const systems = [
+    { app: 'healing', title: 'Self-healing mesh', action: 'See incidents and repairs' },
+    { app: 'academy', title: 'Academy of avatars', action: 'Program an avatar' },
+    { app: 'graph', title: 'Knowledge graph', action: 'Explore the notes' },
+    { app: 'pipelines', title: 'Data pipelines', action: 'Run a pipeline' },
   ]
-  /** @type {(result: { homes: Home[] }) => unknown} */
-  const placement = ({ homes }) =>
-    h(Table, {
-      label: 'Placement',
-      columns,
-      rows: homes.filter(({ path }) =>
-        /^(shop|payments|inventory|healing\/store|academy\/avatars)/.test(path),
-      ),
-    })
 
   return function Tour() {
     const nodes = useCommand('nodes', {}, live).data?.nodes ?? []
+    const { pages } = useSession()
     const homes = useCommand('homes', { limit: 1000 }, live)
     const reachable = nodes
       .filter(({ link: state }) => state !== 'down')
@@ -104,6 +91,15 @@ export default function createTour({
     return h(
       Page,
       { title: 'Demo tour', description: 'Three processes on this machine run a shop with live traffic' },
+      h('div', { className: 'pinned-map' }, h(ActorMap, null)),
+      h(
+        Grid,
+        { min: 220 },
+        ...systems.map(({ app, title, action }) => {
+          const page = pages.find((one) => one.app === app && one.isListed)
+          return page && h(Card, { title }, link(action, page.id, {}))
+        }),
+      ),
       h(
         Grid,
         { min: 490 },
@@ -118,14 +114,13 @@ export default function createTour({
         ),
         step(
           '2. Move it',
-          'Move it to another node. Its state and mailbox go with it.',
+          'Choose an actor on the map, and move it to another node. Its state and mailbox go with it.',
           link('Open the payment service', 'actor', { path: 'payments' }),
         ),
-        step(
-          '3. Kill a node',
-          'Its actors recover on the others, and it restarts after 20 seconds.',
+        step('3. Kill a node', 'Its actors recover on the others, and it restarts after 20 seconds.', [
           nodeButtons('Kill', 'Killed', reachable),
-        ),
+          h(Link, { key: 'show', page: 'timeline', params: { show: 'failovers' } }, 'Show failovers'),
+        ]),
         step(
           '4. Follow an order',
           'See the messages that one order causes on all three nodes.',
@@ -191,15 +186,6 @@ export default function createTour({
             'The greeter keeps its script and its count of visitors.',
             actorButtons('avatar', 'greeter', reachable),
           ),
-      ),
-      h(
-        Card,
-        {
-          title: 'Where the actors run',
-          flush: true,
-          actions: link('Show failovers', 'timeline', { show: 'failovers' }),
-        },
-        h(Loaded, { query: homes }, placement),
       ),
     )
   }

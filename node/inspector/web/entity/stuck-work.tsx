@@ -1,4 +1,5 @@
 // Stored work that has met a bug, with its actions.
+import { useState } from 'react'
 import {
   ActorLink,
   Button,
@@ -12,16 +13,26 @@ import {
   useSession,
 } from '../index.ts'
 import { shorten } from '../data/format.ts'
+import { useFeed } from '../data/queries.ts'
+import type { ClusterView } from '../../cluster-monitor.ts'
 import type { ReactNode } from 'react'
 import type { StuckList } from '../../../commands/repair/stuck.ts'
 
+/** Each reading of the list is audited, so it is read again only when a node's count changes. */
 export function StuckWork({ path }: { path: string | undefined }): ReactNode {
   const { can } = useSession()
-  const { data, error, refresh } = useCommand<StuckList>(
-    'stuck ls',
-    can('operate') ? { path, limit: 10 } : null,
-    { refreshMs: 3_000 },
-  )
+  const { nodes = [] } = useFeed<ClusterView>('inspector cluster').data ?? {}
+  const counts = nodes.map(({ statistics }) => statistics?.stuckItems ?? 0)
+  return can('operate') && counts.some(Boolean) && <StuckItems path={path} counts={counts.join()} />
+}
+
+function StuckItems({ path, counts }: { path: string | undefined; counts: string }): ReactNode {
+  const { data, error, refresh } = useCommand<StuckList>('stuck ls', { path, limit: 10 })
+  const [readCounts, setReadCounts] = useState(counts)
+  if (readCounts !== counts) {
+    setReadCounts(counts)
+    refresh()
+  }
   if (data === undefined || data.items.length === 0) return <ErrorNotice error={error} />
   const act = (action: string, selection: object): Promise<unknown> =>
     call(`stuck ${action}`, selection).finally(refresh)

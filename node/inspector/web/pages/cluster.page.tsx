@@ -19,6 +19,7 @@ import {
   useCommand,
 } from '../index.ts'
 import { HealthNotice, nodeState, UpgradeNotice } from './status.tsx'
+import { ActorMap } from './actor-map.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
@@ -41,6 +42,7 @@ export default function Cluster(): ReactNode {
             <HealthNotice view={view} />
             <UpgradeNotice view={view} />
             <Quorum {...view} />
+            <ActorMap />
             <Card
               title="Map"
               flush

@@ -95,5 +95,8 @@ export function componentOf({ id, hasModule }: PageEntry): React.ComponentType {
 async function loadAppModule(id: string): Promise<PageModule> {
   const url = `/inspector/pages/${encodeURIComponent(id)}.js`
   const module = (await import(/* @vite-ignore */ url)) as { default: (kit: object) => React.ComponentType }
-  return { default: module.default({ ...(await import('../index.ts')), React, h: React.createElement }) }
+  const { ActorMap } = await import('../pages/actor-map.tsx')
+  return {
+    default: module.default({ ...(await import('../index.ts')), ActorMap, React, h: React.createElement }),
+  }
 }

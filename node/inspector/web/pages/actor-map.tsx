@@ -1,0 +1,126 @@
+// The nodes with their threads and supervision trees. Choosing an actor offers its actions.
+import { useState } from 'react'
+import { ActorLink, Badge, Button, Card, ErrorNotice, Link, Row, useCommand } from '../index.ts'
+import { ActorActions } from './actor-actions.tsx'
+import { useSightings } from './actor-changes.ts'
+import { nodeState } from './status.tsx'
+import { useFeed } from '../data/queries.ts'
+import type { ReactNode } from 'react'
+import type { ActorPlaces, MappedActor, MappedThread } from '../../actor-places.ts'
+import type { ClusterView } from '../../cluster-monitor.ts'
+import type { Info } from '../../../commands/inspect/info.ts'
+import type { Sightings } from './actor-changes.ts'
+
+interface Drawing {
+  readonly sightings: Sightings
+  readonly showsBuiltIn: boolean
+  readonly chosen: string | undefined
+  readonly choose: (path: string | undefined) => void
+}
+
+export function ActorMap(): ReactNode {
+  const { nodes = [], lost = [] } = useFeed<ClusterView>('inspector cluster').data ?? {}
+  const { data: places, error } = useFeed<ActorPlaces>('inspector places')
+  const [chosen, choose] = useState<string>()
+  const [showsBuiltIn, setShowsBuiltIn] = useState(false)
+  const drawing = { sightings: useSightings(places), showsBuiltIn, chosen, choose }
+  const boxes = [
+    ...nodes.map((node) => ({ name: node.name, state: nodeState(node) })),
+    ...lost.map(({ name }) => ({ name, state: { text: 'lost', tone: 'bad' } as const })),
+  ].toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  return (
+    <Card
+      title="Where the actors run"
+      actions={
+        <Button onClick={() => setShowsBuiltIn(!showsBuiltIn)}>
+          {showsBuiltIn ? 'Hide' : 'Show'} built-in actors
+        </Button>
+      }
+    >
+      <ErrorNotice error={error} />
+      <div className="actor-map">
+        {boxes.map(({ name, state }) => (
+          <div
+            key={name}
+            role="group"
+            aria-label={`Actors on ${name}`}
+            className={`map-node tone-${state.tone}`}
+          >
+            <Row>
+              <Link page="actors" params={{ node: name }}>
+                <strong>{name}</strong>
+              </Link>
+              <Badge tone={state.tone}>{state.text}</Badge>
+            </Row>
+            {places?.[name]?.map((thread) => (
+              <Thread key={thread.slot} thread={thread} drawing={drawing} />
+            ))}
+          </div>
+        ))}
+      </div>
+      {chosen !== undefined && <Actions key={chosen} actor={chosen} />}
+    </Card>
+  )
+}
+
+function Thread({
+  thread: { slot, actors, more, entities },
+  drawing,
+}: {
+  thread: MappedThread
+  drawing: Drawing
+}): ReactNode {
+  const isShown = ([root]: readonly MappedActor[]): boolean =>
+    drawing.showsBuiltIn || !root?.isBuiltIn || drawing.sightings.get(root.path)?.change !== undefined
+  const trees = [...Map.groupBy(actors, ({ root }) => root)].filter(([, tree]) => isShown(tree))
+  const others = more + actors.length - trees.flatMap(([, tree]) => tree).length
+  return (
+    <div className="map-thread">
+      <small className="muted">
+        {slot === 0 ? 'Main thread' : `Thread ${slot}`}
+        {entities > 0 && ` · ${entities.toLocaleString('en')} ${entities === 1 ? 'entity' : 'entities'}`}
+        {others > 0 && ` · ${others.toLocaleString('en')} not shown`}
+      </small>
+      {trees.map(([root, tree]) => (
+        <div key={root} className="map-tree">
+          {tree.map((actor) => (
+            <Actor key={actor.path} actor={actor} drawing={drawing} />
+          ))}
+        </div>
+      ))}
+    </div>
+  )
+}
+
+function Actor({
+  actor: { path, depth, status },
+  drawing: { sightings, chosen, choose },
+}: {
+  actor: MappedActor
+  drawing: Drawing
+}): ReactNode {
+  const change = sightings.get(path)?.change
+  // A root's move stands for its tree.
+  const note = depth === 0 || change?.tone === 'bad' ? change?.text : undefined
+  return (
+    <button
+      className={change ? `changed tone-${change.tone}` : undefined}
+      style={{ marginLeft: 12 * Math.min(depth, 6) }}
+      title={`${path}: ${status}`}
+      aria-pressed={chosen === path}
+      onClick={() => choose(chosen === path ? undefined : path)}
+    >
+      {depth === 0 ? path : path.split('/').at(-1)} {note && <em>{note}</em>}
+    </button>
+  )
+}
+
+function Actions({ actor }: { actor: string }): ReactNode {
+  const { data, error } = useCommand<Info>('info', { actor }, { refreshMs: 2_000 })
+  return (
+    <Row>
+      <ActorLink path={actor} />
+      {data ? <ActorActions info={data} /> : <ErrorNotice error={error} />}
+    </Row>
+  )
+}
