@@ -42,7 +42,7 @@ export class NodeCompatibility {
     if (this.#chosen === undefined && (value === '0.2' || value === '0.3'))
       this.#warn(
         `The defaults of Troupe ${value}.0 apply, because the data was last used with them. ` +
-          `See "Compatibility" in docs/operations/upgrade.md, then set TROUPE_COMPATIBILITY to a later value, or to "${value}" to keep them.`,
+          `See docs/reference/compatibility.md, then set TROUPE_COMPATIBILITY to a later value, or to "${value}" to keep them.`,
       )
   }
 

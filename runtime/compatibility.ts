@@ -1,4 +1,4 @@
-// The defaults in which releases contradict each other. docs/operations/upgrade.md describes the same table.
+// The defaults in which releases contradict each other. docs/reference/compatibility.md describes the same table.
 
 /** The release whose defaults apply. `current` means `0.4`, also in later releases. */
 export type Compatibility = '0.2' | '0.3' | '0.4' | 'current' | '0.5' | '0.6'

@@ -28,7 +28,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate a cluster',
     'operations/',
-    'cluster postgres replication upgrade upgrade-earlier recovery chaos scenarios mesh restrictive-networks message-policies',
+    'cluster postgres replication upgrade upgrade-troupe upgrade-earlier recovery chaos scenarios mesh restrictive-networks message-policies',
   ],
   [
     'Advanced actors',
@@ -43,7 +43,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration queries postgres workflows agents connectors rooms rollouts metrics faults limits guarantees healing benchmarks',
+    'api/README commands console configuration compatibility queries postgres workflows agents connectors rooms rollouts metrics faults limits guarantees healing benchmarks',
   ],
   [
     'Internals',
