@@ -343,6 +343,7 @@ export class ReplicaProgress {
     const page = await journal.read(this.id, this.#sent + 1, copyPageRecordsMax)
     const head = await journal.head(this.id)
     if (this.#owner === 0 || this.#isOver) return
+    if (page[0]?.seq !== this.#sent + 1 && this.#sendFromMemory()) return
     if (page.length === 0) throw this.#lost()
     for (const record of page) {
       if (record.kind !== 'snapshot' && record.seq !== this.#sent + 1) throw this.#lost()
@@ -350,6 +351,14 @@ export class ReplicaProgress {
       const wakeMs = record === page.at(-1) ? head?.wakeMs : undefined
       if (record.kind !== 'snapshot' || record.seq <= this.#sent) this.#send({ ...appendOf(record), wakeMs })
     }
+  }
+
+  /** A busy entity replaces its records on disk before they can be read. @returns whether any was sent */
+  #sendFromMemory(): boolean {
+    const before = this.#sent
+    for (const { seq, append } of this.#waiting)
+      if (append !== undefined && seq === this.#sent + 1) this.#send(append)
+    return this.#sent > before
   }
 
   #giveUp(error: unknown): void {

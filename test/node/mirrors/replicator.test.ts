@@ -109,3 +109,30 @@ test('a closed replicator fails requests at once', async () => {
   const ended = new Promise((settle) => road.copier.copy({ id: 'ada', seq: 3 }, { settle }))
   expect(await ended).toMatchObject({ code: 'node-lost' })
 })
+
+test('a replica catches up although its actor replaces its state during every read of the disk', async () => {
+  const { journal, copier, clock } = road
+  const opening = Writer.open(journal, 'hot', 7)
+  await clock.advance(10)
+  const hot = await opening
+  const acknowledged = []
+  let seq = 0
+  async function write() {
+    const append = hot.next({ kind: 'whole', seq: ++seq, keepFrom: seq })
+    await new Promise((resolve) => journal.append(append, resolve))
+    copier.copy(append, { append, settle: (fault) => acknowledged.push(fault ?? append.seq) })
+  }
+  const read = journal.read.bind(journal)
+  journal.read = async (...range) => {
+    await write()
+    const records = await read(...range)
+    await write()
+    return records
+  }
+  void write()
+  await clock.advance(10)
+  await road.say({ ...notOpen, isOpen: true })
+  await clock.advance(2 * copyRetryMs)
+  expect(road.openings).toHaveLength(1)
+  expect(acknowledged).toEqual(Array.from({ length: seq }, (_, index) => index + 1))
+})
