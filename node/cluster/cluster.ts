@@ -443,7 +443,8 @@ export class Cluster {
       facts: () => this.facts,
       member: () => this.member,
       isEntity: (path) => this.#entityTypes.isEntity(path),
-      events: (input) => serveEvents(deps.runtime.host.durability?.journal, this, input),
+      events: (input) =>
+        serveEvents(deps.runtime.host.durability?.journal, this, input, deps.runtime.host.clock),
       moves: (method) => this.moves.handler.methods.get(method),
     })
   }

@@ -52,6 +52,7 @@ export class ClusterReader implements RecordReader {
   readonly #pages: Pages = this.#run()
   readonly #waiters = new Set<(isCaughtUp: boolean) => void>()
   #position: number
+  #hasScanned = false
   #endPause: () => void = () => {}
   #endRequest: () => void = () => {}
 
@@ -93,6 +94,10 @@ export class ClusterReader implements RecordReader {
     return this.#context.journal.isShared === true ? undefined : this.#context.cluster?.()
   }
 
+  get #wantsDeleted(): boolean {
+    return this.#options.isLive && this.#context.behaviour?.().readsEventsOfAllNodes === true
+  }
+
   async *#run(): Pages {
     const { clock } = this.#context
     let outageSinceMs: number | undefined
@@ -100,6 +105,7 @@ export class ClusterReader implements RecordReader {
       try {
         yield* this.#scanAll()
         if (!this.#options.isLive) return
+        this.#hasScanned = true
         outageSinceMs = undefined
       } catch (error) {
         outageSinceMs = this.#failed(error, outageSinceMs ?? clock.now())
@@ -140,7 +146,7 @@ export class ClusterReader implements RecordReader {
   async *#scan(member: number): Pages {
     let end: number | undefined
     for (;;) {
-      const request = { cursor: this.#cursors.get(member) ?? null }
+      const request = { cursor: this.#cursors.get(member) ?? null, isLive: this.#wantsDeleted }
       const { actors, cursor, tip } = (await this.#request(member, request)) as Changes
       end ??= tip
       yield* this.#fetch(
@@ -158,6 +164,8 @@ export class ClusterReader implements RecordReader {
     const lastRead = (id: string): number => this.#read.get(id) ?? 0
     // The owner has no such record: the reported one was never acknowledged.
     const exhausted = new Set<string>()
+    // A reader does not get what was deleted before it began.
+    const isLive = this.#wantsDeleted && this.#hasScanned
     for (;;) {
       const behind = actors.filter(([id, seq]) => seq > lastRead(id) && !exhausted.has(id))
       this.lag = behind.reduce((sum, [id, seq]) => sum + seq - lastRead(id), 0)
@@ -168,7 +176,7 @@ export class ClusterReader implements RecordReader {
       const read = behind
         .filter(([id]) => sourceOf(id) === source)
         .map(([id]): ActorSeq => [id, lastRead(id)])
-      const lists = (await this.#request(source, { read })) as ActorRecords
+      const lists = (await this.#request(source, { read, isLive })) as ActorRecords
       for (const [index, [id]] of read.entries()) if (lists[index]?.length === 0) exhausted.add(id)
       yield this.#toPage(lists.flat())
     }
@@ -205,7 +213,7 @@ export class ClusterReader implements RecordReader {
     const cluster = this.#cluster
     const isLocal = cluster === undefined || cluster.member === member
     const response = isLocal
-      ? serveEvents(journal, cluster, request)
+      ? serveEvents(journal, cluster, request, clock)
       : cluster.call(member, 'events', request)
     return await new Promise((resolve, reject) => {
       this.#endRequest = () => reject(eventsUnavailable('the reader is closed'))

@@ -1,11 +1,15 @@
 // Serves a node's journal to cluster-wide event readers.
 import { Fault } from '../../runtime/fault.ts'
 import { actorSeq, changesFrom, hasCommit, readCommitted } from './committed-records.ts'
+import { RecentCommits } from './recent-commits.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
 import type { ActorSeq, EventCluster } from './committed-records.ts'
 
 /** Actors per request of a cluster-wide event reader. */
 export const eventActorsMax = 256
+/** What deleted records may add to a response. */
+const deletedBytesMost = 262_144
 
 /** A scan first lists the actors after `after`, and then follows the journal from `position`. */
 export interface ScanCursor {
@@ -28,11 +32,15 @@ export function serveEvents(
   journal: Journal | undefined,
   cluster: EventCluster | undefined,
   request: unknown,
+  clock?: Clock,
 ): Promise<Changes | ActorRecords> | undefined {
-  const { cursor, read } = Object(request) as Record<string, unknown>
+  const { cursor, read, isLive } = Object(request) as Record<string, unknown>
+  const recent = isLive === true && journal && clock ? RecentCommits.of(journal, clock) : undefined
   if (cursor === null || isCursor(cursor)) return listChanges(journal, cursor)
   if (!Array.isArray(read) || read.length > eventActorsMax || !read.every(isActorSeq)) return undefined
-  return journal === undefined ? Promise.resolve(read.map(() => [])) : readAfter(journal, cluster, read)
+  return journal === undefined
+    ? Promise.resolve(read.map(() => []))
+    : readAfter(journal, cluster, read, recent)
 }
 
 async function listChanges(journal: Journal | undefined, from: ScanCursor | null): Promise<Changes> {
@@ -52,6 +60,7 @@ async function readAfter(
   journal: Journal,
   cluster: EventCluster | undefined,
   actors: readonly ActorSeq[],
+  recent: RecentCommits | undefined,
 ): Promise<ActorRecords> {
   const pages = await readCommitted(
     journal,
@@ -59,7 +68,15 @@ async function readAfter(
     actors.map(([path, seq]) => ({ path, from: seq + 1 })),
   )
   if (pages === undefined) throw eventsUnavailable(`the owner of "${actors[0]?.[0]}" is changing`)
-  return pages.map(({ records }) => records.filter(hasCommit))
+  const lists: JournalRecord[][] = []
+  let bytes = 0
+  for (const [index, { records }] of pages.entries()) {
+    const deleted = (records[0] && recent?.before(records[0], actors[index]?.[1] ?? 0)) ?? []
+    const last = deleted.findIndex(({ body }) => (bytes += body.byteLength) > deletedBytesMost)
+    if (last >= 0) return [...lists, deleted.slice(0, last + 1)]
+    lists.push([...deleted, ...records].filter(hasCommit))
+  }
+  return lists
 }
 
 export function eventsUnavailable(reason: string): Fault {

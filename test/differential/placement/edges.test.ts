@@ -162,28 +162,19 @@ test('placed children keep their state and their supervisor when their node shut
   expect(await counts()).toEqual(children.map(() => 2))
 })
 
-test.for([
-  [0, true],
-  [2_000, false],
-])(
-  'a cluster projection says whether a deletion after %i ms cost it events',
-  async ([delayMs, truncated]) => {
-    await using cluster = new TestCluster()
-    const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load })
-    const sales = await cluster.through(
-      node.project({
-        name: 'sales',
-        definition: cart,
-        state: () => ({ count: 0 }),
-        on: { sold: (state) => void state.count++ },
-      }),
-    )
-    for (let key = 0; key < 10; key++) {
-      await cluster.through(node.entity(cart, `c${key}`).ask('sell'))
-      await cluster.advance(delayMs)
-      await cluster.through(node.entity(cart, `c${key}`).ask('close'))
-    }
-    await cluster.through(sales.reached())
-    expect([sales.truncated, sales.state.count < 10]).toEqual([truncated, truncated])
-  },
-)
+test('a running cluster projection gets the events of short-lived entities, and a later one is truncated', async () => {
+  await using cluster = new TestCluster()
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load })
+  const spec = { definition: cart, state: () => ({ count: 0 }), on: { sold: (state) => void state.count++ } }
+  const outcomeOf = async (projection) => {
+    await cluster.through(projection.reached())
+    return [projection.state.count, projection.truncated]
+  }
+  const running = await cluster.through(node.project({ name: 'running', ...spec }))
+  expect(await outcomeOf(running)).toEqual([0, false])
+  for (let key = 0; key < 100; key++)
+    for (const message of ['sell', 'sell', 'close'])
+      await cluster.through(node.entity(cart, `c${key}`).ask(message))
+  expect(await outcomeOf(running)).toEqual([200, false])
+  expect(await outcomeOf(await cluster.through(node.project({ name: 'later', ...spec })))).toEqual([0, true])
+})
