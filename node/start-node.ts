@@ -78,16 +78,19 @@ export async function startObservedNode(options: NodeOptions, loaded: (node: Nod
     // If the app does not load, the previous release of Troupe must still be able to run it.
     await upgradeFolder?.(node.runtime.host.compatibility())
     await node.openThreads()
+    const types = loadedApps(node.definitions).flatMap(({ entities }) =>
+      entities.map(({ definition }) => compiled(definition)),
+    )
     if (options.cluster !== undefined) {
       const { enterCluster } = await import('./enter-cluster.ts')
       await enterCluster(node, options.cluster, clock)
     } else if (store !== undefined) {
       const { attachCluster } = await import('./enter-cluster.ts')
-      const types = loadedApps(node.definitions).flatMap(({ entities }) => entities)
-      await node.queries.rebuild(types.map(({ definition }) => compiled(definition)))
+      await node.queries.rebuild(types)
       await attachCluster(node, clock, store.openCluster)
     }
     await node.compatibility.open(node.cluster)
+    if (node.cluster === undefined && node.behaviour.buildsIndexesOnline) await node.queries.resume(types)
     await node.apps.start()
   } catch (fault) {
     await node.stop()

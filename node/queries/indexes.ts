@@ -133,6 +133,12 @@ export class Indexes {
     }
   }
 
+  /** After a rollback, the table lacks all writes of the other release. A table that is not built is left to the background. */
+  async resume(definition: ActorDefinition): Promise<void> {
+    const type = this.of(definition)
+    if ((await type.serving()).isBuilt) await this.rebuild(definition)
+  }
+
   /** Works on these shards for a short time. @returns whether a query on them would now have little to wait for */
   async catchUp(shardsOf: (type: string) => readonly number[]): Promise<boolean> {
     const { clock, durability } = this.#deps

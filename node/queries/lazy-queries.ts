@@ -100,6 +100,15 @@ export class LazyQueries implements Indexer {
       await (await this.#load()).indexes?.rebuild(definition)
   }
 
+  /** On a lone node, call before it becomes ready. The background work reports a failure, which must not prevent the start. */
+  async resume(definitions: readonly ActorDefinition[]): Promise<void> {
+    if (this.#deps().folder === undefined) return
+    for (const definition of definitions.filter(
+      ({ spec }) => spec.index !== undefined && spec.indexVersion !== undefined,
+    ))
+      await (await this.#load()).indexes?.resume(definition).catch(() => undefined)
+  }
+
   /** @param scope a second `where` that must hold too */
   query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
     return (

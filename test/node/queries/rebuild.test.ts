@@ -2,7 +2,7 @@
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { defineEntity, startNode } from 'troupe'
+import { defineApp, defineEntity, startNode } from 'troupe'
 import { expect, test } from 'vitest'
 
 const meterOf = (factor: number) =>
@@ -52,5 +52,22 @@ test.for([
       for (let key = 0; key < 100; key++)
         await node.entity(meter, `k${key}`).ask('set', { value: 1, ...(key === 57 && { isRare: true }) })
     expect(await count({ value: 1 })).toBe(100)
+  }
+})
+
+test('a lone node that is rolled back has caught up when it has started', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-rebuild-'))
+  for (const [release, factor] of [1, 3, 1].entries()) {
+    const meter = meterOf(factor)
+    const apps = [defineApp({ name: 'meters', compatibility: '0.6', entities: [meter] })]
+    await using node = await startNode({ journal: folder.path, log: false, apps })
+    expect(
+      release < 2 ||
+        (await node.queries.backlogs()).every(({ waiting, isListing }) => waiting === 0 && !isListing),
+    ).toBe(true)
+    await Promise.all(
+      Array.from({ length: 1_000 }, (_, key) => node.entity(meter, `k${key}`).ask('set', release + 1)),
+    )
+    await node.query(meter, { limit: 0, timeoutMs: 60_000 })
   }
 })
