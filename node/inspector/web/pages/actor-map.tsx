@@ -93,7 +93,7 @@ function Thread({
 }
 
 function Actor({
-  actor: { path, depth, status },
+  actor: { path, root, depth, status },
   drawing: { sightings, chosen, choose },
 }: {
   actor: MappedActor
@@ -105,12 +105,11 @@ function Actor({
   return (
     <button
       className={change ? `changed tone-${change.tone}` : undefined}
-      style={{ marginLeft: 12 * Math.min(depth, 6) }}
       title={`${path}: ${status}`}
       aria-pressed={chosen === path}
       onClick={() => choose(chosen === path ? undefined : path)}
     >
-      {depth === 0 ? path : path.split('/').at(-1)} {note && <em>{note}</em>}
+      {depth === 0 ? path : path.slice(root.length + 1)} {note && <em>{note}</em>}
     </button>
   )
 }
