@@ -27,7 +27,7 @@ test.for([
   ['two downloads', { '1 (1).csv': sales('a,1'), '1 (2).csv': sales('a,2') }, /another version/],
   [
     'a copy with semicolons',
-    { '01.csv': sales('a,1', 'b,2'), '1.csv': '\uFEFFitem;amount\r\na;1\r\nb;2' },
+    { '01.csv': sales('a,1.00', 'b,2.00'), '1.csv': '\uFEFFitem;amount\r\na;1\r\nb;2' },
     /^n\n3\n$/,
   ],
   ['several sheets', { '1.xlsx': workbook }, /several sheets/, { path: 's_*.xlsx' }],

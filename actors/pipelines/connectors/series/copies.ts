@@ -3,8 +3,10 @@ import { createHash, hash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { Fault } from 'troupe'
+import { quoteName, scaleOf, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { stemOf } from '../../definition/file-names.ts'
+import type { Table } from '../../data/columns.ts'
 import type { LocalFile, ReadFile } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
 
@@ -54,7 +56,7 @@ export async function compareFiles(
     })
   }
   const copies = await findCopies(contents, async (file) =>
-    digestOf(isSeries && isText ? (await read(file, scratch)).table.file : file.rowsPath),
+    digestOf(isSeries && isText ? await valuesOf((await read(file, scratch)).table, scratch) : file.rowsPath),
   )
   const outcome = isSeries ? 'is counted once' : 'is counted twice; set series to true to count it once'
   if (copies.size > 0) {
@@ -120,6 +122,15 @@ async function findCopies(
     }
   }
   return copies
+}
+
+/** A file of the table's values, in which 10.50 and 10.5 are equal. */
+async function valuesOf(table: Table, scratch: Workspace): Promise<string> {
+  const list = table.columns.map(({ name, type }) => {
+    const text = `${quoteName(name)}::VARCHAR`
+    return `${scaleOf(type) > 0 ? `rtrim(rtrim(${text}, '0'), '.')` : text} AS ${quoteName(name)}`
+  })
+  return (await scratch.table(`SELECT ${list.join(', ')} FROM ${scan(table)}`)).file
 }
 
 /** Text is compared without its byte order mark and the spelling of its line ends. */
