@@ -100,7 +100,7 @@ export function fetchClient<A extends AppTypes = never>(
     }).catch(lost)
     const unreadable = (): never => lost(`a response with the status ${response.status} is not Troupe's`)
     const result = (await response.json().catch(unreadable)) as { error?: FaultRecord } | null
-    if (response.ok) return result
+    if (response.ok) return route === 'actors/ask' && !('path' in Object(result)) ? unreadable() : result
     throw Fault.from(result?.error?.code === undefined ? unreadable() : result.error)
   }) as UserClient<A>
 }

@@ -109,12 +109,12 @@ test('the client and the hooks use no built-in that Safari 16.4 lacks', async ()
 
 test('fetchClient takes neither silence nor a redirection for an answer, and never prints a token', async () => {
   const server = createServer(({ url }, response) => {
-    if (url === '/login') response.end('{}')
+    if (url.startsWith('/login')) response.end('{}')
     else if (url.startsWith('/moved')) response.writeHead(302, { location: '/login' }).end()
   })
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve))
   using _ = { [Symbol.dispose]: () => server.close().closeAllConnections() }
-  for (const path of ['silent', 'moved']) {
+  for (const path of ['silent', 'moved', 'login']) {
     const board = fetchClient(`http://127.0.0.1:${server.address().port}/${path}`).entity('board', 'a')
     await expect(board.ask('add', 'tea', { timeoutMs: 1 })).rejects.toMatchObject({ code: 'connection-lost' })
   }
