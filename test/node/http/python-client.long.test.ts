@@ -38,7 +38,7 @@ from troupe_client.api.double import ask_double_start, ask_double_ended
 client = AuthenticatedClient("${service.url}", "ada")
 body = models.AskBoardPlanBody.from_dict({"key": "ada", "payload": {"due": "2027-01-05T10:00:00+01:00"}})
 ask_board_plan.sync(client=client, body=body)
-print(body.payload.due.year, view_entity.sync(client=client, body=models.ViewEntityBody("board", "ada")).value["due"])
+print(body.payload.due.year, view_entity.sync(client=client, body=models.ViewEntityBody("board", "ada")).value["due"]["$date"])
 ask_double_start.sync(client=client, body=models.AskDoubleStartBody(key="a", payload=21))
 print(ask_double_ended.sync(client=client, body=models.AskDoubleEndedBody(key="a")).reply["result"])`,
     })
