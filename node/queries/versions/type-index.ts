@@ -127,6 +127,7 @@ export class TypeIndex implements WriteListener {
       random,
     } = this.#deps
     await journal.refreshTip?.()
+    const { tip } = journal
     await createCatalog(database)
     // An index that is ahead of its journal has seen records that are lost.
     for (const { name, position } of database.isShared ? [] : await entriesOf(database, definition.name))
@@ -138,7 +139,7 @@ export class TypeIndex implements WriteListener {
       type: definition.name,
       signature,
       name: `${tablePrefix}${Math.floor(random.next() * 2 ** 52).toString(36)}`,
-      position: journal.tip,
+      position: tip,
       nowMs: clock.wall(),
       fields,
       declaration: declarationOf(definition),
