@@ -77,10 +77,7 @@ export function fetchClient<A extends AppTypes = never>(
   const login = { ...(token && { authorization: `Bearer ${token}` }), ...(cookie && { cookie }) }
   return userClient(async ({ route, json: body, idempotencyKey, signal, timeoutMs }) => {
     checkHeaders({ idempotencyKey })
-    const deadline =
-      timeoutMs === undefined
-        ? undefined
-        : AbortSignal.timeout(Math.min(Math.ceil(timeoutMs) + travelMs, timeoutMsMax))
+    signal?.throwIfAborted()
     const headers = {
       ...login,
       'content-type': 'application/json',
@@ -90,19 +87,34 @@ export function fetchClient<A extends AppTypes = never>(
       signal?.throwIfAborted()
       throw connectionLost(href, String((cause as Error).cause ?? cause))
     }
-    const response = await fetch(`${href}api/v1/${route}`, {
-      method: 'POST',
-      headers,
-      body,
+    return await withDeadline({ signal, timeoutMs }, async (either) => {
       // A redirection leads to another server's answer, such as a login page.
-      redirect: 'manual',
-      signal: AbortSignal.any([signal, deadline].filter((one) => one !== undefined)),
-    }).catch(lost)
-    const unreadable = (): never => lost(`a response with the status ${response.status} is not Troupe's`)
-    const result = (await response.json().catch(unreadable)) as { error?: FaultRecord } | null
-    if (response.ok) return route === 'actors/ask' && !('path' in Object(result)) ? unreadable() : result
-    throw Fault.from(result?.error?.code === undefined ? unreadable() : result.error)
+      const request = { method: 'POST', headers, body, redirect: 'manual', signal: either } as const
+      const response = await fetch(`${href}api/v1/${route}`, request).catch(lost)
+      const unreadable = (): never =>
+        lost(either.reason ?? `a response with the status ${response.status} is not Troupe's`)
+      const result = (await response.json().catch(unreadable)) as { error?: FaultRecord } | null
+      if (response.ok) return route === 'actors/ask' && !('path' in Object(result)) ? unreadable() : result
+      throw Fault.from(result?.error?.code === undefined ? unreadable() : result.error)
+    })
   }) as UserClient<A>
+}
+
+/** Safari can combine signals only from version 17.4. */
+async function withDeadline(
+  { signal, timeoutMs = Infinity }: Pick<UserRequest, 'signal' | 'timeoutMs'>,
+  run: (signal: AbortSignal) => Promise<unknown>,
+): Promise<unknown> {
+  const controller = new AbortController()
+  const abort = (): void => controller.abort('it has not answered in time')
+  const timer = setTimeout(abort, Math.min(timeoutMs + travelMs, timeoutMsMax))
+  signal?.addEventListener('abort', abort)
+  try {
+    return await run(controller.signal)
+  } finally {
+    clearTimeout(timer)
+    signal?.removeEventListener('abort', abort)
+  }
 }
 
 /** The error of `fetch` would quote the secret. */
