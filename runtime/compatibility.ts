@@ -95,6 +95,8 @@ const table = {
   readsEventsOfAllNodes: { since: '0.6' },
   /** Entities whose timers are due together wake as fast as they finish, instead of 1,000 a second. */
   hurriesDueTimers: { since: '0.6' },
+  /** An entity with a few timers or keys keeps no replaced states, like one without them. */
+  dropsReplacedStates: { since: '0.6' },
   /** After a start, `/readyz` fails until the cluster's shards and roots have their copies. */
   awaitsCopiesForReadiness: { since: '0.6' },
 } as const

@@ -26,6 +26,7 @@ export function strictRootArgs(
 /** Call when the actor has its first state. */
 export function warnIfUnmovable(cell: Cell): void {
   const { host, definition, args, state } = cell
+  if (!behaviourOf(host).deliversCopies) return
   const root = unpinnedRootOf(cell)
   // An entity does not move with its children, but starts them again.
   if (root === undefined || host.services?.findEntityType(root.path) === root.definition) return

@@ -108,7 +108,9 @@ test("a node whose supervisor lists other children refuses the tree, and starts 
   const [old, newer] = [['x'], ['x', 'y']].map((names) =>
     defineSupervisor('shop', { children: names.map((name) => ({ name, actor: worker })) }),
   )
-  const withShop = (shop) => ({ apps: [defineApp({ name: 'shop', actors: [shop, worker] })] })
+  const withShop = (shop) => ({
+    apps: [defineApp({ name: 'shop', compatibility: '0.6', actors: [shop, worker] })],
+  })
   const [a] = await cluster.startAll(['a', 'b'], withShop(newer))
   const c = await cluster.start('c', withShop(old))
   const root = await cluster.through(c.node.spawn(old, 'shop'))
