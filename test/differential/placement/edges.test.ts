@@ -109,7 +109,7 @@ test("a node whose supervisor lists other children refuses the tree, and starts 
     defineSupervisor('shop', { children: names.map((name) => ({ name, actor: worker })) }),
   )
   const withShop = (shop) => ({
-    apps: [defineApp({ name: 'shop', compatibility: '0.6', actors: [shop, worker] })],
+    apps: [defineApp({ name: 'shop', actors: [shop, worker] })],
   })
   const [a] = await cluster.startAll(['a', 'b'], withShop(newer))
   const c = await cluster.start('c', withShop(old))
@@ -133,7 +133,9 @@ test('strict mode names what keeps a tree from moving', async () => {
       { name: 'c', actor: pinned },
     ],
   })
-  await using node = await startTestNode({ apps: [defineApp({ name: 'shop', actors: [shop, worker] })] })
+  await using node = await startTestNode({
+    apps: [defineApp({ name: 'shop', compatibility: '0.6', actors: [shop, worker] })],
+  })
   const warnings = warningsOf(node)
   await node.spawn(shop)
   expect(warnings).toEqual([
