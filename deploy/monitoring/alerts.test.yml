@@ -9,6 +9,7 @@ tests:
       - { series: 'troupe_impaired{job="troupe"}', values: '0x90' }
       - { series: 'troupe_index_failed_entities{job="troupe"}', values: '0x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_unreadable_entities{job="troupe"}', values: '0x90' }
       - { series: 'troupe_hung_items{job="troupe"}', values: '0x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="ok"}', values: '0+60x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="refused"}', values: '0+60x90' }
@@ -35,6 +36,7 @@ tests:
       - { series: 'troupe_impaired{job="troupe"}', values: '1x90' }
       - { series: 'troupe_index_failed_entities{job="troupe"}', values: '1x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_unreadable_entities{job="troupe"}', values: '1x90' }
       - { series: 'troupe_hung_items{job="troupe"}', values: '1x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="refused"}', values: '0+60x90' }
       - { series: 'troupe_operations_total{operation="(route)",outcome="error"}', values: '0+60x90' }
@@ -60,6 +62,7 @@ tests:
           - { labels: '{alertname="TroupeNoQuorum"}', value: 1 }
           - { labels: '{alertname="TroupeNodeImpaired"}', value: 1 }
           - { labels: '{alertname="TroupeEntitiesUnindexed"}', value: 1 }
+          - { labels: '{alertname="TroupeEntitiesUnreadable"}', value: 1 }
           - { labels: '{alertname="TroupeWorkStuck"}', value: 1 }
           - { labels: '{alertname="TroupeWorkHung"}', value: 1 }
           - { labels: '{alertname="TroupeOperationFailing"}', value: 1 }

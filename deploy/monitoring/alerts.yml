@@ -61,6 +61,12 @@ groups:
         annotations:
           summary: 'A handler or a workflow step on {{ $labels.instance }} does not end'
           description: '"troupe stuck ls" lists it, with any queue that it blocks, and "troupe stuck retry --id" ends it.'
+      - alert: TroupeEntitiesUnreadable
+        expr: troupe_unreadable_entities > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'The release on {{ $labels.instance }} cannot read its stored entities'
+          description: 'The log names the types. Deploy the release that wrote them, or one that passes "troupe check".'
       - alert: TroupeEntitiesUnindexed
         expr: troupe_index_failed_entities > 0
         labels: { severity: warning }

@@ -23,6 +23,7 @@ export function nextCooldown(before: Cooldown | undefined, nowMs: number): Coold
 
 export class Cooldowns {
   readonly #byPath = new Map<string, Cooldown & { readonly fault: FaultRecord | undefined }>()
+  onFailure: (path: string, fault: FaultRecord) => void = () => undefined
 
   /** Whether activation is still blocked. */
   isCooling(path: string, nowMs: number): boolean {
@@ -48,6 +49,7 @@ export class Cooldowns {
     this.#byPath.delete(path)
     if (this.#byPath.size >= cooldownsKeptMax) this.#forgetOldest()
     this.#byPath.set(path, { ...cooldown, fault: exit.fault })
+    if (exit.fault !== undefined) this.onFailure(path, exit.fault)
     return true
   }
 

@@ -9,6 +9,7 @@ import { entityPath } from '../../runtime/entity-key.ts'
 import { StuckTable } from './stuck-table.ts'
 import { optionWarnings } from '../../runtime/definition-options.ts'
 import { HungTable } from './hung-table.ts'
+import { UnreadableTable } from './unreadable-table.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { EntityOptions } from './entity-options.ts'
@@ -23,6 +24,8 @@ export class EntityManager {
   readonly stuck: StuckTable
   /** @internal */
   readonly hung: HungTable
+  /** @internal */
+  readonly unreadable: UnreadableTable
   readonly #runtime: Runtime
   readonly #added: (definition: ActorDefinition) => void
   #isThreaded = false
@@ -41,6 +44,8 @@ export class EntityManager {
     this.register = new EntityTypeRegistry(residentMax)
     this.stuck = new StuckTable(runtime.host)
     this.hung = new HungTable(runtime.host)
+    this.unreadable = new UnreadableTable(runtime.host, (path) => this.stuck.isElsewhere(path))
+    this.cooldowns.onFailure = (path, fault) => this.unreadable.report(path, fault)
     this.waiting = new ActivationQueue(runtime.host)
     this.activations = new ActivationTable(runtime.host)
   }

@@ -176,7 +176,9 @@ export class LiveHub implements ChangeSources {
   }
 
   #replicaOf(entity: LiveEntity): StateReplica {
-    return new StateReplica(entity, this.#records, durabilityOf(this.#node).codec)
+    const replica = new StateReplica(entity, this.#records, durabilityOf(this.#node).codec)
+    replica.onFailure = (fault) => this.#node.entityManager.unreadable.report(entity.path, fault.toJSON())
+    return replica
   }
 
   #watch(name: string, listen: Listen, watcher: Watcher, open: () => Source): Watch {

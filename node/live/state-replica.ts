@@ -1,5 +1,6 @@
 // A copy of an entity's committed state on a node that has watchers, kept current by replaying its records.
 import { commitOf, rebuildState } from '../../runtime/durable/state/replay.ts'
+import { Fault } from '../../runtime/fault.ts'
 import { liveUnavailable } from './live-node.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
@@ -24,6 +25,7 @@ export interface CommittedState {
 export class StateReplica {
   /** Of the records that the state was built from. */
   bytes = 0
+  onFailure: ((fault: Fault) => void) | undefined
   readonly #entity: LiveEntity
   readonly #records: RecordClient
   readonly #codec: CommitCodec
@@ -38,28 +40,35 @@ export class StateReplica {
 
   /** Calls must not overlap. @throws {Fault} those of `RecordClient.read` and `rebuildState` */
   async read(): Promise<CommittedState> {
-    const { definition, key, path: id } = this.#entity
-    const known = this.#replay
-    const isContinued =
-      known !== undefined &&
-      (await this.#readFrom(known.seq + 1, (record) => known.take(record, commitOf(this.#codec, record)))) &&
-      !known.hasGap
-    this.#replay = undefined
-    this.#replay = isContinued
-      ? known.check()
-      : await rebuildState(
-          { definition, id, fresh: () => definition.spec.state?.(key) },
-          this.#codec,
-          async (from, take) => {
-            if (!(await this.#readFrom(from === 'start' ? 1 : from, take)))
-              throw liveUnavailable(id, 'its records are incomplete')
-          },
-        )
-    return {
-      version: this.#replay.seq,
-      state: this.#replay.state,
-      hasData: this.#replay.hasData,
-      deliveryState: this.#replay.deliveryState,
+    try {
+      const { definition, key, path: id } = this.#entity
+      const known = this.#replay
+      const isContinued =
+        known !== undefined &&
+        (await this.#readFrom(known.seq + 1, (record) =>
+          known.take(record, commitOf(this.#codec, record)),
+        )) &&
+        !known.hasGap
+      this.#replay = undefined
+      this.#replay = isContinued
+        ? known.check()
+        : await rebuildState(
+            { definition, id, fresh: () => definition.spec.state?.(key) },
+            this.#codec,
+            async (from, take) => {
+              if (!(await this.#readFrom(from === 'start' ? 1 : from, take)))
+                throw liveUnavailable(id, 'its records are incomplete')
+            },
+          )
+      return {
+        version: this.#replay.seq,
+        state: this.#replay.state,
+        hasData: this.#replay.hasData,
+        deliveryState: this.#replay.deliveryState,
+      }
+    } catch (error) {
+      if (Fault.is(error)) this.onFailure?.(error)
+      throw error
     }
   }
 

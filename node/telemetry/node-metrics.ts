@@ -46,6 +46,11 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
       node.entityManager.hung.list().length,
     ),
     metric(
+      'unreadable_entities',
+      'Entities whose stored data this release has failed to read in the last ten minutes.',
+      statistics.unreadable ?? 0,
+    ),
+    metric(
       'index_waiting_entities',
       'Entities that an index has yet to take in.',
       backlogs.map(({ type, waiting, failed = 0 }) => ({

@@ -21,6 +21,8 @@ export type FaultTrait =
   | 'database'
   /** Stored or received bytes cannot be decoded. */
   | 'unreadable'
+  /** Stored records are intact, but the loaded definition cannot use them. */
+  | 'incompatible'
   /** The request did not reach the owner of the data, so a reader looks for the owner again. */
   | 'unreached'
   /** A client opens a watch or a stream again, as it does after an outage that passes by itself. */
@@ -127,7 +129,7 @@ export const faultTable = {
   'cron-failed': ['refusal', 400],
   'cron-invalid': ['refusal', 400, ...invalid],
   'data-missing': ['refusal', 400, 'unstartable'],
-  'definition-differs': ['refusal', 400, 'settings'],
+  'definition-differs': ['refusal', 400, 'settings', 'incompatible'],
   'definition-invalid': ['bug', 400, ...invalid],
   'definition-taken': ['refusal', 409, 'settings'],
   'definition-unhosted': ['refusal', 400, 'settings', 'error'],
@@ -150,7 +152,7 @@ export const faultTable = {
   'erasure-unknown': ['refusal', 404, 'lasting'],
   'event-failed': ['bug', 400],
   'event-streams-full': ['refusal', 429],
-  'event-unknown': ['bug', 404, 'lasting'],
+  'event-unknown': ['bug', 404, 'lasting', 'incompatible'],
   'events-deleted': ['refusal', 400],
   'events-invalid': ['bug', 400, ...invalid],
   'events-unavailable': ['refusal', 503, 'unreached', 'resumable', 'error'],
@@ -415,8 +417,8 @@ export const faultTable = {
   'trust-damaged': ['refusal', 500, 'unreadable', 'error'],
   'trust-missing': ['refusal', 400, 'settings', 'unstartable'],
   'trust-taken': ['refusal', 409],
-  'upcast-failed': ['refusal', 400],
-  'upgrade-failed': ['bug', 400],
+  'upcast-failed': ['refusal', 400, 'incompatible'],
+  'upgrade-failed': ['bug', 400, 'incompatible'],
   'upkeep-missing': ['refusal', 400, 'unstartable'],
   'url-invalid': ['refusal', 400, ...invalid],
   'view-failed': ['refusal', 500, 'error'],

@@ -8,7 +8,7 @@ import type { CheckResult } from './checks.ts'
 export function nodeFindings(context: ActorContext): Finding[] {
   const { config, sample } = context
   const { node, gauges, silentThreads } = sample
-  const { disk = 0, memory = 0, lagMs = 0, stuckItems = 0, unindexed = 0 } = gauges
+  const { disk = 0, memory = 0, lagMs = 0, stuckItems = 0, unindexed = 0, unreadable = 0 } = gauges
   const findings = sample.checks.flatMap((result) => checkFinding(result, context) ?? [])
   const add = (kind: FindingKind, gauge: string, summary: string, more?: Partial<Finding>): void => {
     const value = gauges[gauge] ?? 0
@@ -27,6 +27,14 @@ export function nodeFindings(context: ActorContext): Finding[] {
       'stuckItems',
       `Hung steps hold slots of the queue ${queue}, such as "${steps[0]?.name}" of ${steps[0]?.path}. "stuck ls" lists them`,
       { subject: queue, value: steps.length },
+    )
+  if (unreadable > 0)
+    add(
+      'work-stuck',
+      'unreadable',
+      `The release on ${node} cannot read its stored data (entities: ${unreadable}). Deploy the release that wrote it`,
+      // All nodes get the same release, so they share the incident.
+      { subject: 'release', severity: 'critical' },
     )
   if (unindexed > 0)
     add(

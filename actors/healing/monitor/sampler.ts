@@ -113,6 +113,7 @@ export class Sampler implements Disposable {
       queued: now.waiting,
       stuckItems: now.stuckItems ?? 0,
       unindexed: now.unindexed ?? 0,
+      unreadable: now.unreadable ?? 0,
       messageRate: isComparable ? rate('handled') : Number.NaN,
       errorRate: isComparable ? rate('restarts') + rate('deadLetters') : Number.NaN,
     }

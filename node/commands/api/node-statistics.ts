@@ -91,6 +91,7 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
         .filter(({ queue }) => queue !== undefined)
         .slice(0, 100),
       unindexed: unindexedOf(node),
+      unreadable: node.entityManager.unreadable.count(),
       ...clusterStatistics(node),
     }
   },

@@ -62,6 +62,8 @@ export interface NodeStatistics extends MessageCounters {
   readonly blockingSteps?: readonly HungItem[]
   /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */
   readonly unindexed?: number
+  /** Entities whose stored data the app has failed to read in the last ten minutes. Absent from a node before version 0.6.0. */
+  readonly unreadable?: number
   /** Payload bytes by the node that has sent them, since its connection opened. */
   readonly receivedBytes?: Readonly<Record<string, number>>
   /** The node has no lease and runs no actors. */

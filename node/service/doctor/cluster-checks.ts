@@ -170,6 +170,12 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
       `${name} has ${Math.round(memoryShare * 100)} % of its memory in use`,
       'Add memory, or lower residentMax.',
     )
+  if ((statistics.unreadable ?? 0) > 0)
+    yield problem(
+      'release',
+      `${name} cannot read ${statistics.unreadable} of its stored entities`,
+      'Deploy the release that wrote them, or one that passes "troupe check".',
+    )
   if ((statistics.stuckItems ?? 0) > 0)
     yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')
   if (deadLetters > 0)

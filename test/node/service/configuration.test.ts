@@ -124,6 +124,7 @@ test.each([
   [healthy, {}, []],
   [null, {}, ['problem node']],
   [{ ...healthy, stuckItems: 1 }, {}, ['warning stuck work']],
+  [{ ...healthy, unreadable: 8 }, {}, ['problem release']],
   [
     { ...healthy, isFrozen: true },
     { unplacedRoots: 2 },
