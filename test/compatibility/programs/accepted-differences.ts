@@ -18,6 +18,10 @@ const ofOwnRelease: readonly Difference[] = [
     'test/transports/link/record.test.ts: docs/internals/wire.md has all kinds of records',
     "No wrong result: it compares today's records with its own release's page, and a kind has been added.",
   ],
+  [
+    'test/hostile/relay-hostile.test.ts: a message policy sees inside the wrappers of a local node',
+    'No wrong result: it lists the marks in the internal wrapper of a denied message, which has gained `isExternal`.',
+  ],
 ]
 
 const indexedTitle: Difference = [
