@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/source-tree.ts'
+import { packageNodeArgs } from '../support/programs.ts'
 import { runProgram } from './program.ts'
 import { linesOf } from './transcript.ts'
 import type { Block } from './page.ts'
@@ -52,11 +53,12 @@ export class Snippets implements Disposable {
   /** Runs all blocks in one process; after one that fails, goes on with the next in another. */
   async run(blocks: readonly Block[]): Promise<Map<Block, Outcome>> {
     const outcomes = new Map<Block, Outcome>()
+    const importsSource = blocks.some(({ lines }) => lines.some((line) => line.includes(" from './")))
     let left = blocks.map((block) => [block, this.writeBlock(block)] as const)
     while (left.length > 0) {
       const files = left.map(([, file]) => file)
       const { code, output, errors } = await runProgram('node', [
-        '--conditions=troupe-source',
+        ...(importsSource ? ['--conditions=troupe-source'] : packageNodeArgs),
         this.#runner,
         ...files,
       ])

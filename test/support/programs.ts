@@ -26,10 +26,14 @@ export const offlineEnv: NodeJS.ProcessEnv = {
   TEMPORAL_VERSION_CHECK_DISABLED: '1',
 }
 
-const resolver = `resolve-source.ts${process.env['TEST_BUILD'] === '1' ? '?build' : ''}`
+const usesBuild = process.env['TEST_BUILD'] === '1'
+const resolver = `resolve-source.ts${usesBuild ? '?build' : ''}`
 
 /** The value of `NODE_OPTIONS` that starts Troupe sooner. */
 export const sourceNodeOptions: string = `--import=${new URL(resolver, import.meta.url).href}`
+
+/** Node.js arguments for a program that imports Troupe only by its name. The build starts in a third of the time. */
+export const packageNodeArgs: readonly string[] = usesBuild ? [] : ['--conditions=troupe-source']
 
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']

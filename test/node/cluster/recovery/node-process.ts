@@ -1,6 +1,7 @@
 // Starts `node-entry.ts` in a child process and calls it.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { packageNodeArgs } from '../../../support/programs.ts'
 import type { ChildProcess } from 'node:child_process'
 
 export class NodeProcess {
@@ -11,7 +12,7 @@ export class NodeProcess {
 
   constructor(options: object, entry = `${import.meta.dirname}/node-entry.ts`) {
     this.#child = fork(entry, [JSON.stringify(options)], {
-      execArgv: ['--conditions=troupe-source'],
+      execArgv: [...packageNodeArgs],
       env: { ...process.env, TROUPE_LOG: 'warn' },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     })
