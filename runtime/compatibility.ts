@@ -99,6 +99,8 @@ const table = {
   dropsReplacedStates: { since: '0.6' },
   /** After a start, `/readyz` fails until the cluster's shards and roots have their copies. */
   awaitsCopiesForReadiness: { since: '0.6' },
+  /** The shards of a node that stops or fails get no new copies for five minutes, and return to it. */
+  holdsPlacement: { since: '0.6' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

@@ -21,6 +21,8 @@ export const formatLevels = {
   externalMarks: 7,
   remoteRestarts: 7,
   groupWithdrawals: 7,
+  baselines: 7,
+  heldPlacement: 7,
 
   // Backup
   backupPassphraseChange: 5,

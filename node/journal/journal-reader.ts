@@ -85,8 +85,9 @@ export class JournalReader {
     const most = limited(countMax)
     if (most === 0) return { records: [], next: Math.max(1, from) }
     if (tags !== undefined) return this.#tagged(Math.max(1, from), tags, most)
-    const { records, next } = await this.#deps.log.read(Math.max(1, from), most)
-    return { records: records.filter((record) => !isPlaceholder(record)).map(copyRecord), next }
+    const { records, next, holes } = await this.#deps.log.read(Math.max(1, from), most)
+    const page = { records: records.filter((record) => !isPlaceholder(record)).map(copyRecord), next }
+    return holes.length === 0 ? page : { ...page, hasHoles: true }
   }
 
   async head(id: string): Promise<JournalHead | undefined> {

@@ -3,20 +3,28 @@ import { headsBelow } from '../journal/heads-below.ts'
 import { shardIn } from '../../runtime/cluster/state/replica-set.ts'
 import type { ReplicationContext } from './replication-context.ts'
 
-/** Actor ids by unit. Shards need a scan of the whole index, so list them together. */
-export async function listActors(
-  { journal, ownership }: Pick<ReplicationContext, 'journal' | 'ownership'>,
+const pageIdsMax = 1_024
+
+type ListDeps = Pick<ReplicationContext, 'journal' | 'ownership'>
+
+/** Shards need a scan of the whole index, so list them together. */
+export async function* actorPages(
+  { journal, ownership }: ListDeps,
   keys: readonly string[],
-): Promise<ReadonlyMap<string, readonly string[]>> {
-  const shards = new Map<string, string[]>()
-  const roots = new Map<string, string[]>()
-  for (const key of keys) {
-    if (shardIn(key) === undefined) roots.set(key, [key])
-    else shards.set(key, [])
-  }
-  for (const [key, ids] of roots)
-    for await (const { id } of headsBelow(journal, `${key}/`)) if (ownership.keyOf(id) === key) ids.push(id)
-  if (shards.size > 0)
-    for await (const { id } of headsBelow(journal)) shards.get(ownership.keyOf(id) ?? '')?.push(id)
-  return new Map([...roots, ...shards])
+): AsyncGenerator<string[]> {
+  const roots = keys.filter((key) => shardIn(key) === undefined)
+  const prefixes = roots.length < keys.length ? [''] : roots.map((key) => `${key}/`)
+  const wanted = new Set(keys)
+  const page = [...roots]
+  for (const prefix of prefixes)
+    for await (const { id } of headsBelow(journal, prefix)) {
+      if (wanted.has(ownership.keyOf(id) ?? '') && !wanted.has(id)) page.push(id)
+      if (page.length >= pageIdsMax) yield page.splice(0)
+    }
+  yield page
+}
+
+/** All pages at once. A shard can be too large for this. */
+export async function listActors(deps: ListDeps, keys: readonly string[]): Promise<string[]> {
+  return (await Array.fromAsync(actorPages(deps, keys))).flat()
 }

@@ -16,6 +16,8 @@ export interface MirrorMonitorDeps extends ReplicationContext {
   readonly pool: ReplicatorPool
   /** A peer has become late or has recovered. */
   latenessChanged(): void
+  /** Called at each interval, so that other periodic checks need no alarm of their own. */
+  ticked(): void
 }
 
 export class MirrorMonitor {
@@ -42,6 +44,7 @@ export class MirrorMonitor {
       of: self,
       count,
       late: new Set(this.#stalledFor(mirrorLateMs)),
+      held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
     })
     if (isSame(next, self.mirrors)) return
     this.#isAsking = true
@@ -77,6 +80,7 @@ export class MirrorMonitor {
     this.#alarm = clock.alarm(dueMs, () => {
       if (clock.now() - dueMs > mirrorLateMs / 2) this.#resumedMs = clock.now()
       this.#tick()
+      this.#deps.ticked()
     })
   }
 }

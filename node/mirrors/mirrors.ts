@@ -9,7 +9,7 @@ import {
 import { DamagedCopies } from './failover/damaged-copies.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
 import { JournalRegistration } from './in-sync/journal-registration.ts'
-import { listActors } from './list-records.ts'
+import { actorPages, listActors } from './list-records.ts'
 import { MirrorMonitor } from './mirror-monitor.ts'
 import { notOwnerFault, Ownership } from './ownership.ts'
 import { PendingWrites } from './in-sync/pending-writes.ts'
@@ -25,6 +25,8 @@ import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { holdersOf, shardKey } from '../../runtime/cluster/state/replica-set.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
+import { HoldMonitor } from './in-sync/hold-monitor.ts'
+import { BaselineRenewal } from './in-sync/baseline-renewal.ts'
 import type { Append, Claim, JournalRecord } from '../../runtime/contracts/journal.ts'
 import type { ClusterChange } from '../../runtime/cluster/state/change.ts'
 import type { Erasures } from './erasure/erasures.ts'
@@ -47,6 +49,7 @@ export class Mirrors implements Mirroring {
   readonly sets: ReplicaSets
   readonly fetcher: RecordFetcher
   readonly server: ReplicationServer
+  readonly baselines: BaselineRenewal
   readonly upgrade: RollingUpgrade
   /** Set when the mirrors are opened. */
   erasures: Erasures | undefined = undefined
@@ -56,6 +59,7 @@ export class Mirrors implements Mirroring {
   readonly #registration: JournalRegistration
   readonly #damaged: DamagedCopies
   readonly #monitor: MirrorMonitor
+  readonly #hold: HoldMonitor
   readonly #writes: PendingWrites
   /** The claim epochs of the actors that are running here. */
   readonly #running = new Map<string, number>()
@@ -98,7 +102,16 @@ export class Mirrors implements Mirroring {
     this.upgrade = new RollingUpgrade(shared)
     this.#registration = new JournalRegistration(shared)
     this.#damaged = new DamagedCopies(shared)
-    this.#monitor = new MirrorMonitor({ ...shared, latenessChanged: () => this.sets.reviewAll() })
+    this.#hold = new HoldMonitor(shared)
+    this.baselines = new BaselineRenewal(shared)
+    this.#monitor = new MirrorMonitor({
+      ...shared,
+      latenessChanged: () => this.sets.reviewAll(),
+      ticked: () => {
+        void this.#hold.check()
+        this.baselines.check()
+      },
+    })
   }
 
   /** Call after each join, before the member is up. @throws {Fault} `journal-foreign` `name-taken` */
@@ -236,14 +249,17 @@ export class Mirrors implements Mirroring {
     // Outdated local records must not replace the target's; it fetches the current ones when it needs them.
     if (holdersOf(facts().replicas(rootPath)).length > 0 && !this.sets.has(rootPath, this.#context.member()))
       return
-    const actors = await listActors(this.#context, [rootPath])
-    for (const id of actors.get(rootPath) ?? []) await transferRecords(this.pool.to(member), id, clock)
+    for (const id of await listActors(this.#context, [rootPath]))
+      await transferRecords(this.pool.to(member), id, clock)
   }
 
   /** The first entities of these shards that have records here, current or not. */
   async storedActors(keys: readonly string[]): Promise<string[]> {
-    const ids = [...(await listActors(this.#context, keys)).values()].flat()
-    const entities = new Set(ids.map((id) => id.split('/', 2).join('/')))
+    const entities = new Set<string>()
+    for await (const ids of actorPages(this.#context, keys)) {
+      for (const id of ids) entities.add(id.split('/', 2).join('/'))
+      if (entities.size > listedActorsMax) break
+    }
     return [...entities].toSorted().slice(0, listedActorsMax + 1)
   }
 
@@ -312,6 +328,7 @@ export class Mirrors implements Mirroring {
     // The cluster version may have risen. A rejection is reported by `joined`.
     this.#registration.register().catch(() => undefined)
     this.#monitor.check()
+    void this.#hold.check()
     this.sets.reviewAll()
     this.#writes.review()
   }

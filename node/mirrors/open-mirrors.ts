@@ -11,6 +11,8 @@ import { recordsUnavailable } from '../rpc/unavailable.ts'
 import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
 import { recordVersions } from './failover/record-versions.ts'
 import { removeDivergedCopies, saveDivergedCopy } from './failover/diverged-copies.ts'
+import { behaviourOf } from '../../runtime/compatibility.ts'
+import { listStreams, parseListing } from './in-sync/stream-listing.ts'
 import type { CouncilClient } from '../cluster/consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster/cluster-deps.ts'
 import type { NodeMoves } from '../cluster/moves/moves.ts'
@@ -67,6 +69,7 @@ export function openMirrors(
     count,
     rejoin: deps.rejoin,
     isRestored: deps.isRestored,
+    holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.
       const isDropping =
@@ -114,6 +117,11 @@ export function openMirrors(
 }
 
 function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: MirroredJournal): void {
+  const local = { journal: own, ownership: mirrors.ownership }
+  peerRpc.extraMethods.set(
+    'list-streams',
+    rpcMethod('trusted', parseListing, (listing) => listStreams(local, listing)),
+  )
   peerRpc.extraMethods.set(
     'stored-actors',
     rpcMethod('trusted', parseKeys, (keys) => mirrors.storedActors(keys)),

@@ -4,6 +4,7 @@ import { isMirrored } from '../../runtime/cluster/state/home.ts'
 import { shardIn, shardKey, writerOf } from '../../runtime/cluster/state/replica-set.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { threadEpochs } from '../threads/directory/cluster-directory.ts'
+import { heldNodesOf, openMembersOf } from '../../runtime/cluster/state/held-placement.ts'
 import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
 
 export interface Unit {
@@ -99,6 +100,13 @@ export function unitAt(facts: ClusterFacts, key: string): Unit | undefined {
     recipient: from === 0 ? undefined : owner,
     ...rangeOf(from === 0 ? epoch : epoch - 1),
   }
+}
+
+/** The members that should have a whole copy of a unit: its owner's mirrors, unless placement is held. */
+export function wantedCopiesOf(facts: ClusterFacts, unit: Unit): readonly number[] {
+  const held = heldNodesOf(facts.heldPlacement, shardIn(unit.key))
+  if (held.length > 0) return openMembersOf(facts, held).map(({ number }) => number)
+  return unit.isMirrored ? (facts.member(unit.member)?.mirrors ?? []) : []
 }
 
 function rangeOf(epoch: number): Pick<Unit, 'firstEpoch' | 'lastEpoch'> {

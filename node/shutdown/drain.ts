@@ -58,7 +58,8 @@ async function moveAll({ cluster, clock, ...drain }: Drain, signal: AbortSignal)
   // The leader may have just left; actors cannot run until a new one grants a lease.
   await until(() => cluster.mayAct)
   // Blocks new placements and starts the shard handoff.
-  await cluster.drain(cluster.member)
+  const type = cluster.facts.isExpectedBack(cluster.member) ? 'stopping' : 'drain'
+  await cluster.councilClient.proposals.order({ type, number: cluster.member })
   for (let tries = 0; tries < shutdownDrainTriesMax && !signal.aborted;) {
     const faults = await moveFailoverRoots(cluster, { signal, isUrgent: true })
     if (faults.length === 0) break

@@ -226,6 +226,8 @@ export interface FeedOptions {
 export interface FeedPage {
   readonly records: readonly JournalRecord[]
   readonly next: number
+  /** Set if a feed without tags has skipped a damaged part of the log. */
+  readonly hasHoles?: boolean
 }
 
 /** A corrupt part of a journal whose records cannot be attributed to actors. */

@@ -57,6 +57,7 @@ function isAllowed(
       return isOwn(command.number) || (isOperator && facts.member(command.number)?.status !== 'joining')
     case 'update':
     case 'mirror':
+    case 'stopping':
     case 'leave':
       return isOwn(command.number)
     case 'claim':
@@ -68,9 +69,12 @@ function isAllowed(
     case 'shed':
     case 'journal':
     case 'replicas':
+    case 'expect-back':
     case 'lease':
     case 'unlease':
       return isOwn(command.member)
+    case 'baselines':
+      return isOperator && isOwn(command.owner.member)
     case 'release':
       return command.member === 0 ? isOperator : isOwn(command.member)
     case 'drain':
@@ -92,6 +96,7 @@ function isAllowed(
     case 'finalize':
     case 'shift':
     case 'pin':
+    case 'end-hold':
     case 'revoke':
     case 'pardon':
     case 'accept-loss':

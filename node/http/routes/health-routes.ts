@@ -1,5 +1,6 @@
 // Liveness and readiness probes.
-import { pendingCopiesOf } from '../../mirrors/in-sync/initial-copies.ts'
+import { pendingCopiesOf, withEstimate } from '../../mirrors/in-sync/initial-copies.ts'
+import type { CopyProgress } from '../../mirrors/in-sync/initial-copies.ts'
 import type { FastifyInstance } from 'fastify'
 import type { NodeHealth } from '../../cluster/membership/member-lifecycle.ts'
 import type { Node } from '../../node.ts'
@@ -30,8 +31,7 @@ export function addHealthRoutes(http: FastifyInstance, { node, version }: HttpCo
     http.get(path, probe, ({ query }, reply) => {
       const { status, fault } = healthReport(node)
       const awaitsCopies = node.behaviour.awaitsCopiesForReadiness || 'copies' in Object(query)
-      const copies =
-        status === 'ok' && awaitsCopies ? node.cluster && pendingCopiesOf(node.cluster) : undefined
+      const copies = status === 'ok' && awaitsCopies ? pendingCopies(node) : undefined
       if (copies !== undefined)
         return reply.code(503).send({ status: 'copying', copies, node: node.name, version })
       return reply
@@ -39,4 +39,10 @@ export function addHealthRoutes(http: FastifyInstance, { node, version }: HttpCo
         .send({ status, reason: fault?.code, node: node.name, version })
     })
   }
+}
+
+function pendingCopies({ cluster, runtime }: Node): CopyProgress | undefined {
+  if (cluster === undefined) return undefined
+  const progress = pendingCopiesOf(cluster)
+  return progress && withEstimate(cluster, progress, runtime.host.clock.now())
 }

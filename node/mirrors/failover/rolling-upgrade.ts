@@ -86,7 +86,7 @@ export class RollingUpgrade {
   }
 
   async #actorsOf(keys: readonly string[]): Promise<string[]> {
-    const ids = [...(await listActors(this.#deps, keys)).values()].flat()
+    const ids = await listActors(this.#deps, keys)
     return ids.filter((id) => this.accepts(id))
   }
 

@@ -1,5 +1,5 @@
 // Sends local records to the owner of their units, which has asked for them.
-import { listActors } from '../list-records.ts'
+import { actorPages } from '../list-records.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { transferAll } from '../transfer-records.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -32,7 +32,7 @@ export async function sendRecords(
     keepsNewer: (id) => !sets.has(ownership.keyOf(id) ?? '', member()),
   })
   try {
-    await transferAll(replicator, [...(await listActors(deps, keys)).values()].flat(), clock)
+    for await (const ids of actorPages(deps, keys)) await transferAll(replicator, ids, clock)
   } finally {
     pool.close(replicator)
   }

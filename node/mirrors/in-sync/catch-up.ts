@@ -1,9 +1,10 @@
-// Copies whole roots and shards to new replicas in the background, while their owner keeps serving.
+// Brings other nodes' copies of roots and shards up to date in the background, while their owner keeps serving.
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { listActors } from '../list-records.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { shardIn } from '../../../runtime/cluster/state/replica-set.ts'
+import { comparisonGroups, ShardComparison } from './shard-comparison.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
 
@@ -28,7 +29,7 @@ export interface CatchUpRunnerDeps extends ReplicationContext {
 }
 
 export class CatchUpRunner {
-  /** Actors copied so far, as a measure of progress. */
+  /** Actors compared or copied so far, as a measure of progress. */
   copied = 0
   readonly #deps: CatchUpRunnerDeps
   /** Two queues per member, so that roots, whose writes wait for the copy, do not queue behind shards. */
@@ -54,7 +55,7 @@ export class CatchUpRunner {
     while (queue.length > 0 && !this.#deps.isClosed()) {
       const batch = queue.splice(0, isRoot ? transfersAtOnceMax : Infinity).filter(isActive)
       try {
-        await this.#copyBatch(batch)
+        await (isRoot ? this.#copyBatch(batch) : this.#compareShards(batch))
       } catch (error) {
         for (const catchUp of batch) void this.#fail(catchUp, error)
       }
@@ -62,17 +63,34 @@ export class CatchUpRunner {
     this.#queues.delete(name)
   }
 
+  async #compareShards(batch: readonly CatchUp[]): Promise<void> {
+    const peer = batch[0]?.member ?? 0
+    const byKey = new Map(batch.map((catchUp) => [catchUp.key, catchUp]))
+    const isWanted = (key: string): boolean => byKey.get(key)?.phase === 'copying'
+    for (const keys of comparisonGroups(this.#deps, [...byKey.keys()], peer)) {
+      if (!keys.some(isWanted)) continue
+      const comparison = new ShardComparison(this.#deps, {
+        keys,
+        peer,
+        isWanted,
+        visited: () => this.copied++,
+      })
+      await comparison.run()
+      const { failures } = comparison
+      const group = keys.flatMap((key) => byKey.get(key) ?? [])
+      for (const one of group) if (failures.has(one.key)) void this.#fail(one, failures.get(one.key))
+      await this.#copyBatch(group.filter(({ key }) => !failures.has(key)))
+    }
+  }
+
   /** Small units are copied together, and large ones one at a time, so that each counts as early as possible. */
   async #copyBatch(batch: readonly CatchUp[]): Promise<void> {
-    const actors = await listActors(
-      this.#deps,
-      batch.map(({ key }) => key),
-    )
+    const remainders = await Promise.all(batch.map((catchUp) => this.#remainderOf(catchUp)))
     const running: Promise<void>[] = []
     let count = 0
-    for (const catchUp of batch) {
+    for (const [index, catchUp] of batch.entries()) {
       if (!isActive(catchUp)) continue
-      const ids = actors.get(catchUp.key) ?? []
+      const ids = remainders[index] ?? []
       running.push(this.#copy(catchUp, ids).catch((error: unknown) => void this.#fail(catchUp, error)))
       count += ids.length
       if (count < transfersAtOnceMax) continue
@@ -80,6 +98,14 @@ export class CatchUpRunner {
       count = 0
     }
     await Promise.all(running)
+  }
+
+  /** All of a root's actors. A shard has been compared, and lacks only those that were written meanwhile. */
+  async #remainderOf({ key, missed }: CatchUp): Promise<string[]> {
+    if (shardIn(key) === undefined) return await listActors(this.#deps, [key])
+    const ids = [...missed]
+    missed.clear()
+    return ids
   }
 
   async #copy(catchUp: CatchUp, ids: readonly string[]): Promise<void> {

@@ -1,13 +1,15 @@
 // Tells whether the copies that a node's start calls for are complete, so that the next node of a rollout may stop.
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
 import { inSyncMembers } from '../../../runtime/cluster/state/replica-set.ts'
-import { unitAt } from '../ownership.ts'
+import { unitAt, wantedCopiesOf } from '../ownership.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 
 /** Counts shards and roots. */
 export interface CopyProgress {
   readonly done: number
   readonly all: number
+  /** At the rate since the first call. Absent until a copy has completed since then. */
+  readonly remainingMs?: number
 }
 
 interface Membership {
@@ -16,6 +18,7 @@ interface Membership {
 }
 
 const completed = new WeakSet<Membership>()
+const firstSeen = new WeakMap<Membership, { readonly pending: number; readonly atMs: number }>()
 
 /** Undefined from the first call that finds them complete, so that a later failover makes no node unready. */
 export function pendingCopiesOf(cluster: Membership): CopyProgress | undefined {
@@ -30,6 +33,19 @@ export function pendingCopiesOf(cluster: Membership): CopyProgress | undefined {
   return undefined
 }
 
+/** Adds the time that remains. */
+export function withEstimate(cluster: Membership, progress: CopyProgress, nowMs: number): CopyProgress {
+  const pending = progress.all - progress.done
+  const first = firstSeen.get(cluster)
+  // More copies are needed once the other nodes have chosen their mirrors.
+  if (first === undefined || pending > first.pending) firstSeen.set(cluster, { pending, atMs: nowMs })
+  if (first === undefined || pending >= first.pending) return progress
+  return {
+    ...progress,
+    remainingMs: Math.round(((nowMs - first.atMs) * pending) / (first.pending - pending)),
+  }
+}
+
 function progressOf({ facts, member }: Membership, open: readonly number[]): CopyProgress {
   const hasJournal = facts.replicaMember(facts.member(member)?.name ?? '') !== undefined
   const progress = { done: 0, all: 0 }
@@ -38,7 +54,7 @@ function progressOf({ facts, member }: Membership, open: readonly number[]): Cop
     const holders = new Set(inSyncMembers(facts, set).map(({ number }) => number))
     // Only an owner that has the records can copy them.
     if (unit?.isMirrored !== true || !holders.has(unit.member)) continue
-    const mirrors = facts.member(unit.member)?.mirrors.filter((one) => open.includes(one)) ?? []
+    const mirrors = wantedCopiesOf(facts, unit).filter((one) => open.includes(one))
     const wanted = unit.target === member && hasJournal ? [...mirrors, member] : mirrors
     progress.all++
     if (wanted.every((one) => holders.has(one))) progress.done++

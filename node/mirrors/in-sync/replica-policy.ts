@@ -9,7 +9,7 @@ export interface ReplicaState {
   readonly isLate: boolean
   /** An assigned mirror: writes wait for it whether it is in the set or not. */
   readonly isMirror: boolean
-  /** A mirror or the unit's next owner. */
+  /** A mirror, the unit's next owner, or a node on which it belongs while placement is held. */
   readonly isWanted: boolean
   /** One of its copies has diverged and must be reset. */
   readonly isDiverged: boolean

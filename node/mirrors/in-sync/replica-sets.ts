@@ -2,7 +2,7 @@
 // Invariant: a write waits for every node that is in the committed set or may be added by a pending update.
 import { CatchUpRunner, isActive } from './catch-up.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
-import { notOwnerFault } from '../ownership.ts'
+import { notOwnerFault, wantedCopiesOf } from '../ownership.ts'
 import { replicasToDrop } from './replica-policy.ts'
 import {
   holdersOf,
@@ -142,7 +142,9 @@ export class ReplicaSets {
     const { key, epoch, target = 0 } = unit
     const isRegistered = (member: number): boolean =>
       facts().replicaMember(facts().member(member)?.name ?? '') !== undefined
-    const wanted = [...this.mirrorsOf(unit), ...(isLate(target) ? [] : [target])]
+    const wanted = [...wantedCopiesOf(facts(), unit), target].filter(
+      (member) => !isLate(member) || this.mirrorsOf(unit).includes(member),
+    )
     const missing = new Set(wanted.filter((member) => isRegistered(member) && !this.has(key, member)))
     for (const catchUp of transition.catchUps) {
       if (isActive(catchUp) && catchUp.epoch === epoch && missing.has(catchUp.member))
@@ -182,7 +184,9 @@ export class ReplicaSets {
       isOpen: member !== undefined && isOpen(member),
       isLate: this.#deps.isLate(number),
       isMirror,
-      isWanted: isMirror || number === unit.target || number === unit.recipient,
+      isWanted:
+        isMirror ||
+        [unit.target, unit.recipient, ...wantedCopiesOf(this.#deps.facts(), unit)].includes(number),
       isDiverged: resets.some((reset) => reset.member === number),
     }
   }

@@ -27,6 +27,12 @@ const replicaUpdate = record<commands.ReplicaUpdate>({
   add: list(uint(), membersMax),
   remove: field.nodeNames,
 })
+const comparedLog = record<commands.ComparedLog>({ member: uint(), position: uint(), reached: uint() })
+const comparedShard = record<commands.SetBaselines['shards'][number]>({
+  key: field.replicaKey,
+  epoch: uint(),
+  version: uint(),
+})
 
 export const commandSchema: BinarySchema<commands.Command> = variants<commands.Command>({
   join: [
@@ -130,4 +136,19 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
     24,
     record<commands.PinShards>({ type: constant('pin'), shards, to: uint(), pin: optional(field.pin) }),
   ],
+  baselines: [
+    25,
+    record<commands.SetBaselines>({
+      type: constant('baselines'),
+      owner: comparedLog,
+      peer: comparedLog,
+      shards: list(comparedShard, shardCount * shardGroupsMax),
+    }),
+  ],
+  'expect-back': [
+    26,
+    record<commands.ExpectBack>({ type: constant('expect-back'), member: uint(), isExpected: flag }),
+  ],
+  stopping: [27, record<commands.Stopping>({ type: constant('stopping'), number: uint() })],
+  'end-hold': [28, record<commands.EndHold>({ type: constant('end-hold'), since: uint() })],
 })

@@ -221,6 +221,42 @@ export interface UpdateReplicas {
   readonly updates: readonly ReplicaUpdate[]
 }
 
+/** One node's part in a comparison of copies. */
+export interface ComparedLog {
+  readonly member: number
+  /** Its tip before the comparison, which becomes the baseline. */
+  readonly position: number
+  /** Its tip afterwards. The baseline relies on the records up to here, so a shorter journal counts as lost. */
+  readonly reached: number
+}
+
+/** An owner has reconciled shards with a peer. Applies to each shard only at the given epoch and set version. */
+export interface SetBaselines {
+  readonly type: 'baselines'
+  readonly owner: ComparedLog
+  readonly peer: ComparedLog
+  readonly shards: readonly Pick<ReplicaUpdate, 'key' | 'epoch' | 'version'>[]
+}
+
+/** Declares whether the placement of shards is held when this member stops or fails. */
+export interface ExpectBack {
+  readonly type: 'expect-back'
+  readonly member: number
+  readonly isExpected: boolean
+}
+
+/** Like `drain`, for a member that is expected back. */
+export interface Stopping {
+  readonly type: 'stopping'
+  readonly number: number
+}
+
+/** Ends the hold on placement, if it is still the one that began in this view. */
+export interface EndHold {
+  readonly type: 'end-hold'
+  readonly since: number
+}
+
 /** An operator gives up the records that only this node has. */
 export interface AcceptLoss {
   readonly type: 'accept-loss'
@@ -252,3 +288,7 @@ export type Command =
   | RegisterJournal
   | UpdateReplicas
   | AcceptLoss
+  | SetBaselines
+  | ExpectBack
+  | Stopping
+  | EndHold

@@ -10,6 +10,7 @@ import { shardOwners } from '../state/entity-setting.ts'
 import { placeShards } from '../placement/shard-placement.ts'
 import { releaseOf, shardHosts, typesIn } from '../placement/shard-hosts.ts'
 import { groupOf, shardCount } from '../placement/shard-of.ts'
+import { beginHold, endHold } from './placement-hold.ts'
 import type { ShardPlacementFacts } from '../placement/shard-placement.ts'
 import { replicaSetsVersion, shardKey } from '../state/replica-set.ts'
 import type { AssignmentDeps } from '../state/failover-plan.ts'
@@ -25,6 +26,10 @@ export function endMember(
 ): Ended {
   const { members, homes } = tables
   const { number, name, peer, uid } = member
+  // A node that an operator gives up in a recovery is not expected back.
+  if (how.end === 'removed' && how.decision.by === 0) endHold(tables)
+  else beginHold(tables, member)
+  tables.expectedBack.delete(number)
   members.remove(member)
   const fates = planFailover(homes.of(number), assignmentDeps(tables))
   const count = (isSo: (to: number | 'stopped') => boolean): number =>
@@ -75,7 +80,7 @@ function assignmentDeps(tables: StateTables): AssignmentDeps {
 
 /** Rebalances shards across eligible members. */
 export function rebalanceShards(tables: StateTables): void {
-  const { members, shards, settings } = tables
+  const { members, shards, settings, replicas, heldPlacement } = tables
   const isLiving = (number: number): boolean => members.get(number) !== undefined
   if (tables.formatLevel < replicaSetsVersion) {
     noteShards(tables, shards.rebalance(shardOwners(members.all(), settings.keys()), isLiving))
@@ -87,7 +92,7 @@ export function rebalanceShards(tables: StateTables): void {
   while (placed.length < previous.length) {
     const group = previous.slice(placed.length, placed.length + shardCount)
     const hosts = groupHosts(tables, groupOf(placed.length))
-    placed.push(...placeShards(group, { ...hosts, replicas: tables.replicas, isLiving, keepsRecipients }))
+    placed.push(...placeShards(group, { ...hosts, replicas, heldPlacement, isLiving, keepsRecipients }))
   }
   shards.restore(placed)
   for (const shard of placed) {

@@ -5,6 +5,7 @@ import { isFence, raiseClusterVersion } from '../state/cluster-version.ts'
 import { memberUnknown, refused } from './result.ts'
 import { migrateReplicas } from './replica-migration.ts'
 import { migrateEntityTypes } from './shard-handlers.ts'
+import { releaseHold } from './status-handlers.ts'
 import type { CommandResult, Refusal } from './result.ts'
 import type { Finalize, Join, Leave, Mirror, Unrevoke, Remove, Revoke, Update } from './command.ts'
 import type { Decision } from '../state/decision.ts'
@@ -115,6 +116,8 @@ export function revoke(tables: StateTables, { peer, decision }: Revoke): Command
   }
   const member = members.byPeer(peer)
   if (member !== undefined) endMember(tables, member, { end: 'revoked', decision })
+  // A revoked node does not return.
+  if (tables.heldPlacement !== undefined) releaseHold(tables, tables.heldPlacement)
   return { type: 'done', view: members.view }
 }
 

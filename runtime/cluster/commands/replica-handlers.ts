@@ -5,7 +5,8 @@ import { entityKey } from '../state/entity-setting.ts'
 import { inSyncMembers, missingHolders, shardIn, shardKey, writerOf } from '../state/replica-set.ts'
 import { isTrusted } from '../state/member.ts'
 import { memberUnknown, refused } from './result.ts'
-import type { AcceptLoss, RegisterJournal, ReplicaUpdate, UpdateReplicas } from './command.ts'
+import { endHold } from './placement-hold.ts'
+import type { AcceptLoss, RegisterJournal, ReplicaUpdate, SetBaselines, UpdateReplicas } from './command.ts'
 import type { CommandResult } from './result.ts'
 import type { Member } from '../state/member.ts'
 import type { NodeJournal } from '../state/replica-set.ts'
@@ -70,6 +71,7 @@ function admitJournal(
 }
 
 function demote(tables: StateTables, node: string, to: 'lost' | 'unverified'): void {
+  tables.baselines.deleteNode(node)
   for (const [key, { inSync, unverified, lost }] of tables.replicas.replicaSets()) {
     if (!inSync.includes(node) && !unverified.includes(node)) continue
     const rest = { inSync: without(inSync, node), unverified: without(unverified, node), lost }
@@ -93,10 +95,28 @@ export function updateReplicas(tables: StateTables, { member, updates }: UpdateR
   return { type: 'counted', count: current.length }
 }
 
+export function setBaselines(tables: StateTables, { owner, peer, shards }: SetBaselines): CommandResult {
+  const { members, replicas, baselines } = tables
+  const sides = [owner, peer].flatMap((side) => {
+    const journal = replicas.journalOf(members.get(side.member)?.name ?? '')
+    return journal?.member === side.member ? [{ ...side, journal }] : []
+  })
+  // A node that has restarted since may have another journal.
+  if (sides.length < 2) return { type: 'counted', count: 0 }
+  for (const { journal, reached } of sides)
+    replicas.journals.set(journal.node, { ...journal, position: Math.max(journal.position, reached) })
+  const logs = sides.map(({ journal, position }) => ({ node: journal.node, position }))
+  const current = shards
+    .filter((one) => isCurrent(tables, owner.member, one))
+    .flatMap(({ key }) => shardIn(key) ?? [])
+  for (const shard of current) baselines.put({ shard, logs })
+  return { type: 'counted', count: current.length }
+}
+
 function isCurrent(
   { homes, shards, replicas }: StateTables,
   member: number,
-  { key, epoch, version }: ReplicaUpdate,
+  { key, epoch, version }: Pick<ReplicaUpdate, 'key' | 'epoch' | 'version'>,
 ): boolean {
   if (replicas.replicas(key).version !== version) return false
   const shard = shards.all()[shardIn(key) ?? -1]
@@ -119,6 +139,8 @@ export function acceptLoss(tables: StateTables, { node }: AcceptLoss): CommandRe
     if (inSync.length > 0) tables.setReplicas(key, { ...set, inSync })
     else tables.setReplicas(key, { unverified: [...without(set.unverified, node), ...live] })
   }
+  tables.baselines.deleteNode(node)
+  if (tables.heldPlacement?.nodes.some(({ name }) => name === node) === true) endHold(tables)
   const journal = replicas.journalOf(node)
   if (journal !== undefined && waiting.length > 0)
     replicas.journals.set(node, { ...journal, isLossAccepted: true, importedTypes: [] })

@@ -7,6 +7,7 @@ import { shardKey } from '../state/replica-set.ts'
 import { settingsMax } from './coordination-handlers.ts'
 import { noteShards, rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'
+import { endHold } from './placement-hold.ts'
 import type { StateTables } from '../state/state-tables.ts'
 import type { PinShards, PlaceEntityType, Shed, ShiftShards } from './command.ts'
 import type { CommandResult } from './result.ts'
@@ -61,6 +62,7 @@ export function shiftShards(
   { shards: marks, to, isReturning }: ShiftShards,
 ): CommandResult {
   if (tables.members.get(to) === undefined) return memberUnknown(to)
+  endHold(tables)
   const changed = tables.shards.change(marks, (shard) => {
     const { isReturning: _, pin: __, ...rest } = shard
     // A handoff that is under way may already have passed the downgrade.

@@ -19,6 +19,8 @@ export interface MirrorRequest {
   readonly count: number
   /** Members whose replication lags. */
   readonly late: ReadonlySet<number>
+  /** The names of its mirrors while placement is held. They have its shards, so they come before substitutes. */
+  readonly held?: readonly string[] | undefined
 }
 
 /**
@@ -30,14 +32,17 @@ export interface MirrorRequest {
  */
 export function nextMirrors(
   members: readonly MirrorMember[],
-  { of, count, late }: MirrorRequest,
+  { of, count, late, held = [] }: MirrorRequest,
 ): readonly number[] {
   const others = members.filter((one) => one.number !== of.number && isOpen(one))
   if (count === 0 || (of.mirrors.length === 0 && others.length + 1 < mirroredFrom)) return []
   // A node without a journal would never acknowledge.
   const fit = others.filter(keepsJournal)
   const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || rendezvousHash(b) - rendezvousHash(a))
-  const kept = of.mirrors.filter((number) => fit.some((one) => one.number === number) && !late.has(number))
+  const returned = fit.filter(({ name }) => held.includes(name)).map(({ number }) => number)
+  const kept = [...new Set([...returned, ...of.mirrors])].filter(
+    (number) => fit.some((one) => one.number === number) && !late.has(number),
+  )
   const added = ranked.map(({ number }) => number).filter((number) => !kept.includes(number))
   const candidates = [...kept, ...added]
   const timely = candidates.flatMap((number) =>

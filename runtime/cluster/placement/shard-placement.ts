@@ -2,6 +2,8 @@
 import { allocateByRelease, raiseNeeds, unmetNeeds } from './release-allocation.ts'
 import { shardKey, writerOf } from '../state/replica-set.ts'
 import { isTrusted } from '../state/member.ts'
+import { heldNodesOf } from '../state/held-placement.ts'
+import type { HeldPlacement } from '../state/held-placement.ts'
 import type { ReplicaFacts } from '../state/replica-set.ts'
 import type { Release } from './release-allocation.ts'
 import type { Shard } from '../state/cluster-facts.ts'
@@ -10,6 +12,7 @@ export interface ShardPlacementFacts {
   /** Members that should get an equal share. */
   readonly eligible: readonly number[]
   readonly replicas: ReplicaFacts
+  readonly heldPlacement?: HeldPlacement | undefined
   isLiving(member: number): boolean
   /** Whether a handoff keeps its recipient, which may already hold the mailboxes of the shard's entities. */
   readonly keepsRecipients?: boolean
@@ -32,8 +35,8 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
   const releases = new Map(eligible.map((member) => [member, releaseOf(member)]))
   const targets = allocateAroundPins(shards, preferred, releases)
   return shards.map((before, index) => {
-    const wanted = targets[index] ?? 0
     const inSync = candidates[index] ?? []
+    const wanted = heldTarget(before, inSync, facts) ?? targets[index] ?? 0
     const best = inSync.includes(wanted) ? wanted : (inSync[0] ?? wanted)
     const writer = writerOf(before)
     // A handoff to other versions can be reversed, so that a failed canary gets no further shard.
@@ -64,6 +67,26 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
 }
 
 const noNeeds: Release = []
+
+/**
+ * While placement is held, a shard waits on a replica for its own node. It does not return to other versions of its
+ * types, because a shard changes its version only if it must, or on an operator's request.
+ * @returns undefined if the shard is balanced as usual
+ */
+function heldTarget(shard: Shard, inSync: readonly number[], facts: ShardPlacementFacts): number | undefined {
+  const { heldPlacement, replicas, eligible, releaseOf } = facts
+  if (heldPlacement === undefined || shard.isReturning === true) return undefined
+  const nodes = heldNodesOf(heldPlacement, shard.shard)
+  const [own, ...mirrors] = nodes.map((node) => replicas.replicaMember(node)?.number ?? 0)
+  if (own === undefined) return undefined
+  const isAble = (member: number): boolean =>
+    eligible.includes(member) && unmetNeeds(shard, releaseOf(member)) === 0
+  const current = shard.target ?? shard.owner
+  if (isAble(current) && (current === own || shard.pin !== undefined)) return current
+  const standIn = [...inSync, own, ...mirrors, current].find(isAble)
+  if (standIn === undefined) return undefined
+  return isAble(own) && releaseOf(own).join() === releaseOf(standIn).join() ? own : standIn
+}
 
 /**
  * Balances the shards that are not pinned. While some are pinned for a handler, the others stay where they are too,

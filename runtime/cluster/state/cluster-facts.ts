@@ -1,4 +1,5 @@
 // Read-only view of the cluster state. Returned values are immutable.
+import type { HeldPlacement } from './held-placement.ts'
 import type { ReplicaFacts } from './replica-set.ts'
 import type { ShardGroups } from '../placement/shard-of.ts'
 import type { Ended } from './decision.ts'
@@ -46,6 +47,12 @@ export interface ClusterFacts extends ReplicaFacts {
   /** The highest number that a member has been given. */
   readonly lastMember: number
   readonly homeCount: number
+  /** Set while the cluster waits for a node to return. @internal */
+  readonly heldPlacement?: HeldPlacement | undefined
+  /** Whether the member's stop or failure would begin a hold. @internal */
+  isExpectedBack(member: number): boolean
+  /** The position in the log of `node` at which its copy of a shard equalled that of `other`. @internal */
+  baselineOf(shard: number, node: string, other: string): number | undefined
   member(number: number): Member | undefined
   memberByPeer(peer: string): Member | undefined
   memberByName(name: string): Member | undefined

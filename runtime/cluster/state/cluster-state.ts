@@ -15,8 +15,9 @@ import {
   revoke,
   update,
 } from '../commands/member-handlers.ts'
-import { drain, up } from '../commands/status-handlers.ts'
-import { acceptLoss, registerJournal, updateReplicas } from '../commands/replica-handlers.ts'
+import { drain, expectBack, releaseHold, stopping, up } from '../commands/status-handlers.ts'
+import { acceptLoss, registerJournal, setBaselines, updateReplicas } from '../commands/replica-handlers.ts'
+import type { HeldPlacement } from './held-placement.ts'
 import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { CommandResult } from '../commands/result.ts'
 import type { ClusterChange } from './change.ts'
@@ -73,6 +74,18 @@ export class ClusterState implements ClusterFacts {
 
   get homeCount(): number {
     return this.#tables.homes.count
+  }
+
+  get heldPlacement(): HeldPlacement | undefined {
+    return this.#tables.heldPlacement
+  }
+
+  isExpectedBack(member: number): boolean {
+    return this.#tables.expectedBack.has(member)
+  }
+
+  baselineOf(shard: number, node: string, other: string): number | undefined {
+    return this.#tables.baselines.positionOf(shard, node, other)
   }
 
   member(number: number): Member | undefined {
@@ -226,6 +239,14 @@ function perform(tables: StateTables, command: Command): CommandResult {
       return registerJournal(tables, command)
     case 'replicas':
       return updateReplicas(tables, command)
+    case 'baselines':
+      return setBaselines(tables, command)
+    case 'expect-back':
+      return expectBack(tables, command)
+    case 'stopping':
+      return stopping(tables, command)
+    case 'end-hold':
+      return releaseHold(tables, command)
     case 'accept-loss':
       return acceptLoss(tables, command)
     case 'set':

@@ -17,6 +17,10 @@ const since: Readonly<Partial<Record<Command['type'], number>>> = {
   shift: 3,
   finalize: 3,
   pin: 6,
+  baselines: 7,
+  'expect-back': 7,
+  stopping: 7,
+  'end-hold': 7,
 }
 
 /** The lowest version that supports a command. */

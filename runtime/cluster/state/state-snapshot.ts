@@ -17,6 +17,9 @@ import { shardGroupsVersion } from '../placement/shard-hosts.ts'
 import { ByteReader } from '../../bytes/byte-reader.ts'
 import { replicaSetsVersion } from './replica-set.ts'
 import { stoppedRootsMax } from './replica-table.ts'
+import { baselinesMax } from './baseline-table.ts'
+import type { HeldNode, HeldPlacement } from './held-placement.ts'
+import type { Baseline, LogPosition } from './baseline-table.ts'
 import type { Fields } from '../../bytes/schema.ts'
 import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { Lease, Shard } from './cluster-facts.ts'
@@ -25,7 +28,13 @@ import type { Home } from './home.ts'
 import type { Member } from './member.ts'
 
 /** Each cluster version writes the newest format that all of its members can read. */
-const formats = { withoutReplicas: 3, withoutGroups: 4, withoutPins: 5, current: 6 } as const
+const formats = {
+  withoutReplicas: 3,
+  withoutGroups: 4,
+  withoutPins: 5,
+  withoutBaselines: 6,
+  current: 7,
+} as const
 
 interface Snapshot {
   readonly view: number
@@ -44,6 +53,9 @@ interface Snapshot {
   readonly replicas: readonly KeyedSet[]
   readonly stoppedRoots: readonly string[]
   readonly journals: readonly NodeJournal[]
+  readonly baselines: readonly Baseline[]
+  readonly expectedBack: readonly number[]
+  readonly heldPlacement: HeldPlacement | undefined
 }
 
 interface KeyedSet extends ReplicaSet {
@@ -79,13 +91,17 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
     replicas: Array.from(tables.replicas.replicaSets(), ([key, set]) => ({ key, ...set })),
     stoppedRoots: [...tables.replicas.stopped],
     journals: [...tables.replicas.journals.values()],
+    baselines: tables.baselines.all(),
+    expectedBack: [...tables.expectedBack],
+    heldPlacement: tables.heldPlacement,
   })
 }
 
 function formatAt(formatLevel: number): keyof typeof schemas {
   if (formatLevel < replicaSetsVersion) return formats.withoutReplicas
   if (formatLevel < shardGroupsVersion) return formats.withoutGroups
-  return formatLevel < formatLevels.pinnedShards ? formats.withoutPins : formats.current
+  if (formatLevel < formatLevels.pinnedShards) return formats.withoutPins
+  return formatLevel < formatLevels.baselines ? formats.withoutBaselines : formats.current
 }
 
 /** @throws {Fault} `snapshot-malformed` */
@@ -132,6 +148,9 @@ function tablesOf(snapshot: Snapshot): StateTables {
   for (const { key, ...set } of snapshot.replicas) tables.replicas.put(key, set)
   for (const rootPath of snapshot.stoppedRoots) tables.replicas.stopped.add(rootPath)
   for (const journal of snapshot.journals) tables.replicas.journals.set(journal.node, journal)
+  for (const baseline of snapshot.baselines) tables.baselines.put(baseline)
+  for (const number of snapshot.expectedBack) tables.expectedBack.add(number)
+  tables.heldPlacement = snapshot.heldPlacement
   return tables
 }
 
@@ -213,10 +232,29 @@ const fields: Fields<Snapshot> = {
   replicas: list(keyedSet, homesMax + stoppedRootsMax + shardsMax),
   stoppedRoots: list(field.top, stoppedRootsMax),
   journals: list(nodeJournal, Infinity),
+  baselines: constant([]),
+  expectedBack: constant([]),
+  heldPlacement: constant(undefined),
 }
 
+const logPosition = record<LogPosition>({ node: field.nodeName, position: uint() })
+const heldPlacement = record<HeldPlacement>({
+  since: uint(),
+  nodes: list(record<HeldNode>({ name: field.nodeName, mirrors: field.nodeNames }), membersMax),
+  owners: list(uint(), shardsMax),
+})
+
 const schemas = {
-  [formats.current]: record<Snapshot>(fields),
+  [formats.current]: record<Snapshot>({
+    ...fields,
+    baselines: list(
+      record<Baseline>({ shard: uint(), logs: list(logPosition, 2) }),
+      shardsMax * baselinesMax,
+    ),
+    expectedBack: list(uint(), membersMax),
+    heldPlacement: optional(heldPlacement),
+  }),
+  [formats.withoutBaselines]: record<Snapshot>(fields),
   [formats.withoutPins]: record<Snapshot>({ ...fields, shards: list(record<Shard>(unpinned), shardsMax) }),
   [formats.withoutGroups]: record<Snapshot>({
     ...fields,

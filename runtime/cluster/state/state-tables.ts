@@ -3,6 +3,9 @@ import { HomeTable } from './home-table.ts'
 import { MemberTable } from './member-table.ts'
 import { ShardTable } from './shard-table.ts'
 import { ReplicaTable } from './replica-table.ts'
+import { BaselineTable } from './baseline-table.ts'
+import { shardIn } from './replica-set.ts'
+import type { HeldPlacement } from './held-placement.ts'
 import type { ReplicaSet } from './replica-set.ts'
 import type { ClusterChange } from './change.ts'
 import type { Lease } from './cluster-facts.ts'
@@ -13,6 +16,10 @@ export class StateTables {
   readonly homes: HomeTable = new HomeTable()
   readonly shards: ShardTable = new ShardTable()
   readonly replicas: ReplicaTable = new ReplicaTable(this.members)
+  readonly baselines: BaselineTable = new BaselineTable()
+  /** The members whose stop or failure begins a hold. */
+  readonly expectedBack: Set<number> = new Set()
+  heldPlacement: HeldPlacement | undefined = undefined
   readonly leases: Map<string, Lease> = new Map()
   readonly settings: Map<string, string> = new Map()
   readonly revoked: Set<string> = new Set()
@@ -31,6 +38,9 @@ export class StateTables {
       unverified: [...new Set(unverified)],
       lost,
     })
+    const shard = shardIn(key)
+    // A merge follows, which can add streams that did not belong to the shard before.
+    if (shard !== undefined && inSync.length === 0) this.baselines.deleteShard(shard)
     this.emit({ type: 'replicas-changed', key })
   }
 
