@@ -57,3 +57,20 @@ export async function requireEmpty(folder: string): Promise<void> {
     },
   )
 }
+
+export type ByteProgress = (done: number, all: number) => void
+
+/** Returns a function that passes chunks through, and reports the running total of all that it has passed. */
+export function byteCounter(
+  all: number,
+  progress: ByteProgress | undefined,
+): (chunks: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array> {
+  let done = 0
+  return async function* (chunks) {
+    for await (const chunk of chunks) {
+      yield chunk
+      done += chunk.byteLength
+      progress?.(done, all)
+    }
+  }
+}

@@ -17,11 +17,12 @@ import {
   restoredMarkerName,
   summarize,
 } from './manifest.ts'
-import { requireEmpty, writeDurably } from './durable-copy.ts'
+import { byteCounter, requireEmpty, writeDurably } from './durable-copy.ts'
 import { unsealKey } from './identity-key.ts'
 import { BackupLink } from './continuous/backup-link.ts'
 import { checkLogs } from './check-log.ts'
 import { setModified } from './app-folders.ts'
+import type { ByteProgress } from './durable-copy.ts'
 import type { BackupSummary, Contents } from './manifest.ts'
 import type { NodeFolders } from './file-snapshot.ts'
 
@@ -36,6 +37,8 @@ export interface RestoreOptions extends NodeFolders {
   /** Where to write the key of users and secrets, and the passphrase that decrypts it. */
   readonly identityKey?: { readonly file: string; readonly passphrase: string } | undefined
   readonly signal?: AbortSignal | undefined
+  /** Counts the bytes that are verified, and again when they are copied. */
+  readonly progress?: ByteProgress | undefined
 }
 
 /** @throws {Fault} `backup-damaged` `backup-newer` `file-unreadable` `disk-failed` */
@@ -76,7 +79,9 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
     await requireEmpty(folder)
     for (const file of files) copies.push({ file, target: join(folder, file.path) })
   }
-  for (const { file } of copies) await verifyFile(backup, file)
+  const bytes = copies.reduce((sum, { file }) => sum + file.bytes * (file.sha256 === undefined ? 1 : 2), 0)
+  const counted = byteCounter(bytes, options.progress)
+  for (const { file } of copies) await verifyFile(backup, file, counted)
   if (options.identityKey !== undefined) await restoreIdentityKey(manifest, options.identityKey)
   if (wholeCluster && options.cluster !== undefined)
     await writeDurably(join(options.cluster, restoredMarkerName), [])
@@ -84,7 +89,7 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
   for (const { file, target } of copies) {
-    await writeDurably(target, chunksOf(backup, file), signal)
+    await writeDurably(target, counted(chunksOf(backup, file)), signal)
     if (appFolderFile.test(file.path)) await setModified(target, file.modifiedMs)
   }
   // Only complete data gets the token, or else an interrupted restore could become the backup's writer.
@@ -150,12 +155,16 @@ function chunksOf(backup: string, file: BackupFile): AsyncIterable<Uint8Array> {
   return createReadStream(pathInBackup(backup, file), { highWaterMark: backupChunkBytesMax })
 }
 
-async function verifyFile(backup: string, file: BackupFile): Promise<void> {
+async function verifyFile(
+  backup: string,
+  file: BackupFile,
+  counted = byteCounter(0, undefined),
+): Promise<void> {
   if (file.sha256 === undefined) return
   const path = pathInBackup(backup, file)
   const hash = createHash('sha256')
   try {
-    for await (const chunk of chunksOf(backup, file)) hash.update(chunk)
+    for await (const chunk of counted(chunksOf(backup, file))) hash.update(chunk)
   } catch (error) {
     if (codeOf(error) === 'ENOENT') throw backupDamaged(backup, `${relative(backup, path)} is missing`)
     throw systemDiskFault('read', path, error)

@@ -2,7 +2,7 @@
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { writeDurably } from '../durable-copy.ts'
+import { byteCounter, writeDurably } from '../durable-copy.ts'
 import { openSnapshot } from '../file-snapshot.ts'
 import { appFolderFile, backupDamaged, headerFiles, pathInBackup } from '../manifest.ts'
 import { settleAll } from '../write-backup.ts'
@@ -10,6 +10,7 @@ import { tokenOf } from './archive.ts'
 import { eraseAgain } from './erase-again.ts'
 import { nameOfRange, rangesOf } from './file-ranges.ts'
 import { timeOfCut } from './timeline.ts'
+import type { ByteProgress } from '../durable-copy.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Contents } from '../manifest.ts'
 import type { Archive, ShippedFile } from './archive.ts'
@@ -25,6 +26,7 @@ export interface DownloadOptions {
   /** Leaves the logs as they were shipped. */
   readonly keepsErased?: boolean
   readonly signal?: AbortSignal | undefined
+  readonly progress?: ByteProgress | undefined
 }
 
 export interface Download extends Contents, AsyncDisposable {
@@ -37,7 +39,7 @@ export interface Download extends Contents, AsyncDisposable {
 /** Takes the last cut up to `atMs`, and writes nothing to the backup. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
 export async function download(
   archive: Archive,
-  { atMs, clock, node, signal, keepsErased }: DownloadOptions,
+  { atMs, clock, node, signal, keepsErased, progress }: DownloadOptions,
 ): Promise<Download> {
   const head = await archive.latest()
   const cut = await archive.cutAt(head, atMs)
@@ -47,7 +49,12 @@ export async function download(
   const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-restore-'))).path
   const own = cut.files.filter((file) => file.node === node)
   const wanted = own.length > 0 ? own : cut.files
-  for (const file of wanted) await writeDurably(pathInBackup(folder, file), chunksOf(archive, file), signal)
+  const counted = byteCounter(
+    wanted.reduce((sum, { bytes }) => sum + bytes, 0),
+    progress,
+  )
+  for (const file of wanted)
+    await writeDurably(pathInBackup(folder, file), counted(chunksOf(archive, file)), signal)
   const headers = wanted.filter(({ path }) => path === headerFiles.journal)
   const journals = new Map(headers.map((file) => [file.node, dirname(pathInBackup(folder, file))]))
   const files: Contents['files'][number][] = wanted.filter(({ kind }) => kind === 'cluster')

@@ -19,6 +19,7 @@ import { Archive, headerName } from '../../backup/continuous/archive.ts'
 import { download } from '../../backup/continuous/download.ts'
 import { objectStore } from '../../backup/continuous/object-store.ts'
 import { timeOf } from '../date-text.ts'
+import type { ByteProgress } from '../../backup/durable-copy.ts'
 import type { Download } from '../../backup/continuous/download.ts'
 import type { BackupSource } from '../../backup/write-backup.ts'
 import type { BackupSummary } from '../../backup/manifest.ts'
@@ -151,11 +152,11 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     'restore ./monday --whole-cluster --node berlin --journal ./data --cluster ./berlin',
   ],
   runsIn: 'offline',
-  async run(input, { signal, clock }) {
+  async run(input, { signal, clock, progress }) {
     if (!input.check && (input.journal ?? input.cluster ?? input.identityKey) === undefined)
       throw missing('restore', '--journal FOLDER, --cluster FOLDER or --check')
     const context = systemTrustContext(clock, process)
-    await using cut = await downloadCut(input, context, signal)
+    await using cut = await downloadCut(input, context, signal, progress)
     const backup = cut?.folder ?? input.backup
     if (input.check)
       return { ...(await verifyBackup(backup, cut)), action: 'verified', lacksIdentityKey: false }
@@ -164,12 +165,13 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
       keyFile === undefined ? undefined : { file: keyFile, passphrase: await passphraseOf(context, input) }
     const lacksIdentityKey = identityKey === undefined && input.journal !== undefined
     return {
-      ...(await restoreNode({ ...input, backup, identityKey, signal }, cut)),
+      ...(await restoreNode({ ...input, backup, identityKey, signal, progress }, cut)),
       action: 'restored',
       lacksIdentityKey,
     }
   },
   view: {
+    counts: 'bytes',
     print(summary, style) {
       const done = summaryText(summary.action, summary, style)
       if (!summary.lacksIdentityKey) return done
@@ -187,6 +189,7 @@ export async function downloadCut(
   input: Pick<RestoreInput, 'backup' | 'at' | 'node' | 'wholeCluster' | 'passphraseFile'>,
   context: TrustContext,
   signal: AbortSignal,
+  progress?: ByteProgress,
 ): Promise<Download | undefined> {
   const { backup, at, node, wholeCluster } = input
   const { clock } = context
@@ -205,7 +208,7 @@ export async function downloadCut(
   if (!isContinuous) return undefined
   const atMs = at === undefined ? Infinity : timeOf('at', at, clock.wall()).getTime()
   const archive = await Archive.open(objectStore(backup, signal), await passphraseOf(context, input))
-  return await download(archive, { atMs, clock, node, signal })
+  return await download(archive, { atMs, clock, node, signal, progress })
 }
 
 /** Where a service with this journal in its data folder looks for the key, unless it has one. */

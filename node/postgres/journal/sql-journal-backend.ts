@@ -129,6 +129,10 @@ export class SqlJournalBackend implements JournalBackend {
     return this.#readHeads('heads where id > $2', [limitOf(countMax), after])
   }
 
+  headsOf(ids: readonly string[]): Promise<JournalHead[]> {
+    return this.#readHeads('heads where id = any ($2)', [ids.length, ids])
+  }
+
   /** Like `heads`, for the given roots and their descendants. In the order of ids, "0" follows "/". */
   headsUnder(roots: readonly string[], after: string, countMax: number): Promise<JournalHead[]> {
     const source = `heads where id > $2 and id in (

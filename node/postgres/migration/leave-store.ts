@@ -20,16 +20,19 @@ import type { Journal, JournalHead, JournalRecord } from '../../../runtime/contr
 import type { MigrationOptions, MigrationReport } from './migrate.ts'
 
 const pageSize = 1_000
+const claimsMaxDefault = 20_000
 
 export interface LeaveOptions extends Omit<MigrationOptions, 'folders'> {
   readonly folder: string
   /** Of the node that will use the folder. */
   readonly name: string
+  /** Actors that stay claimed between pages. Another one is claimed again if it has more records. */
+  readonly claimsMax?: number
 }
 
 interface ActorCopy {
   readonly head: JournalHead
-  /** Set by the actor's first record. */
+  /** Set by the actor's next record. */
   claim?: { readonly epoch: number; readonly firstSeq: number }
 }
 
@@ -79,14 +82,20 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
 async function copyAll(
   source: SqlJournalBackend,
   target: Journal,
-  { signal, progress }: LeaveOptions,
+  { signal, progress, claimsMax = claimsMaxDefault }: LeaveOptions,
 ): Promise<Pick<MigrationReport, 'actors' | 'records'>> {
-  const actors = await readActors(source)
+  let total = 0
+  for await (const heads of headPages(source, signal)) total += heads.length
+  const actors = new Map<string, ActorCopy>()
   const read = (after = 0): Promise<JournalRecord[]> =>
     source.feed(after + 1, Number.MAX_SAFE_INTEGER, { countMax: pageSize })
   const done = { actors: 0, records: 0 }
   for (let page = await read(); page.length > 0; page = await read(page.at(-1)?.position)) {
     checkCancelled(signal)
+    const unknown = new Set(
+      page.filter((record) => isCopied(record) && !actors.has(record.id)).map(({ id }) => id),
+    )
+    for (const head of await source.headsOf([...unknown])) actors.set(head.id, { head })
     const copies = page.flatMap((record) => {
       const actor = actors.get(record.id)
       return actor === undefined || record.seq < actor.head.firstSeq ? [] : [{ record, actor }]
@@ -96,23 +105,37 @@ async function copyAll(
     done.actors += copies.filter(
       ({ record, actor }) => record.kind !== 'snapshot' && record.seq === actor.head.seq,
     ).length
-    progress?.(done.actors, actors.size)
+    progress?.(done.actors, total)
+    for (const [id, { claim }] of actors.entries().take(Math.max(0, actors.size - claimsMax))) {
+      if (claim !== undefined) target.release(id, claim.epoch)
+      actors.delete(id)
+    }
   }
-  for (const [id, { head }] of actors) {
-    const copy = await target.head(id)
-    if (copy?.seq !== head.seq || copy.snapshotSeq !== head.snapshotSeq || copy.wakeMs !== head.wakeMs)
-      throw copyFailed(`records of "${id}" are missing`)
-  }
+  for await (const heads of headPages(source, signal))
+    await settleAll(heads.map((head) => checkHead(target, head)))
   return done
 }
 
+async function checkHead(target: Journal, head: JournalHead): Promise<void> {
+  const copy = await target.head(head.id)
+  if (copy?.seq !== head.seq || copy.snapshotSeq !== head.snapshotSeq || copy.wakeMs !== head.wakeMs)
+    throw copyFailed(`records of "${head.id}" are missing`)
+}
+
 /** Leaves out the checkpoints of projections, because the positions that they refer to change. */
-async function readActors(source: SqlJournalBackend): Promise<Map<string, ActorCopy>> {
-  const actors = new Map<string, ActorCopy>()
+function isCopied({ id }: { readonly id: string }): boolean {
+  return !id.startsWith('$')
+}
+
+async function* headPages(
+  source: SqlJournalBackend,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<JournalHead[]> {
   let heads = await source.heads('', pageSize)
-  for (; heads.length > 0; heads = await source.heads(heads.at(-1)?.id ?? '', pageSize))
-    for (const head of heads) if (!head.id.startsWith('$')) actors.set(head.id, { head })
-  return actors
+  for (; heads.length > 0; heads = await source.heads(heads.at(-1)?.id ?? '', pageSize)) {
+    checkCancelled(signal)
+    yield heads.filter(isCopied)
+  }
 }
 
 async function copyPage(
@@ -151,6 +174,9 @@ async function claimAt(
   head: JournalHead,
   { id, seq, atMs }: JournalRecord,
 ): Promise<NonNullable<ActorCopy['claim']>> {
+  const begun = await target.head(id)
+  if (begun !== undefined)
+    return { ...(await target.recover(id, undefined, () => {})), firstSeq: begun.firstSeq }
   if (seq > Math.max(head.firstSeq, head.snapshotSeq))
     throw copyFailed(`the first records of "${id}" are missing`)
   if (seq > 1) {
