@@ -74,7 +74,7 @@ export class Servers implements AsyncDisposable {
 }
 
 /** Adds the first times in a `stat` file: user and system, then those of ended children. */
-function timeMs(path: string, count: number): number {
+export function timeMs(path: string, count: number): number {
   const fields = read(path).split(') ').at(-1)?.split(' ') ?? []
   return tickMs * fields.slice(11, 11 + count).reduce((sum, ticks) => sum + Number(ticks), 0)
 }
@@ -91,7 +91,7 @@ function treeOf(pid: number): number[] {
 }
 
 /** Empty if the process has ended. */
-function read(path: string): string {
+export function read(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {

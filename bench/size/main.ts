@@ -1,0 +1,155 @@
+// What routine operations cost at several sizes. `SIZES` lists the numbers of customers, from 20,000.
+// `WORK` names a folder that keeps the data and the logs between runs.
+import { existsSync } from 'node:fs'
+import { cp, mkdtempDisposable, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { startPostgres } from '../../test/support/postgres.ts'
+import { freePort } from '../../test/support/programs.ts'
+import { cloneCustomers, keyOf, templatePath } from './customers.ts'
+import { Rig, until } from './rig.ts'
+import { ask, measureUnderTraffic, untilQueriesAnswer } from './traffic.ts'
+import type { Workloads } from '../standalone.ts'
+import type { RigNode } from './rig.ts'
+
+const sizes = (process.env['SIZES'] ?? '100000,1000000').split(',').map(Number)
+const customersPerRun = 1_000
+const runsAtOnce = 20
+
+export const workloads: Workloads = {
+  lone: atEachSize(async (rig) => {
+    const start = async (): Promise<RigNode> =>
+      await untilQueriesAnswer(await rig.start('n0', ['--data=lone']))
+    const first = await rig.measure('start', start)
+    for (let number = 0; number < 500; number++) await ask(first, `customer/${keyOf(number)}`, 'credit')
+    await first.stop('SIGKILL')
+    const second = await rig.measure('start after a kill', start)
+    await rig.measure('idle', () => sleep(10_000))
+    const third = await rig.measure('release', () => second.stop().then(start))
+    await erase(rig, third)
+    await third.stop()
+  }),
+
+  restore: atEachSize(async (rig) => {
+    await rig.measure('backup', () => rig.command('backup', 'scratch/backup', '--journal=lone/journal'))
+    await cp(join(rig.folder, 'lone/apps'), join(rig.folder, 'scratch/data/apps'), { recursive: true })
+    const node = await rig.measure('until ready', async () => {
+      await rig.command('restore', 'scratch/backup', '--journal=scratch/data/journal')
+      return await rig.start('n0', ['--data=scratch/data'])
+    })
+    await rig.measure('then until queries answer', () => untilQueriesAnswer(node))
+  }),
+
+  import: atEachSize(async (rig) => {
+    await rm(join(rig.folder, 'export.ndjson'), { force: true })
+    await rig.measure('export', () => rig.command('journal', 'export', 'lone/journal', 'export.ndjson'))
+    await rig.measure('import', () => rig.command('journal', 'import', 'scratch/journal', 'export.ndjson'))
+  }),
+
+  embedded: atEachSize(async (rig) => {
+    const ports = new Map<string, number>()
+    await cp(join(rig.folder, 'lone'), join(rig.folder, 'scratch/n0'), { recursive: true })
+    await operateCluster(rig, async (name) => {
+      const trust = `scratch/${name}-cluster`
+      if (!ports.has(name)) {
+        ports.set(name, await freePort())
+        if (name === 'n0') await rig.command('cluster', 'init', trust)
+        else
+          await rig.command(
+            'cluster',
+            'join',
+            trust,
+            await rig.command('cluster', 'token', 'scratch/n0-cluster'),
+          )
+      }
+      return await rig.start(name, [
+        `--data=scratch/${name}`,
+        `--cluster=${trust}`,
+        `--listen=127.0.0.1:${ports.get(name)}`,
+      ])
+    })
+  }),
+
+  postgres: atEachSize(async (rig) => {
+    await using server = await startPostgres({ wal_level: 'replica' })
+    const store = `--store=${server.url}`
+    await rig.measure('migration into it', () => rig.command('store', 'migrate', '--from=lone', store))
+    await operateCluster(rig, (name) => rig.start(name, [`--data=scratch/${name}`, store]))
+    for (const node of rig.ready) await node.stop()
+    await rig.measure('migration out of it', () =>
+      rig.command('store', 'migrate', '--to=scratch/left', store),
+    )
+  }),
+}
+
+function atEachSize(run: (rig: Rig) => Promise<void>): Workloads[string] {
+  return async (report) => {
+    for (const size of sizes) {
+      await using temporary = await mkdtempDisposable(join(tmpdir(), 'troupe-size-'))
+      await using rig = new Rig(resolve(process.env['WORK'] ?? temporary.path, String(size)), size, report)
+      await rm(join(rig.folder, 'scratch'), { recursive: true, force: true })
+      if (!existsSync(join(rig.folder, 'lone'))) await fill(rig)
+      await run(rig)
+    }
+  }
+}
+
+async function fill(rig: Rig): Promise<void> {
+  const empty = await rig.start('n0', ['--data=lone'])
+  await ask(empty, templatePath, 'subscribe')
+  for (let from = 0; from < rig.size / customersPerRun; from += runsAtOnce)
+    await Promise.all(
+      Array.from({ length: runsAtOnce }, (_, index) => ask(empty, `order/${from + index}`, 'start', index)),
+    )
+  await empty.stop()
+  await cloneCustomers(join(rig.folder, 'lone/journal'), 'n0', rig.size)
+  const full = await rig.measure(
+    'first index',
+    async () => await untilQueriesAnswer(await rig.start('n0', ['--data=lone'])),
+  )
+  await full.stop()
+}
+
+async function operateCluster(rig: Rig, start: (name: string) => Promise<RigNode>): Promise<void> {
+  const add = (name: string): Promise<void> => start(name).then(() => untilSettled(rig))
+  await rig.measure('first node', () => add('n0'))
+  await rig.measure('second node', () => add('n1'))
+  await measureUnderTraffic(rig, 'third node', () => add('n2'))
+  await measureUnderTraffic(rig, 'release', async () => {
+    for (const node of Array.from(rig.ready)) await node.stop().then(() => start(node.name))
+    await untilSettled(rig)
+  })
+  const [survivor, victim] = [...rig.ready] as [RigNode, RigNode]
+  await victim.stop('SIGKILL')
+  await rig.measure('failover', async () => {
+    for (let number = 0; number < 20; number++)
+      await until(async () => Number(await ask(survivor, `customer/${keyOf(number)}`, 'credit')) > 0)
+    await untilQueriesAnswer(survivor)
+  })
+  await measureUnderTraffic(rig, 'start', () => add(victim.name))
+  await erase(rig, survivor)
+}
+
+interface ClusterView {
+  readonly shards: Readonly<Record<string, number>>
+  readonly mirrors?: readonly { readonly held: number; readonly roots: number }[]
+}
+
+/** Waits for even shards, complete copies and answered queries. */
+async function untilSettled({ ready }: Rig): Promise<void> {
+  for (const node of ready) {
+    await until(async () => {
+      const { shards, mirrors = [] } = await node.post<ClusterView>('/commands/cluster', {})
+      const isCopied = ready.size < 3 || mirrors.every(({ held, roots }) => held === roots)
+      return isCopied && (shards[node.name] ?? 0) >= Math.floor(256 / ready.size)
+    })
+    await untilQueriesAnswer(node)
+  }
+}
+
+async function erase(rig: Rig, node: RigNode): Promise<void> {
+  const path = `customer/${keyOf(1_000)}`
+  await ask(node, path, 'credit')
+  await measureUnderTraffic(rig, 'erasure', () => rig.command('erase', path, `--url=${node.url}`))
+}
