@@ -1,4 +1,9 @@
-// Fills a stopped node's journal with copies of one real customer's record, which is far cheaper than asking each.
+// Fills a stopped node's journal and index with copies of one real customer, which is far cheaper than asking each.
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
+import { sortKey } from '../../node/queries/sort-key.ts'
+import { encodeFields } from '../../node/queries/row-data.ts'
 import { BodyCodec } from '../../node/journal/commit-codec.ts'
 import { openSystemJournal } from '../../node/journal/system-journal.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
@@ -12,8 +17,8 @@ export function keyOf(number: number): string {
   return (Math.imul(number + 1, 2_654_435_761) >>> 0).toString(16).padStart(8, '0')
 }
 
-export function stateOf(number: number): Record<string, unknown> {
-  const plan = ['free', 'team', 'pro'][number % 3]
+export function stateOf(number: number): Record<'email' | 'name' | 'plan' | 'city', string> & { balance: number } {
+  const plan = ['free', 'team', 'pro'][number % 3] ?? ''
   return {
     email: `${keyOf(number)}@example.com`,
     name: `Customer ${number}`,
@@ -55,4 +60,24 @@ export async function cloneCustomers(folder: string, name: string, count: number
     await Promise.all(
       Array.from({ length: Math.min(writtenAtOnce, count - from) }, (_, index) => write(from + index)),
     )
+  cloneRows(join(folder, 'queries.sqlite'), codec, count, journal.tip)
+}
+
+/** The workload `restore` measures the real build of this table. */
+function cloneRows(file: string, codec: BodyCodec, count: number, tip: number): void {
+  using database = new DatabaseSync(file)
+  const table = String(database.prepare("select name from query_tables where type = 'customer'").get()?.['name'])
+  const places = database.prepare('select name from query_fields where table_name = ? order by place').all(table)
+  const names = places.map(({ name }) => name as keyof ReturnType<typeof stateOf>)
+  const indexes = database.prepare("select name, sql from sqlite_schema where tbl_name = ? and sql like 'create index%'").all(table)
+  database.exec('pragma journal_mode = delete; pragma cache_size = -1000000; begin')
+  for (const { name } of indexes) database.exec(`drop index ${String(name)}`)
+  const insert = database.prepare(`insert into ${table} (id, shard, seq, stamp, data, f0, f1, f2) values (?, ?, 1, 1, ?, ?, ?, ?)`)
+  for (let number = 0; number < count; number++) {
+    const [id, state] = [`customer/${keyOf(number)}`, stateOf(number)]
+    const fields = Object.fromEntries(names.map((name) => [name, state[name]]))
+    insert.run(id, shardOf(id), encodeFields(codec, id, fields), ...names.map((name) => sortKey(state[name])))
+  }
+  for (const { sql } of indexes) database.exec(String(sql))
+  database.exec(`update query_tables set position = ${tip}; commit; pragma optimize = 0x10012`)
 }

@@ -97,15 +97,16 @@ function atEachSize(run: (rig: Rig) => Promise<void>): Workloads[string] {
 
 async function fill(rig: Rig): Promise<void> {
   const empty = await rig.start('n0', ['--data=lone'])
-  await ask(empty, templatePath, 'subscribe')
+  for (const message of ['subscribe', 'credit']) await ask(empty, templatePath, message)
   for (let from = 0; from < rig.size / customersPerRun; from += runsAtOnce)
     await Promise.all(
       Array.from({ length: runsAtOnce }, (_, index) => ask(empty, `order/${from + index}`, 'start', index)),
     )
+  for (const type of ['customer', 'order']) await empty.post('/entities/query', { type, query: { limit: 1 } })
   await empty.stop()
   await cloneCustomers(join(rig.folder, 'lone/journal'), 'n0', rig.size)
   const full = await rig.measure(
-    'first index',
+    'first start',
     async () => await untilQueriesAnswer(await rig.start('n0', ['--data=lone'])),
   )
   await full.stop()

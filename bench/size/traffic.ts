@@ -14,7 +14,7 @@ export async function ask(node: RigNode, path: string, message: string, payload?
 }
 
 export async function lookUp(node: RigNode): Promise<true> {
-  const query = { where: { email: stateOf(7)['email'] } }
+  const query = { where: { email: stateOf(7).email } }
   const found = await node.post<{ rows: unknown[]; isComplete?: boolean }>('/entities/query', {
     type: 'customer',
     query,
