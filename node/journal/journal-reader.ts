@@ -7,6 +7,7 @@ import { damaged } from './damage-tracker.ts'
 import { journalHead } from './index/head.ts'
 import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
 import { isPlaceholder } from './log/stored-record.ts'
+import { ReadBatcher } from './index/read-batcher.ts'
 import type {
   FeedOptions,
   FeedPage,
@@ -39,15 +40,17 @@ export interface JournalReaderDeps {
 
 export class JournalReader {
   readonly #deps: JournalReaderDeps
+  readonly #batcher: ReadBatcher
 
   constructor(deps: JournalReaderDeps) {
     this.#deps = deps
+    this.#batcher = new ReadBatcher(deps.gate, deps.index)
   }
 
   async read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]> {
-    const { gate, repair, indexedUpTo, owners } = this.#deps
+    const { repair, indexedUpTo, owners } = this.#deps
     const most = limited(countMax)
-    return gate.run(async () => {
+    return this.#batcher.run(id, 'records', async () => {
       try {
         return await this.#records(id, fromSeq, most)
       } catch (error) {
@@ -91,10 +94,10 @@ export class JournalReader {
   }
 
   async head(id: string): Promise<JournalHead | undefined> {
-    const { gate, index, repair, indexedUpTo, log } = this.#deps
-    return gate.run(async () => {
+    const { index, repair, indexedUpTo, log } = this.#deps
+    return this.#batcher.run(id, 'head', async () => {
       const owner = await this.#ownerOf(id)
-      const [stored] = owner === undefined ? await index.heads([id]) : [owner.head(log.tip - 1)]
+      const stored = owner === undefined ? await index.head(id) : owner.head(log.tip - 1)
       const head = stored === undefined ? await repair.rebuildActor(id, undefined, indexedUpTo()) : stored
       return head === null || head.position === 0 ? undefined : journalHead(id, head, owner?.epoch ?? 0)
     })
@@ -144,7 +147,7 @@ export class JournalReader {
     const owner = await this.#ownerOf(id)
     const safe = owner?.durableRecords(log.tip - 1) ?? []
     // Pages may still contain records below the floor.
-    const head = owner === undefined ? (await index.heads([id]))[0] : owner.head(log.tip - 1)
+    const head = owner === undefined ? await index.head(id) : owner.head(log.tip - 1)
     const from = Math.max(fromSeq, head?.floor ?? 0)
     // Copied before any wait, because the owner's list grows by records that are not durable yet.
     const rest = safe.filter(({ seq }) => seq >= from).map(copyRecord)

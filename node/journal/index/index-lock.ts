@@ -11,7 +11,11 @@ export class IndexLock {
   /** Runs a task after all earlier ones have settled. */
   run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal())
-    const result = this.#mutex.run(task)
+    return this.watch(this.#mutex.run(task))
+  }
+
+  /** Notes index damage that makes a task fail. */
+  watch<T>(result: Promise<T>): Promise<T> {
     result.catch((error: unknown) => {
       if (Fault.is(error) && error.code === 'index-damaged') this.hasFoundDamage = true
     })

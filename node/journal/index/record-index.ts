@@ -28,10 +28,14 @@ const seqMax = Number.MAX_SAFE_INTEGER
 const updatesInTurnMax = 256
 const nothing = new Uint8Array()
 
+type NewestValues = readonly [whole: Uint8Array | undefined, page: Uint8Array | undefined]
+
 /** Reads throw `index-damaged` on corrupt values. */
 export class RecordIndex {
   readonly #table: Table
   readonly #turn: () => Promise<void>
+  /** By actor. A damaged head is left out, so that nothing here outlasts its repair. */
+  readonly #prefetched = new Map<string, { readonly head: Head | null; newest?: NewestValues | undefined }>()
 
   /** @param turn yields to the event loop during large batches */
   constructor(table: Table, turn: () => Promise<void>) {
@@ -55,6 +59,32 @@ export class RecordIndex {
     return values.map((value) => (value === undefined ? null : decodeHead(value)))
   }
 
+  /** Like `heads`, for one actor. */
+  async head(id: string): Promise<Head | null | undefined> {
+    const known = this.#prefetched.get(id)
+    return known === undefined ? (await this.heads([id]))[0] : known.head
+  }
+
+  /** Loads what `head` and `newestFrom` will need. The caller holds the lock until it has called `dropPrefetched`. */
+  async prefetch(
+    reads: readonly { readonly id: string; readonly needs: 'head' | 'records' }[],
+  ): Promise<void> {
+    const heads = await this.heads(reads.map(({ id }) => id))
+    const withRecords: [string, Head][] = []
+    for (const [place, { id, needs }] of reads.entries()) {
+      const head = heads[place]
+      if (head !== undefined) this.#prefetched.set(id, { head })
+      if (head && needs === 'records') withRecords.push([id, head])
+    }
+    const values = await this.newest(withRecords)
+    for (const [place, [id, head]] of withRecords.entries())
+      this.#prefetched.set(id, { head, newest: values[place] })
+  }
+
+  dropPrefetched(): void {
+    this.#prefetched.clear()
+  }
+
   /** Heads after an id, in order; a damaged head is undefined. */
   async headsAfter(
     after: string | undefined,
@@ -72,6 +102,7 @@ export class RecordIndex {
    * @returns the new estimate of droppable bytes
    */
   async apply(updates: readonly ActorUpdate[], checkpoint: Checkpoint): Promise<number> {
+    this.dropPrefetched()
     const longer = updates.filter(wantsLastPage)
     const lastPages = await this.#table.getMany(longer.map(({ id, old }) => pageKey(id, old.lastPage)))
     // Do not extend a damaged page; the next read repairs it.
@@ -94,9 +125,7 @@ export class RecordIndex {
   }
 
   /** Each actor's newest full state and last page, which suffice for most recoveries. */
-  async newest(
-    heads: readonly (readonly [id: string, head: Head])[],
-  ): Promise<readonly (readonly [whole: Uint8Array | undefined, page: Uint8Array | undefined])[]> {
+  async newest(heads: readonly (readonly [id: string, head: Head])[]): Promise<readonly NewestValues[]> {
     const keys = heads.flatMap(([id, { snapshotSeq, snapshotKind, lastPage }]) => [
       wholeKey(id, snapshotSeq, snapshotKind),
       pageKey(id, lastPage),
@@ -108,7 +137,9 @@ export class RecordIndex {
   /** The records from a number on, if the newest full state and the last page hold them all. That takes no range scan. */
   async newestFrom(id: string, head: Head, fromSeq: number): Promise<JournalRecord[] | undefined> {
     if (fromSeq < head.snapshotSeq || head.brokenSeq !== 0 || head.isEnded) return undefined
-    const [values = []] = await this.newest([[id, head]])
+    const known = this.#prefetched.get(id)
+    const isCurrent = known?.newest !== undefined && known.head?.position === head.position
+    const [values = []] = isCurrent ? [known.newest] : await this.newest([[id, head]])
     const found = values
       .flatMap((value) => (value === undefined ? [] : records(id, value)))
       .filter(({ seq }) => seq >= fromSeq)
@@ -155,6 +186,7 @@ export class RecordIndex {
 
   /** Deletes an actor's entries before they are rebuilt. */
   async clearActor(id: string): Promise<void> {
+    this.dropPrefetched()
     await this.#table.clear(pageRange(id))
     await this.#table.clear(wholeRange(id))
     await this.#table.write([[headKey(id), undefined]])

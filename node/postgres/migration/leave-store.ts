@@ -159,13 +159,15 @@ async function copyPage(
       }),
     ),
   )
-  for (const { record, actor } of copies) {
-    // A journal drops older snapshots by itself.
-    if (record.kind === 'snapshot' && record.seq < actor.head.snapshotSeq) continue
-    const stored = await target.read(record.id, record.seq, record.kind === 'snapshot' ? 3 : 1)
-    if (!stored.some((copy) => isDeepStrictEqual(contentOf(copy), contentOf(record))))
-      throw copyFailed(`the copy of "${record.id}" differs from its source`)
-  }
+  await settleAll(copies.map(({ record, actor }) => checkRecord(target, record, actor.head)))
+}
+
+async function checkRecord(target: Journal, record: JournalRecord, head: JournalHead): Promise<void> {
+  // A journal drops older snapshots by itself.
+  if (record.kind === 'snapshot' && record.seq < head.snapshotSeq) return
+  const stored = await target.read(record.id, record.seq, record.kind === 'snapshot' ? 3 : 1)
+  if (!stored.some((copy) => isDeepStrictEqual(contentOf(copy), contentOf(record))))
+    throw copyFailed(`the copy of "${record.id}" differs from its source`)
 }
 
 /** Numbering starts above 1 as that of a replica does: after an empty tombstone. */

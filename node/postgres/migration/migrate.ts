@@ -9,8 +9,13 @@ import { openDatabase } from '../schema.ts'
 import { initialStoreState } from './cluster-state.ts'
 import { actorsOf, openSource } from './source.ts'
 import { VerifiedInsert } from './verified-insert.ts'
+import { settleAll } from '../../backup/write-backup.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import type { Query } from '../database.ts'
 import type { ActorCopy, Source } from './source.ts'
+
+/** Their reads share the lookups in the journal's index. */
+const actorsAtOnce = 32
 
 export interface MigrationOptions {
   readonly folders: readonly string[]
@@ -44,16 +49,26 @@ export async function migrateToStore(options: MigrationOptions): Promise<Migrati
   return await database.transaction(async (query) => {
     await lockEmptyStore(query, database.schema)
     await openClusterKeys({ query, schema: database.schema }, options.secret, source.appKey)
+    const turns = new Mutex()
+    const inTurn: Query = (...statement) => turns.run(() => query(...statement))
     const tables = {
-      heads: new VerifiedInsert(query, 'heads'),
-      records: new VerifiedInsert(query, 'records'),
+      heads: new VerifiedInsert(inTurn, 'heads'),
+      records: new VerifiedInsert(inTurn, 'records'),
     }
     let done = 0
+    const batch: ActorCopy[] = []
+    const copyBatch = async (): Promise<void> => {
+      done += batch.length
+      await settleAll(batch.splice(0).map((actor) => copyActor(source, actor, tables)))
+      options.progress?.(done, total)
+    }
     for await (const actor of actorsOf(source)) {
       checkCancelled(options.signal)
-      await copyActor(source, actor, tables)
-      options.progress?.(++done, total)
+      // A long history is read in large pages, so it ends a batch.
+      if (batch.push(actor) >= actorsAtOnce || actor.head.seq - actor.head.firstSeq > actorsAtOnce)
+        await copyBatch()
     }
+    await copyBatch()
     await tables.records.flush()
     await tables.heads.flush()
     const state = initialStoreState(source.facts, source.nodes[0]?.compatibility)
