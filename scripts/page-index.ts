@@ -48,7 +48,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Internals',
     'internals/',
-    'architecture write-path decisions commands ordering transactions rooms journal-format formats backup postgres queries council membership move-protocol handoff wire',
+    'architecture write-path decisions commands ordering transactions rooms journal-format formats backup postgres queries council membership move-protocol handoff catch-up wire',
   ],
 ]
 

@@ -83,3 +83,18 @@ export const mirrorMutants: readonly Mutant[] = [
     plant: '',
   },
 ].map((mutant) => ({ ...mutant, tests }))
+
+export const baselineMutants: readonly Mutant[] = [
+  {
+    name: 'a baseline is too new',
+    file: 'runtime/cluster/commands/replica-handlers.ts',
+    find: '({ journal, position }) => ({ node: journal.node, position })',
+    plant: '({ journal, position }) => ({ node: journal.node, position: position + 3 })',
+  },
+  {
+    name: 'a baseline outlasts its disk',
+    file: 'runtime/cluster/state/baseline-table.ts',
+    find: 'baselines.filter((one) => !involves(one, node))',
+    plant: 'baselines',
+  },
+].map((mutant) => ({ ...mutant, tests: ['test/node/mirrors/catch-up.test.ts'] }))

@@ -1,6 +1,6 @@
 // Kernel and thread mutants, and the combined list.
 import { durableMutants } from './durable-mutants.ts'
-import { mirrorMutants } from './mirror-mutants.ts'
+import { baselineMutants, mirrorMutants } from './mirror-mutants.ts'
 import { handoffMutants } from './handoff-mutants.ts'
 import { moveMutants } from './move-mutants.ts'
 import { wireMutants } from './wire-mutants.ts'
