@@ -17,7 +17,9 @@ export function keyOf(number: number): string {
   return (Math.imul(number + 1, 2_654_435_761) >>> 0).toString(16).padStart(8, '0')
 }
 
-export function stateOf(number: number): Record<'email' | 'name' | 'plan' | 'city', string> & { balance: number } {
+export function stateOf(
+  number: number,
+): Record<'email' | 'name' | 'plan' | 'city', string> & { balance: number } {
   const plan = ['free', 'team', 'pro'][number % 3] ?? ''
   return {
     email: `${keyOf(number)}@example.com`,
@@ -66,13 +68,21 @@ export async function cloneCustomers(folder: string, name: string, count: number
 /** The workload `restore` measures the real build of this table. */
 function cloneRows(file: string, codec: BodyCodec, count: number, tip: number): void {
   using database = new DatabaseSync(file)
-  const table = String(database.prepare("select name from query_tables where type = 'customer'").get()?.['name'])
-  const places = database.prepare('select name from query_fields where table_name = ? order by place').all(table)
+  const table = String(
+    database.prepare("select name from query_tables where type = 'customer'").get()?.['name'],
+  )
+  const places = database
+    .prepare('select name from query_fields where table_name = ? order by place')
+    .all(table)
   const names = places.map(({ name }) => name as keyof ReturnType<typeof stateOf>)
-  const indexes = database.prepare("select name, sql from sqlite_schema where tbl_name = ? and sql like 'create index%'").all(table)
+  const indexes = database
+    .prepare("select name, sql from sqlite_schema where tbl_name = ? and sql like 'create index%'")
+    .all(table)
   database.exec('pragma journal_mode = delete; pragma cache_size = -1000000; begin')
   for (const { name } of indexes) database.exec(`drop index ${String(name)}`)
-  const insert = database.prepare(`insert into ${table} (id, shard, seq, stamp, data, f0, f1, f2) values (?, ?, 1, 1, ?, ?, ?, ?)`)
+  const insert = database.prepare(
+    `insert into ${table} (id, shard, seq, stamp, data, f0, f1, f2) values (?, ?, 1, 1, ?, ?, ?, ?)`,
+  )
   for (let number = 0; number < count; number++) {
     const [id, state] = [`customer/${keyOf(number)}`, stateOf(number)]
     const fields = Object.fromEntries(names.map((name) => [name, state[name]]))

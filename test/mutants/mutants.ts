@@ -428,6 +428,7 @@ export const mutants: readonly Mutant[] = [
   threads,
   durableMutants,
   mirrorMutants,
+  baselineMutants,
   moveMutants,
   handoffMutants,
 ].flat()

@@ -1,4 +1,5 @@
 // A service replaces its keys on PostgreSQL, leaves it for a folder, and returns.
+import { migrateFromStore } from '../../../node/postgres/migration/leave-store.ts'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -72,6 +73,10 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
   expect(await cli('migrate', '--to', data)).toMatchObject({ code: 0 })
   expect(await runCli(['journal', 'verify', join(data, 'journal')])).toMatchObject({ code: 0 })
   await expectSameData({ data })
+  // As in a large store, each page has to claim its actors again.
+  const paged = join(folder.path, 'paged')
+  await migrateFromStore({ ...store, folder: paged, name: 'local', claimsMax: 0 })
+  await expectSameData({ data: paged })
   store.url = `${database.url}?schema=again`
   expect(await cli('migrate', '--from', data)).toMatchObject({ code: 0 })
   await expectSameData({ store })
