@@ -82,8 +82,8 @@ export class BaselineRenewal {
 
   #areInSync(key: string, peer: number): boolean {
     const { facts, ownership } = this.#deps
-    const members = openMembersOf(facts(), facts().replicas(key).inSync).map(({ number }) => number)
-    return members.includes(peer) && members.includes(ownership.ofKey(key)?.member ?? 0)
+    const members = new Set(openMembersOf(facts(), facts().replicas(key).inSync).map(({ number }) => number))
+    return members.has(peer) && members.has(ownership.ofKey(key)?.member ?? 0)
   }
 
   /** @returns whether all shards were compared */

@@ -99,7 +99,7 @@ export function parseListing(input: unknown): Listing | undefined {
   if (!Array.isArray(keys) || !keys.every((key) => typeof key === 'string')) return undefined
   if (type === 'all') return typeof after === 'string' ? { type, keys, after } : undefined
   if (type !== 'changed' || !Array.isArray(since) || since.length !== keys.length) return undefined
-  return typeof from === 'number' && [from, ...since].every(Number.isSafeInteger)
+  return typeof from === 'number' && Number.isSafeInteger(from) && since.every(Number.isSafeInteger)
     ? { type, keys, since, from }
     : undefined
 }
