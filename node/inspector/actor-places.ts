@@ -1,5 +1,5 @@
-// Where the actors run, for the map: each thread's first supervision trees, and its entities as a count.
-import { nodeActors } from '../commands/api/actor-scan.ts'
+// Where the actors run, for the map: each thread's newest supervision trees, and its entities as a count.
+import { nodeOutline } from '../commands/api/actor-outline.ts'
 import { queryNodes } from '../commands/api/node-query.ts'
 import { builtInDefinitions } from './built-in-definitions.ts'
 import type { ActorStatistics } from '../commands/api/statistics.ts'
@@ -7,6 +7,8 @@ import type { Node } from '../node.ts'
 
 /** Divided by the number of nodes, this gives the actors that one thread reports. */
 const mappedActors = 180
+/** Room for a small tree in each thread of a large cluster. */
+const mappedActorsFloor = 6
 
 export interface MappedActor extends Pick<
   ActorStatistics,
@@ -23,20 +25,21 @@ export interface MappedThread {
   readonly entities: number
 }
 
-/** By node. One that has not answered has no threads. */
+/** By node. One that has not answered, or runs a release before 0.6.0, has no threads. */
 export type ActorPlaces = Readonly<Record<string, readonly MappedThread[]>>
 
 export async function actorPlaces(node: Node, entityTypes: readonly string[]): Promise<ActorPlaces> {
   const builtIn = new Set(await builtInDefinitions(node))
   const nodes = Math.max(1, [...(node.cluster?.facts.members() ?? [])].length)
-  const answers = await queryNodes(node, nodeActors, {
-    hiddenRoots: entityTypes,
-    limit: Math.ceil(mappedActors / nodes),
+  const answers = await queryNodes(node, nodeOutline, {
+    entityTypes,
+    builtIn: [...builtIn],
+    limit: Math.max(mappedActorsFloor, Math.ceil(mappedActors / nodes)),
   })
   return Object.fromEntries(
     answers.map((answer) => [
       answer.node,
-      (answer.data?.parts ?? []).map(({ slot, data: { rows, total, hidden = 0 } }) => ({
+      (answer.data?.parts ?? []).map(({ slot, data: { rows, total, entities } }) => ({
         slot,
         actors: rows.map(({ path, root, depth, status, restarts, definition }) => ({
           path,
@@ -47,7 +50,7 @@ export async function actorPlaces(node: Node, entityTypes: readonly string[]): P
           isBuiltIn: builtIn.has(definition) || root.startsWith('$'),
         })),
         more: total - rows.length,
-        entities: hidden,
+        entities,
       })),
     ]),
   )

@@ -31,8 +31,6 @@ export interface ScanResult {
   readonly source: number
   readonly rows: readonly Row[]
   readonly total: number
-  /** Roots that `hiddenRoots` has left out. Absent from a node before version 0.6.0. */
-  readonly hidden?: number
 }
 
 const signature: AnySignature = {
@@ -68,13 +66,13 @@ export const actorsProbe: Probe<Scan, ScanResult> = {
     const { sort, offset, limit } = scan
     const source = runtime.host.keyBase
     if ((scan.source ?? source) !== source) return { source, rows: [], total: 0 }
-    const { cells, hidden } = matchingCells(runtime, scan)
+    const cells = matchingCells(runtime, scan)
     if (sort !== undefined) {
       const keyOf = (cell: Cell): number =>
         sort === 'restarts' ? (cell.extrasIfAny?.restarts ?? 0) : cell[sort]
       cells.sort((a, b) => keyOf(b) - keyOf(a))
     }
-    return { source, rows: cells.slice(offset, offset + limit).map(rowOf), total: cells.length, hidden }
+    return { source, rows: cells.slice(offset, offset + limit).map(rowOf), total: cells.length }
   },
 }
 
@@ -84,9 +82,8 @@ export const nodeActors: NodeQuery<Gathered<ScanResult>> = {
     gather(node, actorsProbe, { input: parseScan(input), signal, ms: threadTimeoutMs }),
 }
 
-function matchingCells(runtime: Runtime, scan: Scan): { cells: Cell[]; hidden: number } {
-  if (scan.path !== undefined)
-    return { cells: [runtime.cellAt(scan.path)].filter((cell) => cell !== undefined), hidden: 0 }
+function matchingCells(runtime: Runtime, scan: Scan): Cell[] {
+  if (scan.path !== undefined) return [runtime.cellAt(scan.path)].filter((cell) => cell !== undefined)
   const { under, definition, status } = scan
   const search = scan.search === undefined ? undefined : readablePath(scan.search).toLowerCase()
   const collapsed = new Set(scan.collapsed)
@@ -99,22 +96,18 @@ function matchingCells(runtime: Runtime, scan: Scan): { cells: Cell[]; hidden: n
       readablePath(cell.path).toLowerCase().includes(search) ||
       cell.definition.name.toLowerCase().includes(search))
   const cells: Cell[] = []
-  let hidden = 0
   const visit = (parent: Cell): void => {
     for (let cell = parent.firstChild; cell !== undefined; cell = cell.next) {
-      if (parent === runtime.guardian && hiddenRoots.has(cell.definition.name)) {
-        hidden++
-        continue
-      }
+      if (parent === runtime.guardian && hiddenRoots.has(cell.definition.name)) continue
       if (matches(cell)) cells.push(cell)
       if (cell.firstChild !== undefined && !collapsed.has(cell.path)) visit(cell)
     }
   }
   visit(runtime.guardian)
-  return { cells, hidden }
+  return cells
 }
 
-function rowOf(cell: Cell): Row {
+export function rowOf(cell: Cell): Row {
   let root = cell
   let depth = 0
   for (; root.parent?.parent !== undefined; depth++) root = root.parent

@@ -1,5 +1,6 @@
 // The statistics queries that threads and nodes answer.
 import { actorsProbe, nodeActors } from './actor-scan.ts'
+import { nodeOutline, outlineProbe } from './actor-outline.ts'
 import { countersProbe, nodeStatistics } from './node-statistics.ts'
 import { nodeRollbackCheck } from './rollback-check.ts'
 import { nodeEntityOutcomes } from './entity-outcomes.ts'
@@ -28,6 +29,7 @@ export const statisticsProbes: readonly AnyProbe[] = [
   guardsProbe,
   hotspotsProbe,
   keepTasksProbe,
+  outlineProbe,
   preparedProbe,
   profileProbe,
   runningMessageProbe,
@@ -46,6 +48,7 @@ export const nodeQueries: readonly NodeQuery<unknown>[] = [
   nodeKeepTasks,
   nodeLatencies,
   nodeLoad,
+  nodeOutline,
   nodePrepared,
   nodeRollbackCheck,
   nodeStatistics,

@@ -30,3 +30,54 @@ test.skipIf(!hasChromium)('shows actors, entities and a restart', async () => {
   await expect.poll(() => count('inspector logs'), { timeout: 30_000 }).toBeGreaterThan(1)
   expect(count('stuck ls')).toBe(0)
 })
+
+test.skipIf(!hasChromium)(
+  'fits 100 nodes on a screen, and opens those that are lost or have taken over',
+  async () => {
+    await using service = await serveInProcess()
+    const [report] = await service.node.admin.nodes()
+    await using ui = await openInspector(service, 'logs')
+    const { page } = ui
+    const names = Array.from({ length: 100 }, (_, index) => `n${index + 1}`)
+    const threadOf = (slot, root) => ({
+      slot,
+      more: 0,
+      entities: 2_500,
+      actors: [{ path: root, root, depth: 0, status: 'running', restarts: 0, isBuiltIn: false }],
+    })
+    const places = Object.fromEntries(
+      names.map((name) => [name, [0, 1, 2].map((slot) => threadOf(slot, `desk-${name}-${slot}`))]),
+    )
+    const nodes = names.map((name) => ({ ...report, name }))
+    // The page gets generated feeds, because 100 processes would not fit a test machine.
+    const snapshots = {
+      'inspector places': places,
+      'inspector cluster': { nodes, lost: [], council: null, markers: [], history: {} },
+    }
+    const feeds = {}
+    await page.routeWebSocket(/\/ws/, (socket) => {
+      const server = socket.connectToServer()
+      socket.onMessage((frame) => {
+        const { id, name } = JSON.parse(String(frame))
+        if (!(name in snapshots)) return server.send(frame)
+        feeds[name] = (...value) => socket.send(JSON.stringify({ type: 'data', id, value }))
+        feeds[name]([[], snapshots[name]])
+      })
+    })
+    await page.reload()
+    await ui.goto('cluster')
+    await page.getByRole('group', { name: 'Choose a node' }).getByText('n42').press('Enter')
+    await page.getByRole('button', { name: 'desk-n42-1' }).waitFor()
+
+    feeds['inspector cluster'](
+      [['nodes'], nodes.toSpliced(76, 1)],
+      [['lost'], [{ name: 'n77', atMs: Date.now(), why: '' }]],
+    )
+    feeds['inspector places']([['n77']], [['n99', '1'], threadOf(1, 'desk-n77-1')])
+    await page.getByRole('button', { name: 'desk-n77-1 taken over from n77' }).waitFor()
+    await page.getByRole('group', { name: 'Actors on n77' }).getByText('lost').waitFor()
+    const { y, height } = await page.locator('.actor-map').boundingBox()
+    expect(y + height).toBeLessThan(800)
+    expect(ui.errors).toEqual([])
+  },
+)

@@ -11,6 +11,14 @@ import type { ClusterView } from '../../cluster-monitor.ts'
 import type { Info } from '../../../commands/inspect/info.ts'
 import type { Sightings } from './actor-changes.ts'
 
+/** A larger cluster has a tile for each node, and boxes only for the nodes that matter at the moment. */
+const fullyDrawnNodes = 12
+
+interface Box {
+  readonly name: string
+  readonly state: ReturnType<typeof nodeState>
+}
+
 interface Drawing {
   readonly sightings: Sightings
   readonly showsBuiltIn: boolean
@@ -23,11 +31,25 @@ export function ActorMap(): ReactNode {
   const { data: places, error } = useFeed<ActorPlaces>('inspector places')
   const [chosen, choose] = useState<string>()
   const [showsBuiltIn, setShowsBuiltIn] = useState(false)
+  const [opened, open] = useState<string>()
   const drawing = { sightings: useSightings(places), showsBuiltIn, chosen, choose }
-  const boxes = [
+  const boxes: Box[] = [
     ...nodes.map((node) => ({ name: node.name, state: nodeState(node) })),
     ...lost.map(({ name }) => ({ name, state: { text: 'lost', tone: 'bad' } as const })),
   ].toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  const isLarge = boxes.length > fullyDrawnNodes
+  const openName = opened ?? boxes[0]?.name
+  const isNotable = ({ name, state }: Box): boolean =>
+    state.tone !== 'good' ||
+    (places?.[name] ?? []).some(({ actors }) =>
+      actors.some(({ path }) => path === chosen || drawing.sightings.get(path)?.change !== undefined),
+    )
+  const drawn = isLarge
+    ? [
+        ...boxes.filter(({ name }) => name === openName),
+        ...boxes.filter((box) => box.name !== openName && isNotable(box)),
+      ]
+    : boxes
   return (
     <Card
       title="Where the actors run"
@@ -38,8 +60,9 @@ export function ActorMap(): ReactNode {
       }
     >
       <ErrorNotice error={error} />
+      {isLarge && <Tiles boxes={boxes} opened={openName} open={open} />}
       <div className="actor-map">
-        {boxes.map(({ name, state }) => (
+        {drawn.map(({ name, state }) => (
           <div
             key={name}
             role="group"
@@ -60,6 +83,32 @@ export function ActorMap(): ReactNode {
       </div>
       {chosen !== undefined && <Actions key={chosen} actor={chosen} />}
     </Card>
+  )
+}
+
+function Tiles({
+  boxes,
+  opened,
+  open,
+}: {
+  boxes: readonly Box[]
+  opened: string | undefined
+  open: (name: string) => void
+}): ReactNode {
+  return (
+    <div role="group" aria-label="Choose a node" className="map-tiles">
+      {boxes.map(({ name, state }) => (
+        <button
+          key={name}
+          className={`tone-${state.tone}`}
+          title={state.text}
+          aria-pressed={name === opened}
+          onClick={() => open(name)}
+        >
+          {name}
+        </button>
+      ))}
+    </div>
   )
 }
 

@@ -29,6 +29,9 @@ import type { NodeReport, RouteLine } from '../../../commands/api/statistics.ts'
 import type { RouteList } from '../../../commands/cluster/routes.ts'
 import type { ReactNode } from 'react'
 
+/** A ring of more nodes is unreadable. The tables below it have the routes and replicas at any size. */
+const ringNodes = 24
+
 export default function Cluster(): ReactNode {
   const cluster = useFeed<ClusterView>('inspector cluster')
   const count = cluster.data?.nodes.length ?? 0
@@ -43,20 +46,22 @@ export default function Cluster(): ReactNode {
             <UpgradeNotice view={view} />
             <Quorum {...view} />
             <ActorMap />
-            <Card
-              title="Map"
-              flush
-              actions={<small className="muted">Each arrow is a link as its source node sees it</small>}
-            >
-              <Graph
-                label="Cluster map"
-                layout="circle"
-                height={340}
-                nodes={boxesOf(view)}
-                edges={linksOf(view, routes)}
-                onSelect={(node) => navigate('actors', { node })}
-              />
-            </Card>
+            {count <= ringNodes && (
+              <Card
+                title="Map"
+                flush
+                actions={<small className="muted">Each arrow is a link as its source node sees it</small>}
+              >
+                <Graph
+                  label="Cluster map"
+                  layout="circle"
+                  height={340}
+                  nodes={boxesOf(view)}
+                  edges={linksOf(view, routes)}
+                  onSelect={(node) => navigate('actors', { node })}
+                />
+              </Card>
+            )}
             <Members {...view} />
             {count > 1 && <Routes routes={routes} />}
             <>

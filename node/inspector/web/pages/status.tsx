@@ -1,6 +1,7 @@
 // How the states of actors, nodes and the cluster are worded and coloured.
 import { Badge, Notice, useCommand } from '../index.ts'
 import { plural } from '../data/format.ts'
+import { isVisitor } from '../../../../runtime/cluster/state/member.ts'
 import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { NodeReport } from '../../../commands/api/statistics.ts'
@@ -25,7 +26,8 @@ export function StatusBadge({ status }: { status: keyof typeof actorTones }): Re
   return <Badge tone={actorTones[status]}>{status}</Badge>
 }
 
-export function nodeState({ status, statistics }: NodeReport): { text: string; tone: Tone } {
+export function nodeState({ status, statistics, labels }: NodeReport): { text: string; tone: Tone } {
+  if (isVisitor({ labels })) return { text: 'visiting', tone: 'neutral' }
   if (statistics === null) return { text: 'unreachable', tone: 'bad' }
   if (statistics.isFrozen) return { text: 'frozen', tone: 'bad' }
   if (statistics.silentThreads.length > 0) return { text: 'partly blocked', tone: 'warn' }
@@ -42,8 +44,9 @@ export function HealthNotice({ view: { nodes, council, lost } }: { view: Cluster
         so its actors are paused.
       </Notice>
     )
+  const hosts = nodes.filter((node) => !isVisitor(node))
   const problems = [
-    ...nodes
+    ...hosts
       .filter((node) => nodeState(node).tone !== 'good')
       .map((node) => `${node.name} is ${nodeState(node).text}`),
     ...lost.filter(({ atMs }) => atMs > Date.now() - degradedMs).map(({ name }) => `${name} was lost`),
@@ -57,7 +60,7 @@ export function HealthNotice({ view: { nodes, council, lost } }: { view: Cluster
     )
   return (
     <Notice tone="good">
-      <strong>{plural(nodes.length, 'node')} up.</strong>{' '}
+      <strong>{plural(hosts.length, 'node')} up.</strong>{' '}
       {council === null
         ? 'Running without a cluster.'
         : `The cluster has quorum, led by ${council.leader ?? 'a node yet to be elected'}.`}
