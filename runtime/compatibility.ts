@@ -48,6 +48,8 @@ const table = {
   refusesUntriedRelease: { since: '0.5' },
   /** `academy.laptops` defaults to `confined`: a `local` node can send no messages to other nodes' actors. */
   confinesLaptops: { since: '0.5' },
+  /** `kill`, `restart`, `why` and `tree` take an app's name for an actor, and policies and audit events see only its path. */
+  resolvesNamesFirst: { since: '0.6' },
   /** A room takes messages only from callers with a seat, and an endpoint's `authenticate` is its type's only door. */
   guardsRooms: { since: '0.6' },
   /** `forget` and `erase` end a room's connections, transient state and resources. */

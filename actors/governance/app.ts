@@ -8,7 +8,7 @@ import { registryPath } from './message-policy.ts'
 import { Poller } from './poller.ts'
 import { proposal } from './proposal.ts'
 import { registry } from './registry.ts'
-import { voter } from './voter.ts'
+import { pathOfVoter, voter } from './voter.ts'
 import { verifyProposal } from './voting/verify.ts'
 import type { App } from 'troupe'
 
@@ -30,6 +30,7 @@ export const app: App = defineApp({
     return poller
   },
   stop: ({ state }) => state.stop(),
+  pathOf: pathOfVoter,
   commands: [...proposalCommands, ...settingsCommands],
   metrics: ({ state }) => [
     {

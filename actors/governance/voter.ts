@@ -8,8 +8,10 @@ import { signBallot } from './voting/ballot.ts'
 import { shorten } from './voting/input.ts'
 import { hostedKey } from './voting/keys.ts'
 import { loadDeterministic } from './voting/scripts.ts'
-import type { Self } from 'troupe'
+import type { AppContext, Self } from 'troupe'
 import type { Ballot, NewVote, Subject } from './voting/types.ts'
+
+const activationMs = 1_000
 
 export interface Submission {
   readonly ballot: Ballot
@@ -28,6 +30,8 @@ interface VoteRequest {
 export const voter = defineActor('governance-voter', {
   internal: true,
   on: {
+    activate() {},
+
     async consider(self, request: VoteRequest) {
       const body = bodyOf(request)
       try {
@@ -39,6 +43,20 @@ export const voter = defineActor('governance-voter', {
     },
   },
 })
+
+/** The path of a policy voter. Activates the voter, which stores nothing and so has no actor between votes. */
+export async function pathOfVoter(
+  name: string,
+  { node }: Pick<AppContext, 'node'>,
+): Promise<string | undefined> {
+  if (!node.behaviour.resolvesNamesFirst || name.includes('/')) return undefined
+  const { voters } = await node.lookup(registry, registryPath).ask('settings')
+  if (!voters.some((one) => one.name === name && one.policy !== undefined)) return undefined
+  const ref = node.entity(voter, name)
+  // A suspended or busy voter does not answer, and is in memory already.
+  await ref.ask('activate', undefined, { timeoutMs: activationMs }).catch(() => undefined)
+  return ref.path
+}
 
 /** A policy that fails, or whose ballot is invalid or over budget, abstains with the reason. */
 async function voteOrAbstain(

@@ -149,7 +149,7 @@ interface AppParts<C, S, D> {
     actor: { readonly path: string; readonly isSubtree: boolean },
     app: AppContext<C, NoInfer<S>>,
   ): boolean | Promise<boolean>
-  /** The path of the actor that `info` and `move` should use for a name that is no actor's path. */
+  /** The path of the actor that commands such as `info`, `move` and `kill` should use for a name that is no actor's path. */
   pathOf?(name: string, app: AppContext<C, NoInfer<S>>): string | undefined | Promise<string | undefined>
   /** Carries out the command `move` for a root that the app places itself. Returns false for others; throws to refuse. */
   move?(move: AppMove, app: AppContext<C, NoInfer<S>>): boolean | Promise<boolean>

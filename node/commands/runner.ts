@@ -32,7 +32,10 @@ export type BoundCommand = Command<
     readonly progress: (done: number, all: number) => void
     readonly idempotencyKey?: string | undefined
   }
->
+> & {
+  /** Returns the input with a path in place of an app's name, or undefined if the command takes no names. */
+  resolveName?(given: object, signal: AbortSignal): Promise<object> | undefined
+}
 
 export class CommandRunner {
   readonly #node: CommandNode
@@ -129,6 +132,9 @@ export class CommandRunner {
   ): Promise<{ run(): unknown; audit(fault: Fault | undefined): void }> {
     const { caller = system, signal = new AbortController().signal, progress = () => {} } = options
     given = this.#withPath(command, given)
+    // An anonymous caller is refused whatever the path, and must not cause lookups.
+    const resolving = caller.kind === 'anonymous' ? undefined : command.resolveName?.(given, signal)
+    if (resolving !== undefined) given = await resolving
     const request = accessRequest(command, given)
     await this.#access.authorize(caller, request)
     const input = await validateInput(command, given)
@@ -153,11 +159,15 @@ export class CommandRunner {
 async function bindBuiltIns(node: CommandNode, access: Access): Promise<BoundCommand[]> {
   const { builtInCommands } = await import('./registry.ts')
   const { runOnNode } = await import('./dispatch/execute.ts')
+  const { resolvesName, withResolvedName } = await import('./actors/resolve-name.ts')
   const bind = (command: Command): BoundCommand => ({
     ...command,
+    resolveName: (given, signal) =>
+      resolvesName(node, command.name) ? withResolvedName(node, command.name, given, signal) : undefined,
     run: (input, context) =>
       runOnNode(node, command, withSender(node.runtime.host, command.name, input, context.caller), {
         ...context,
+        isNameResolved: resolvesName(node, command.name),
         authorizePath: (actor) =>
           access.authorize(context.caller, accessRequest(command, { ...(input as object), actor })),
       }),

@@ -46,7 +46,8 @@ export function executeOnNode<I, D>(
   context: CommandContext,
 ): D | Promise<D> {
   const { acceptsNames = false, explainsNames = false } = command
-  if (!(acceptsNames || explainsNames) || context.isRemote === true || node.apps.nameResolvers.length === 0)
+  const hasPath = context.isRemote === true || context.isNameResolved === true
+  if (!(acceptsNames || explainsNames) || hasPath || node.apps.nameResolvers.length === 0)
     return route(node, command, input, context)
   const name = (input as { actor: string }).actor
   return byPathOrName(node, name, async (actor) => {

@@ -6,7 +6,7 @@ import type { CommandNode } from '../context.ts'
 
 const lookupMs = 3_000
 
-/** An actor with that path comes first. An app that cannot answer leaves the actor unknown. */
+/** An actor with that path comes first. */
 export async function byPathOrName<D>(
   node: CommandNode,
   name: string,
@@ -16,13 +16,20 @@ export async function byPathOrName<D>(
     return await run(name)
   } catch (error) {
     if (!isUnknown(error)) throw error
-    for (const pathOf of node.apps.nameResolvers) {
-      const asked = Promise.try(pathOf, name).catch(() => undefined)
-      const path = await within(node.runtime.host.clock, { ms: lookupMs }, asked)
-      if (path !== expired && path !== undefined && path !== name) return await run(path)
-    }
-    throw error
+    const path = await pathFromApps(node, name)
+    if (path === undefined) throw error
+    return await run(path)
   }
+}
+
+/** An app that cannot answer leaves the name unknown. */
+export async function pathFromApps(node: CommandNode, name: string): Promise<string | undefined> {
+  for (const pathOf of node.apps.nameResolvers) {
+    const asked = Promise.try(pathOf, name).catch(() => undefined)
+    const path = await within(node.runtime.host.clock, { ms: lookupMs }, asked)
+    if (path !== expired && path !== undefined && path !== name) return path
+  }
+  return undefined
 }
 
 export function pathNeeded(name: string, path: string): Fault {

@@ -10,6 +10,7 @@ import { OK } from './outcome.ts'
 import { envelopeOf, renderResult, StreamRenderer, viewOf } from './renderer.ts'
 import { tokensOf } from '../parser/tokens.ts'
 import { invariant } from '../../../runtime/invariant.ts'
+import { resolvesName, withResolvedName } from '../../commands/actors/resolve-name.ts'
 import { runOnNode } from '../../commands/dispatch/execute.ts'
 import { withEncodedKey } from '../../commands/actors/plain-key.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -188,11 +189,14 @@ export class Console implements Shell {
       isJson: this.#isJsonNow,
       isBackground,
     }
+    const isNameResolved = command.runsIn !== 'console' && resolvesName(this.node, command.name)
+    if (isNameResolved) input = await withResolvedName(this.node, command.name, input, signal)
     const run = (given: unknown, context: CommandContext): unknown =>
       command.runsIn === 'console'
         ? command.run(given, { ...context, shell: this } as never)
         : runOnNode(this.node, command, withEncodedKey(this.node, given), {
             ...context,
+            isNameResolved,
             disk: this.#durableDisk,
           })
     const call = { name: command.name, view, input, run }

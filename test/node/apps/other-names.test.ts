@@ -1,5 +1,5 @@
 // An app's names for actors do not get around a policy on their paths.
-import { defineActor, defineApp, startNode } from 'troupe'
+import { defineActor, defineApp, defineSupervisor, startNode } from 'troupe'
 import { expect, test } from 'vitest'
 
 test('a command is authorized for the path that a name leads to', async () => {
@@ -12,7 +12,6 @@ test('a command is authorized for the path that a name leads to', async () => {
     }),
   })
   await using node = await startNode({ apps: [app], threads: 1 })
-  const room = defineActor('room', { on: {} })
   for (const name of ['lobby', 'vault']) await node.spawn(room, name)
   const caller = { id: 'guest', kind: 'user', roles: ['admin'] }
   expect(await node.apps.call('info', { actor: 'front' }, { caller })).toMatchObject({ path: 'lobby' })
@@ -24,3 +23,63 @@ test('a command is authorized for the path that a name leads to', async () => {
       code: 'access-denied',
     })
 })
+
+const room = defineActor('room', { on: {} })
+const hotel = defineSupervisor('hotel', { children: [{ name: 'bar', actor: room }] })
+
+test.each([
+  ['info', 'actor', {}],
+  ['move', 'actor', { to: '0' }],
+  ['kill', 'actor', {}],
+  ['restart', 'actor', {}],
+  ['why', 'actor', {}],
+  ['tree', 'path', {}],
+])(
+  'with 0.6, %s resolves a name once, and the policy sees only the path',
+  async (command, parameter, input) => {
+    const seen = []
+    const audited = new Set()
+    const app = defineApp({
+      name: 'names',
+      compatibility: '0.6',
+      pathOf(name) {
+        seen.push(`resolve ${name}`)
+        return { front: 'lobby', back: 'vault', hotel: 'lobby', 'hotel/bar': 'lobby' }[name]
+      },
+      audit: ({ resource }) => void audited.add(resource),
+      auth: () => ({
+        authenticate: () => undefined,
+        authorize(_caller, { resource }) {
+          seen.push(`authorize ${resource}`)
+          return resource !== 'vault'
+        },
+      }),
+    })
+    await using node = await startNode({ apps: [app], threads: 1, log: false })
+    for (const name of ['lobby', 'vault']) await node.spawn(room, name)
+    await node.spawn(hotel, 'hotel')
+    const call = (name, kind = 'user') =>
+      node.apps.call(
+        command,
+        { [parameter]: name, ...input },
+        { caller: { id: 'guest', kind, roles: ['admin'] } },
+      )
+
+    await expect(call('front', 'anonymous')).rejects.toMatchObject({ code: 'auth-required' })
+    expect(await call('front')).toMatchObject({ path: 'lobby' })
+    await expect(call('back')).rejects.toMatchObject({ code: 'access-denied' })
+    await expect(call('side')).rejects.toMatchObject({ code: 'actor-unknown' })
+    expect(seen).toEqual([
+      'resolve front',
+      'authorize lobby',
+      'resolve back',
+      'authorize vault',
+      'resolve side',
+      'authorize side',
+    ])
+    expect([audited.has('vault'), audited.has('front')]).toEqual([true, false])
+    // An actor with that path comes first.
+    for (const path of command === 'move' ? ['hotel'] : ['hotel/bar', 'hotel'])
+      expect(await call(path)).toMatchObject({ path })
+  },
+)

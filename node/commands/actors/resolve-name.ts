@@ -1,0 +1,56 @@
+// Replaces an app's name for an actor with its path before a command is authorized, so that the policy, the audit
+// event and the command all see the same actor.
+import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { isUnknown } from '../dispatch/actor-home.ts'
+import { execute } from '../dispatch/execute.ts'
+import { pathFromApps } from '../dispatch/other-names.ts'
+import { info } from '../inspect/info.ts'
+import { whyNode } from '../inspect/why-node.ts'
+import type { CommandNode } from '../context.ts'
+
+/** By built-in command, the parameter that takes a name. */
+const nameParameters: ReadonlyMap<string, string> = new Map([
+  ['info', 'actor'],
+  ['move', 'actor'],
+  ['kill', 'actor'],
+  ['restart', 'actor'],
+  ['why', 'actor'],
+  ['tree', 'path'],
+])
+
+export function resolvesName(node: CommandNode, command: string): boolean {
+  return nameParameters.has(command) && behaviourOf(node.runtime.host).resolvesNamesFirst
+}
+
+/** An actor with that path comes first. @param given the input of a command for which `resolvesName` holds, not yet validated */
+export async function withResolvedName<I>(
+  node: CommandNode,
+  command: string,
+  given: I,
+  signal: AbortSignal,
+): Promise<I> {
+  const parameter = nameParameters.get(command) ?? ''
+  const name = (given as Readonly<Record<string, unknown>>)[parameter]
+  if (typeof name !== 'string' || isKnownPath(node, name)) return given
+  if (command === 'why' && whyNode(node, name) !== undefined) return given
+  const path = await pathFromApps(node, name)
+  return path === undefined || (await mayExist(node, name, signal)) ? given : { ...given, [parameter]: path }
+}
+
+/** Needs no messages, so that an app that does not answer delays no command on a root. */
+function isKnownPath({ runtime, cluster, coordinator }: CommandNode, path: string): boolean {
+  return (
+    (runtime.cellAt(path) ?? cluster?.facts.home(path) ?? coordinator?.directory.homes.get(path)) !==
+    undefined
+  )
+}
+
+/** Also finds children elsewhere and stored entities. An unreachable actor counts, so that no other is killed in its place. */
+async function mayExist(node: CommandNode, actor: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    await execute(node, info, { actor }, { signal, isNameResolved: true })
+    return true
+  } catch (error) {
+    return !isUnknown(error)
+  }
+}
