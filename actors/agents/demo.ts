@@ -1,4 +1,4 @@
-// Adds a small source to the demo. The demo has no model, so the page explains how to configure one.
+// Adds a small source to the demo. The visitor supplies the model, with --model and --model-url.
 import type { DemoContext } from 'troupe'
 
 export async function seed({ call }: DemoContext): Promise<void> {

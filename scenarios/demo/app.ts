@@ -22,6 +22,7 @@ const on = (node: string, name: string) => ({ name, place: { node } })
 
 export const app = defineApp({
   name: 'demo',
+  compatibility: '0.6',
   summary: 'Run a sample shop.',
   actors: [shop, payments, inventory, ...departments],
   entities: [customer, wallet, transfer, release],

@@ -2,11 +2,14 @@
 import { once } from 'node:events'
 import { parseArgs, styleText } from 'node:util'
 import { Fault } from 'troupe'
+import { keyVariable, parseModel } from './model.ts'
 import { startDemo } from './start-demo.ts'
 
-const usage = `Usage: npm run demo -- [--port N] [--only FAMILY]…
-  --port N       the inspector's port; default any free one
-  --only FAMILY  run only these families beside the shop; "none" for the shop alone`
+const usage = `Usage: npm run demo -- [--port N] [--only FAMILY]… [--model NAME --model-url URL]
+  --port N         the inspector's port; default any free one
+  --only FAMILY    run only these families beside the shop; "none" for the shop alone
+  --model NAME     the model that generates pipelines
+  --model-url URL  its OpenAI-compatible API, such as http://localhost:11434/v1; set ${keyVariable} if it needs a key`
 
 const interrupt = new AbortController()
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interrupt.abort())
@@ -17,19 +20,25 @@ async function main(): Promise<void> {
     options: {
       port: { type: 'string', default: '0' },
       only: { type: 'string', multiple: true },
+      model: { type: 'string' },
+      'model-url': { type: 'string' },
       help: { type: 'boolean' },
     },
   })
   if (values.help === true) return console.log(usage)
+  const model = parseModel(values.model, values['model-url'])
   console.log('Starting three nodes…')
   await using demo = await startDemo({
     port: Number(values.port),
     only: values.only,
+    model,
     signal,
     log: console.log,
   })
   console.log(`\nOpen ${styleText(['bold', 'cyan'], demo.loginUrl)}`)
   console.log(`The link works once. In another browser, sign in with the token ${demo.token}`)
+  if (model === undefined)
+    console.log(`To generate pipelines, add --model NAME --model-url URL, with any key in ${keyVariable}.`)
   console.log('Press Ctrl-C to stop the nodes and delete their data.\n')
   await demo.seeded
   if (!signal.aborted) await once(signal, 'abort')

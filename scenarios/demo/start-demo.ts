@@ -8,16 +8,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { tmpdir } from 'node:os'
 import { connect } from 'troupe/client'
 import { loadFamilies } from './families.ts'
+import { settingsOf } from './model.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import { startProxy } from './proxy.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { webFolder } from '../../node/inspector/web-build.ts'
 import type { DemoContext } from 'troupe'
+import type { DemoModel } from './model.ts'
 import type { Family } from './families.ts'
 
 export interface DemoOptions {
   readonly port: number
   readonly only: readonly string[] | undefined
+  readonly model?: DemoModel | undefined
   readonly signal: AbortSignal
   readonly log: (line: string) => void
 }
@@ -31,7 +34,7 @@ export interface Demo extends AsyncDisposable {
 
 const restartDelayMs = 20_000
 
-export async function startDemo({ port, only, log, signal: interrupted }: DemoOptions): Promise<Demo> {
+export async function startDemo({ port, only, model, log, signal: interrupted }: DemoOptions): Promise<Demo> {
   await using starting = new AsyncDisposableStack()
   const stopping = new AbortController()
   const signal = AbortSignal.any([interrupted, stopping.signal])
@@ -41,6 +44,7 @@ export async function startDemo({ port, only, log, signal: interrupted }: DemoOp
   const ports = new Map<string, number>()
   const url = await startProxy(port, () => ports.values().next().value, signal)
   const [families] = await Promise.all([loadFamilies(only, folder, signal), webFolder()])
+  const settings = settingsOf(families, model)
 
   const restart = async (name: string): Promise<void> => {
     log(`${name} is down; restarting it in ${restartDelayMs / 1_000} s`)
@@ -51,7 +55,7 @@ export async function startDemo({ port, only, log, signal: interrupted }: DemoOp
     signal,
     clock: new SystemClock(),
     env: { ...process.env, TROUPE_ADMIN_TOKEN: token },
-    words: (name) => serveArguments(join(folder, name), families),
+    words: (name) => serveArguments(join(folder, name), families, settings),
     changed({ name, status, pid }) {
       if (signal.aborted) return
       if (status === 'up') {
@@ -83,7 +87,7 @@ export async function startDemo({ port, only, log, signal: interrupted }: DemoOp
   }
 }
 
-function serveArguments(data: string, families: readonly Family[]): string[] {
+function serveArguments(data: string, families: readonly Family[], settings: object): string[] {
   return [
     'serve',
     `--data=${data}`,
@@ -92,9 +96,7 @@ function serveArguments(data: string, families: readonly Family[]): string[] {
     '--history-keep=1h',
     `--app=${join(import.meta.dirname, 'app.ts')}`,
     ...families.map(({ name }) => `--app=${name}`),
-    ...families.flatMap(({ name, config }) =>
-      config === undefined ? [] : `--set=${name}=${JSON.stringify(config)}`,
-    ),
+    ...Object.entries(settings).map(([name, config]) => `--set=${name}=${JSON.stringify(config)}`),
   ]
 }
 

@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync } from 'node:fs'
+import { startScriptedProvider } from '../../actors/gateway/scripted-provider.ts'
 import { expect, onTestFinished, test } from 'vitest'
 import { hasChromium, openInspector } from '../support/browser.ts'
 
@@ -9,7 +10,9 @@ const program = ['--conditions=troupe-source', 'scenarios/demo/main.ts']
 const patient = { timeout: 120_000, interval: 250 }
 
 async function runDemo(...args: string[]) {
-  const demo = spawn(process.execPath, [...program, ...args])
+  const demo = spawn(process.execPath, [...program, ...args], {
+    env: { ...process.env, TROUPE_MODEL_KEY: 'test-key' },
+  })
   onTestFinished(() => void demo.kill())
   let output = ''
   for (const stream of [demo.stdout, demo.stderr]) stream.on('data', (chunk) => (output += chunk))
@@ -91,7 +94,12 @@ test.skipIf(!hasChromium)(
 test.skipIf(!hasChromium)(
   'seeds every family, opens every page, and moves and kills their actors',
   async () => {
-    const { url, output } = await runDemo()
+    const modelRequests = []
+    await using provider = await startScriptedProvider(({ model }, { req }) => {
+      modelRequests.push(`${model} ${req.headers.authorization}`)
+      return 'This server is not a model.'
+    })
+    const { url, output } = await runDemo('--model', 'org/own:8b', '--model-url', provider.url)
     await expect
       .poll(() => output().match(/is ready|seeding failed/g) ?? [], patient)
       .toHaveLength(globSync('actors/*/demo.ts').length)
@@ -114,6 +122,14 @@ test.skipIf(!hasChromium)(
       await page.getByRole('button', { name: `Kill the ${noun}` }).click()
       await page.getByText(`Killed the ${noun}`).waitFor()
     }
+
+    const { origin } = new URL(url)
+    await page.request.post(`${origin}/api/v1/commands/agents/start`, {
+      data: { request: 'Sum the totals by country', source: 'invoices.csv' },
+      headers: { origin },
+      failOnStatusCode: true,
+    })
+    await expect.poll(() => modelRequests[0], patient).toBe('org/own:8b Bearer test-key')
   },
 )
 

@@ -48,29 +48,13 @@ export default function createTour({
       }),
     )
 
-  /** @type {(noun: string, actor: string, all: NodeRow[], wake?: () => Promise<unknown>) => unknown} */
-  const actorButtons = (noun, actor, all, wake) => [
+  /** @type {(noun: string, actor: string, all: NodeRow[]) => unknown} */
+  const actorButtons = (noun, actor, all) => [
     ...all.map(({ name: to }) =>
       button(`Move to ${to}`, `The ${noun} is on ${to}`, () => call('move', { actor, to, timeout: 30_000 })),
     ),
-    button(
-      `Kill the ${noun}`,
-      `Killed the ${noun}`,
-      async () => {
-        await wake?.()
-        const { path } = /** @type {{ path: string }} */ (await call('info', { actor }))
-        await call('kill', { actor: path })
-      },
-      danger,
-    ),
+    button(`Kill the ${noun}`, `Killed the ${noun}`, () => call('kill', { actor }), danger),
   ]
-
-  /** A voter is in memory only after it has had something to decide. */
-  const holdVote = async () => {
-    const proposal = { title: 'Try something reversible', payload: { isReversible: true } }
-    const { id } = /** @type {{ id: string }} */ (await call('proposal create', proposal))
-    await call('proposal show', { id, wait: true })
-  }
 
   const systems = [
     { app: 'healing', title: 'Self-healing mesh', action: 'See incidents and repairs' },
@@ -178,13 +162,19 @@ export default function createTour({
           step(
             '10. Move and kill a voter',
             'The budget policy is an actor. Its ballots stay, and it returns for the next vote.',
-            actorButtons('voter', 'governance-voter/budget-policy', reachable, holdVote),
+            actorButtons('voter', 'budget-policy', reachable),
           ),
         has('academy/avatars/') &&
           step(
             '11. Move and kill an avatar',
             'The greeter keeps its script and its count of visitors.',
             actorButtons('avatar', 'greeter', reachable),
+          ),
+        pages.some(({ app }) => app === 'agents') &&
+          step(
+            '12. Generate a pipeline',
+            'This needs your model. Start the demo with "npm run demo -- --model NAME --model-url URL", and put its key, if it has one, in TROUPE_MODEL_KEY.',
+            link('Describe a pipeline', 'agents', {}),
           ),
       ),
     )
