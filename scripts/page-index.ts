@@ -43,7 +43,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration compatibility queries postgres workflows agents connectors rooms rollouts metrics faults limits thresholds guarantees healing benchmarks',
+    'api/README commands console configuration compatibility queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees healing benchmarks',
   ],
   [
     'Internals',

@@ -4,12 +4,16 @@ import { isVisitor, visitorLabel } from '../../runtime/cluster/state/member.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { hasOptedIn } from '../chaos/attach/guest.ts'
+import { GuestFaults, notOptedIn } from './guest-faults.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startNode } from '../../node/start-node.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
+import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Node } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import type { Environment, EnvironmentOptions } from './environment.ts'
@@ -25,16 +29,21 @@ export class AttachedEnvironment implements Environment {
   readonly #signal: CancelSignal
   /** Holds the journal of the script's node. */
   readonly #folder: ScratchFolder
+  readonly #faults: GuestFaults
+  /** A script that disrupts nodes keeps their names and order while they are down, as in the other modes. */
+  readonly #fixedNames: readonly string[] | undefined
 
-  private constructor(node: Node, folder: ScratchFolder, signal: CancelSignal) {
+  private constructor(node: Node, folder: ScratchFolder, { signal, chaos }: EnvironmentOptions) {
     this.node = node
     this.#folder = folder
     this.#signal = signal
+    this.#faults = new GuestFaults(node, this.clock, signal)
+    this.#fixedNames = chaos === true ? this.names : undefined
   }
 
-  /** @throws {Fault} `cluster-missing` `nodes-missing`, and those of `startNode` */
+  /** @throws {Fault} `cluster-missing` `nodes-missing` `act-impossible`, and those of `startNode` */
   static async open(options: EnvironmentOptions): Promise<AttachedEnvironment> {
-    const { cluster, count, kinds, signal } = options
+    const { cluster, count, kinds, acts: [act] = [] } = options
     if (cluster === undefined) throw unnamed()
     const [requiredKind] = Object.entries(kinds)
     if (requiredKind !== undefined)
@@ -42,10 +51,11 @@ export class AttachedEnvironment implements Environment {
     const folder = await ScratchFolder.open()
     try {
       const node = await startNode({ log: false, ...ownOptions(options, cluster, folder.path) })
-      const environment = new AttachedEnvironment(node, folder, signal)
+      const environment = new AttachedEnvironment(node, folder, options)
       try {
         if (environment.names.length < count)
           throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
+        if (act !== undefined && !environment.#members.some(hasOptedIn)) throw notOptedIn(act, 'no node has')
         await forgetEarlierRuns(node)
         return environment
       } catch (fault) {
@@ -59,19 +69,31 @@ export class AttachedEnvironment implements Environment {
   }
 
   get names(): readonly string[] {
-    const { cluster } = this.node
-    const members = [...(cluster?.facts.members() ?? [])]
-    return members.filter((member) => !isVisitor(member)).map(({ name }) => name)
+    return this.#fixedNames ?? this.#members.map(({ name }) => name)
+  }
+
+  get #members(): Member[] {
+    return [...(this.node.cluster?.facts.members() ?? [])].filter((member) => !isVisitor(member))
   }
 
   through<T>(work: Promise<T>): Promise<T> {
     return unlessAborted(this.#signal, work)
   }
 
-  // Unreachable: the stage rejects node operations in attach mode.
-  kill = nothing
+  kill(name: string): Promise<void> {
+    return this.#faults.kill(name)
+  }
+
+  start(name: string): Promise<void> {
+    return this.#faults.awaitRestart(name)
+  }
+
+  disrupt(name: string, disruption: Disruption): Promise<void> {
+    return this.#faults.disrupt(name, disruption)
+  }
+
+  // Unreachable: the stage rejects these operations in attach mode.
   stop = nothing
-  start = nothing
   freeze = nothing
   thaw = nothing
   cut = nothing

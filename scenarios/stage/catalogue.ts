@@ -24,6 +24,7 @@ export const runtimeScenarios = [
   'partition',
   'mesh',
   'moves',
+  'drill',
   'rolling',
   'restart',
   'bank',

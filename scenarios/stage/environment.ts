@@ -4,6 +4,7 @@ import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { NodeKind } from '../../runtime/contracts/transport.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { AppTest } from '../testing/app/app-test.ts'
+import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Node } from '../../node/node.ts'
 
 /** `sim`: simulated time and network. `local`: local processes. `attach`: an existing cluster. */
@@ -11,8 +12,8 @@ export type Mode = 'sim' | 'local' | 'attach'
 
 export const modes = ['sim', 'local', 'attach'] as const satisfies readonly Mode[]
 
-/** Node operations: `kill` (kill -9), `stop` (graceful), `freeze` (SIGSTOP), `cut` (partition). */
-export type Act = 'kill' | 'stop' | 'freeze' | 'cut'
+/** Node operations: `kill` (kill -9), `stop` (graceful), `freeze` (SIGSTOP), `cut` (partition), `stall` and `slow`. */
+export type Act = 'kill' | 'stop' | 'freeze' | 'cut' | 'stall' | 'slow'
 
 /** Node kinds by name. */
 export type Kinds = Readonly<Record<string, Exclude<NodeKind, 'initial'>>>
@@ -34,6 +35,10 @@ export interface EnvironmentOptions {
   /** The key folder and passphrase file for attach mode. */
   readonly cluster?: string | undefined
   readonly passphraseFile?: string | undefined
+  /** For attach mode: lets the script kill, stall and slow the nodes that have loaded `troupe/chaos`. */
+  readonly chaos?: boolean | undefined
+  /** The node operations that the scenario declares. */
+  readonly acts?: readonly Act[] | undefined
   /** For local mode: a PostgreSQL URL to use instead of embedded journals. */
   readonly store?: string | undefined
   /** Additional seed addresses. */
@@ -65,6 +70,8 @@ export interface Environment extends AsyncDisposable {
   start(name: string): Promise<void>
   freeze(name: string): Promise<void>
   thaw(name: string): Promise<void>
+  /** Resolves when the disruption has ended. Without this method, the stage uses `freeze` and `thaw`. */
+  disrupt?(name: string, disruption: Disruption): Promise<void>
   cut(names: readonly string[]): Promise<void>
   /** Cuts one link, in addition to earlier cuts. */
   cutLink(one: string, other: string): Promise<void>
@@ -80,18 +87,27 @@ export const unsupportedActs: Readonly<Record<Mode, Partial<Readonly<Record<Act,
     stop: 'the nodes are managed externally',
     freeze: 'the nodes are managed externally',
     cut: 'the nodes are managed externally',
+    stall: 'the nodes are managed externally',
+    slow: 'the nodes are managed externally',
   },
 }
 
+/** The operations that `--chaos` adds to attach mode. */
+const guestActs: ReadonlySet<Act> = new Set(['kill', 'stall', 'slow'])
+
 /** @throws {Fault} `act-impossible` if a mode cannot do one of these */
-export function checkActs(mode: Mode, acts: readonly Act[]): void {
-  const act = acts.find((one) => unsupportedActs[mode][one] !== undefined)
+export function checkActs(mode: Mode, acts: readonly Act[], allowsChaos: boolean = false): void {
+  const act = acts.find(
+    (one) => unsupportedActs[mode][one] !== undefined && !(allowsChaos && guestActs.has(one)),
+  )
   if (act === undefined) return
   throw new Fault(
     'act-impossible',
     `Cannot ${act} a node in the mode ${mode}: ${unsupportedActs[mode][act]}`,
     {
-      hint: 'Run it with --mode sim.',
+      hint: acts.every((one) => guestActs.has(one))
+        ? 'Run it with --mode sim. To disrupt real nodes that have loaded "troupe/chaos", add --chaos.'
+        : 'Run it with --mode sim.',
       details: { mode, act },
     },
   )

@@ -10,7 +10,7 @@ import type { SaidLine } from './stage.ts'
 
 export interface PlayOrder extends Pick<
   EnvironmentOptions,
-  'seed' | 'cluster' | 'store' | 'passphraseFile' | 'address' | 'signal'
+  'seed' | 'cluster' | 'store' | 'passphraseFile' | 'address' | 'chaos' | 'signal'
 > {
   readonly mode: Mode
   /** Overrides the node count; must be at least the scenario's own. */
@@ -54,7 +54,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
       hint: `Run it with --mode ${loaded.modes.join(' or ')}.`,
     })
   }
-  checkActs(mode, loaded.acts ?? [])
+  checkActs(mode, loaded.acts ?? [], options.chaos)
   const count = countOf(loaded, options.nodes)
   const { threads = 0, isDurable = loaded.app !== undefined, kinds = {}, load, config = {} } = loaded
   if (options.store !== undefined && mode !== 'local')
@@ -72,6 +72,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
     kinds,
     threads,
     isDurable,
+    acts: loaded.acts,
     serves: loaded.serves,
     load,
     config: { ...(test && { [test.app.name]: test.options.config ?? {} }), ...config },
@@ -80,6 +81,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   const stage = new Stage(environment, {
     mode,
     acts: loaded.acts ?? [],
+    allowsChaos: options.chaos === true,
     said: (line) => options.said?.(line),
   })
   const last = await environment.through(loaded.play(stage))

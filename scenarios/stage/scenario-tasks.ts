@@ -78,6 +78,7 @@ interface RunInput {
   readonly passphraseFile: string | undefined
   readonly address: readonly string[]
   readonly store: string | undefined
+  readonly chaos: boolean
   readonly quiet: boolean
 }
 
@@ -86,7 +87,7 @@ const run: Command = defineCommand<RunInput, Played>({
   summary: 'Run a scenario and check its result.',
   details:
     'The same script runs in a simulated cluster on virtual time, on local processes, or on an existing ' +
-    'cluster, whose nodes are left running. Each output line starts with the elapsed node time.',
+    'cluster, whose nodes are left running unless --chaos is given. Each output line starts with the elapsed node time.',
   risk: 'high',
   role: 'admin',
   parameters: {
@@ -100,6 +101,9 @@ const run: Command = defineCommand<RunInput, Played>({
     passphraseFile: option(file('file containing the key passphrase')),
     address: repeated(option(text('an additional seed node address'))),
     store: option(text('for local mode: a postgres:// URL, where a temporary schema is used')),
+    chaos: flag(
+      'for attach mode: let the script kill, stall and slow the nodes that have loaded "troupe/chaos"',
+    ),
     quiet: flag('print only the last line'),
   },
   examples: ['scenario run hello', 'scenario run bank --mode local', 'scenario run ./mine.ts --seed 7'],

@@ -99,13 +99,18 @@ export class SimEnvironment implements Environment {
   }
 
   freeze(name: string): Promise<void> {
-    this.#cluster.freeze(name)
+    if (this.#isRunning(name)) this.#cluster.freeze(name)
     return Promise.resolve()
   }
 
   thaw(name: string): Promise<void> {
-    this.#cluster.thaw(name)
+    if (this.#isRunning(name)) this.#cluster.thaw(name)
     return Promise.resolve()
+  }
+
+  /** A script may kill a node during a stall or a slowdown. */
+  #isRunning(name: string): boolean {
+    return this.#cluster.running.some((node) => node.name === name)
   }
 
   async cut(names: readonly string[]): Promise<void> {

@@ -1,6 +1,8 @@
 // The API of a scenario script: nodes, node operations and time, identical in every mode.
 import { Fault } from '../../runtime/fault.ts'
 import { checkActs, checkKnown } from './environment.ts'
+import { applyPauses, checkDisruption } from '../chaos/attach/pauses.ts'
+import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Act, Mode, Environment, ServiceAddress } from './environment.ts'
 import type { Node } from '../../node/node.ts'
 
@@ -22,16 +24,23 @@ export class Stage {
   readonly lines: SaidLine[] = []
   readonly #environment: Environment
   readonly #acts: readonly Act[]
+  readonly #allowsChaos: boolean
   readonly #onLine: (line: SaidLine) => void
   readonly #startMs: number
 
   constructor(
     environment: Environment,
-    { mode, acts, said }: { mode: Mode; acts: readonly Act[]; said: (line: SaidLine) => void },
+    {
+      mode,
+      acts,
+      allowsChaos = false,
+      said,
+    }: { mode: Mode; acts: readonly Act[]; allowsChaos?: boolean; said: (line: SaidLine) => void },
   ) {
     this.mode = mode
     this.#environment = environment
     this.#acts = acts
+    this.#allowsChaos = allowsChaos
     this.#onLine = said
     this.#startMs = environment.clock.now()
   }
@@ -123,9 +132,9 @@ export class Stage {
     this.say(`${name} has stopped`)
   }
 
-  /** Restarts a node and waits until it is up. */
+  /** Restarts a node and waits until it is up. In attach mode, it waits for the node's host to restart it. */
   async start(name: string): Promise<void> {
-    checkActs(this.mode, ['stop'])
+    checkActs(this.mode, ['kill'], this.#allowsChaos)
     checkKnown(name, this.nodes)
     await this.#environment.start(name)
     this.say(`${name} is up again`)
@@ -163,6 +172,16 @@ export class Stage {
     this.say(`${name} has resumed`)
   }
 
+  /** Pauses a node for up to a minute, and resolves when it runs again. @throws {Fault} `argument-invalid` */
+  stall(name: string, lastsMs: number): Promise<void> {
+    return this.#disrupt(name, { kind: 'stall', lastsMs })
+  }
+
+  /** Lets a node run only a tenth of the time for up to a minute, and resolves afterwards. @throws {Fault} `argument-invalid` */
+  slow(name: string, lastsMs: number): Promise<void> {
+    return this.#disrupt(name, { kind: 'slow', lastsMs })
+  }
+
   /** Partitions nodes from all others, including the script's node. */
   async cut(...names: readonly string[]): Promise<void> {
     await this.#do('cut', names, () => this.#environment.cut(names))
@@ -181,8 +200,27 @@ export class Stage {
     this.say('the partition is healed')
   }
 
+  async #disrupt(name: string, disruption: Disruption): Promise<void> {
+    const { kind, lastsMs } = disruption
+    const environment = this.#environment
+    checkDisruption(disruption)
+    await this.#do(kind, [name], async () => {
+      if (environment.disrupt !== undefined) return await environment.disrupt(name, disruption)
+      await applyPauses(disruption, {
+        nowMs: () => this.nowMs,
+        run: (ms) => this.wait(ms),
+        pause: async (ms) => {
+          await environment.freeze(name)
+          await this.wait(ms)
+          await environment.thaw(name)
+        },
+      })
+    })
+    this.say(`${name} was ${kind === 'stall' ? 'stalled' : 'slowed'} for ${lastsMs} ms`)
+  }
+
   async #do(act: Act, names: readonly string[], run: () => Promise<void>): Promise<void> {
-    checkActs(this.mode, [act])
+    checkActs(this.mode, [act], this.#allowsChaos)
     for (const name of names) checkKnown(name, this.nodes)
     if (!this.#acts.includes(act)) throw undeclared(act)
     await run()

@@ -15,3 +15,7 @@ test('a seed gives the same run again, to the millisecond', async () => {
   const [one, again] = [await playScenario('bank', { seed: 5 }), await playScenario('bank', { seed: 5 })]
   expect(again).toEqual(one)
 })
+
+test('a simulated stall and slowdown delay a node, and end by themselves', async () => {
+  expect(await expectKept('./test/scenarios/stage/disruptions.ts')).toMatchObject({ mode: 'sim' })
+})

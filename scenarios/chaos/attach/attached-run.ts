@@ -4,7 +4,7 @@ import { queryNodes } from '../../../node/commands/api/node-query.ts'
 import { AppFailures } from './app-failures.ts'
 import { broken, kept } from '../../testing/checkers/verdict.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { guest } from './guest.ts'
+import { guest, hasOptedIn, optInHint } from './guest.ts'
 import { inOrder } from '../../testing/history/run-log.ts'
 import { judgeRun } from '../../testing/judge-run.ts'
 import { machineMs } from '../members/machine-clock.ts'
@@ -101,7 +101,7 @@ class AttachedRun {
     const { cluster } = this.#options.node
     const members = [...(cluster?.facts.members() ?? [])]
     return members
-      .filter(({ number, hosts }) => number !== cluster?.member && hosts.includes('chaos-guest@1'))
+      .filter((member) => member.number !== cluster?.member && hasOptedIn(member))
       .map(({ name }) => name)
   }
 
@@ -204,6 +204,6 @@ class AttachedRun {
 
 function refused(): Fault {
   return new Fault('chaos-refused', 'Cannot inject faults: no node of the cluster has opted in', {
-    hint: 'Load "troupe/chaos" on the target nodes: troupe --load FILE, or startNode({ load }).',
+    hint: optInHint,
   })
 }

@@ -49,6 +49,8 @@ test('prints a timeline, only the result, or JSON', async () => {
 test.each([
   ['run helo', 2, 'scenario-unknown', 'Did you mean "hello"?'],
   ['run partition --mode local', 1, 'act-impossible', 'Run it with --mode sim.'],
+  ['run drill --mode attach', 1, 'act-impossible', 'add --chaos'],
+  ['run partition --mode attach --chaos', 1, 'act-impossible', 'Run it with --mode sim.'],
   ['run hello --mode attach', 1, 'cluster-missing', 'troupe cluster join'],
   ['run loss --nodes 1', 1, 'argument-invalid', 'Give 3 or more'],
   ['run hello --mode real', 2, 'argument-invalid', 'sim'],
@@ -82,6 +84,8 @@ test('runs a user file and reports wrong results, timeouts and undeclared operat
     expect(stuck.err).toMatch(/^scenario-stuck: Cannot continue: spring did not happen within 30000 ms/)
     const hidden = await played('hidden.ts', script('', `await stage.kill('n1'); return ''`))
     expect(hidden.err).toMatch(/^node-unknown: /)
+    const endless = await played('endless.ts', script('', `await stage.slow('n1', Infinity); return ''`))
+    expect(endless.err).toMatch(/^argument-invalid: Cannot slow a node for Infinity ms/)
     const none = await played('none.ts', 'export const nothing = 1')
     expect(none.err).toMatch(/^scenario-invalid: /)
   } finally {
