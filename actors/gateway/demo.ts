@@ -21,7 +21,7 @@ export async function config({ signal }: Pick<DemoContext, 'signal'>): Promise<o
 }
 
 export async function seed({ call, every }: DemoContext): Promise<void> {
-  await call('gateway key update', { name: 'internal', budget: 5, period: 'day' })
+  // The internal key has no budget, because a budget refuses the visitor's own model, whose price is unknown.
   const send = () =>
     call('gateway chat', {
       model: 'echo',
