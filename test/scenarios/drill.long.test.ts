@@ -10,7 +10,7 @@ import { expect, test } from 'vitest'
 import { Namespaces } from '../../scenarios/chaos/hosts/namespaces.ts'
 import { webFolder } from '../../node/inspector/web-build.ts'
 import { hasChromium, openInspector } from '../support/browser.ts'
-import { freePort } from '../support/programs.ts'
+import { freePort, sourceNodeOptions } from '../support/programs.ts'
 import { adminToken, troupeArgs } from '../support/serve.ts'
 import { requireNamespaces } from './chaos/in-namespaces.ts'
 
@@ -41,7 +41,11 @@ async function startHosts(net: Namespaces, port: number) {
   writeFileSync(at('pass'), 'a passphrase for this test\n', { mode: 0o600 })
   writeFileSync(at('app.mjs'), appSource)
   const troupe = (host: number, ...words: string[]) => {
-    const variables = { TROUPE_ADMIN_TOKEN: adminToken, TMPDIR: net.record.folder }
+    const variables = {
+      TROUPE_ADMIN_TOKEN: adminToken,
+      TMPDIR: net.record.folder,
+      NODE_OPTIONS: sourceNodeOptions,
+    }
     const child = net.run(host, [...troupeArgs, ...words, `--passphrase-file=${at('pass')}`], variables)
     const run = { child, stdout: '', output: '', ended: once(child, 'close') }
     child.stdout.on('data', (text) => (run.stdout += text))
