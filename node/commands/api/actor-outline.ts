@@ -85,7 +85,7 @@ function treesOf(newest: readonly Cell[], limit: number): Cell[] {
   const trees = roots.map((root) => {
     const descendants = [...descendantsOf(root).take(Math.min(room, descendantsMax))]
     room -= descendants.length
-    return [root, ...descendants]
+    return [root].concat(descendants)
   })
   return trees.toReversed().flat()
 }
