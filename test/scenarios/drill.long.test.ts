@@ -128,6 +128,7 @@ test.skipIf(!hasChromium)(
 
     const whole = drill()
     context.onTestFailed(() => console.log(whole.output))
+    await expect.poll(() => whole.output, patient).toContain('runs on n2')
     await see(/Actors on n2/, 'plant')
     await see(/Actors on n3/, 'plant from n2')
     await see(/Actors on n3/, 'inlet')
