@@ -76,6 +76,10 @@ export class MixedCluster {
     if (node.child?.kill(signal)) await once(node.child, 'exit')
   }
 
+  folderOf(name: string): string {
+    return join(this.#folder, name)
+  }
+
   url(name: string): string {
     return `http://127.0.0.1:${this.#nodes.get(name)!.http}`
   }

@@ -5,12 +5,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { MixedCluster } from '../../../compatibility/mixed-cluster.ts'
 import { postgresBin, startPostgres } from '../../../support/postgres.ts'
+import { storeInFolder, storeInPostgres } from '../../../support/stored-entities.ts'
 import { TicketModel } from './ticket-model.ts'
 import { fieldsOf } from './tickets-app.ts'
 
 const entitiesDefault = 50_000
 const entities = Number(process.env['TEST_ENTITIES'] ?? entitiesDefault)
 const timeoutMs = 600_000 + 5 * entities
+/** A build is slower beside queries, so a larger one gets about as many lookups, with longer pauses. */
+const lookupPauseMs = (100 * entities) / entitiesDefault
 const filledAtOnce = 500
 
 function clientOf(connection) {
@@ -51,16 +54,26 @@ test.for(['lone', 'postgres', 'embedded'])(
     cluster.isLone = mode === 'lone'
     const names = mode === 'embedded' ? ['a', 'b', 'c'] : ['a']
     const size = mode === 'embedded' ? Math.max(entities / 10, Math.min(entities, entitiesDefault)) : entities
+    const startMs = performance.now()
+    const report = (step) =>
+      console.log(`${mode}, ${Math.round((performance.now() - startMs) / 1_000)} s: ${step}`)
+    const tickets = { count: size, entityAt: (id) => ({ path: `ticket/t${id}`, state: { id, n: 1 } }) }
+    if (server !== undefined) await storeInPostgres(server.url, tickets)
+    if (mode === 'lone') await storeInFolder(cluster.folderOf('a'), 'a', tickets)
     vi.stubEnv('TICKETS_RELEASE', 'first')
     for (const name of names) await cluster.start(name, 'current')
     using connection = cluster.connect('a')
     const [model, client] = [new TicketModel(1), clientOf(connection)]
+    if (mode !== 'embedded') model.created(size)
     while (model.sent.length < size) {
       await connection.call('ticket fill', {
         ids: Array.from({ length: filledAtOnce }, (_, index) => model.sent.length + index),
       })
       model.created(filledAtOnce)
     }
+    report(`${size} entities are stored`)
+    await vi.waitFor(() => client.query({ limit: 0, timeoutMs: 0 }), { timeout: timeoutMs, interval: 1_000 })
+    report('the first index is built')
     // These totals read up to every entity.
     const checkTotals = () => model.check(client, { timeoutMs: 60_000 })
     const isBuilding = async (name) =>
@@ -70,6 +83,7 @@ test.for(['lone', 'postgres', 'embedded'])(
       vi.stubEnv('TICKETS_RELEASE', release)
       await cluster.start(name, 'current')
       await checkLookups(model, client)
+      report(`${name} runs the release "${release}"`)
     }
     await checkTotals()
 
@@ -82,7 +96,8 @@ test.for(['lone', 'postgres', 'embedded'])(
 
     for (const name of names) {
       await restart(name, 'added')
-      while (await isBuilding(name)) await checkLookups(model, client).then(() => sleep(100))
+      while (await isBuilding(name)) await checkLookups(model, client).then(() => sleep(lookupPauseMs))
+      report(`${name} has built the new index`)
     }
     await checkTotals()
     expect(
