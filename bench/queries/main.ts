@@ -9,6 +9,7 @@ import { defineActor, defineEntity, startNode } from '../../index.ts'
 import { isQueried } from '../../node/queries/index-table.ts'
 import { heapBytes } from '../heap.ts'
 import { median } from '../quantile.ts'
+import { besideBuild } from './beside-build.ts'
 import type { Node } from '../../index.ts'
 import type { Report, Workloads } from '../standalone.ts'
 
@@ -41,6 +42,8 @@ const patiently = { timeoutMs: 3_600_000 }
 export const workloads: Workloads = {
   query: (report) => inFolder((journal) => query(journal, report)),
   page: (report) => inFolder((journal) => page(journal, report)),
+  build: (report) => besideBuild('lone', report),
+  'build-postgres': (report) => besideBuild('postgres', report),
   async write(report) {
     const rates: Record<'plain' | 'indexed', number[]> = { plain: [], indexed: [] }
     for (let run = 0; run < 3; run++)

@@ -19,6 +19,7 @@ import type { Found } from './find-matches.ts'
 import type { EntityWrite } from './freshness/change-follower.ts'
 import type { DirtyRow, IndexRow, IndexTable } from './index-table.ts'
 import type { ComputedFields, IndexStore } from './stored-states.ts'
+import type { BuildPace } from './versions/build-pace.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
 /** A bug in `index` may fail every entity. */
@@ -30,6 +31,7 @@ const comparedRowsMost = 200
 export interface EntityIndexDeps extends IndexStore {
   readonly clock: Clock
   readonly random: Random
+  readonly pace: BuildPace
   warn(message: string): void
   /** Whether a release before 0.6.0 may be writing the same tables. */
   mayHaveOldWriters(): boolean
@@ -45,6 +47,8 @@ export interface TableSource {
   open(): Promise<IndexTable>
   /** A table whose rows a build copies as outdated ones. */
   seed(): IndexTable | undefined
+  /** The table that answers queries until the build has finished. */
+  predecessor(): IndexTable | undefined
 }
 
 /** The entities that a table does not reflect yet. */
@@ -163,14 +167,17 @@ export class EntityIndex {
       if (this.#isClean) return true
       const batch = await this.#build?.take()
       if (batch !== undefined) {
-        await this.#replayAll(table, batch, position, { areNeighbours: true, replacesItems: true })
+        await this.#build?.inSteps(batch, (rows) =>
+          this.#replayAll(table, rows, position, { areNeighbours: true, replacesItems: true }),
+        )
         return false
       }
       const dirty = await table.dirty(shards, position, replayedAtOnce)
       await this.#replayAll(table, dirty, position)
       if (dirty.length === replayedAtOnce) return false
       this.#isClean = !this.#deps.database.isShared && (await table.isClean())
-      if (this.#isClean || shards.length === shardCount) await this.#build?.finish(this.#deps.clock.wall())
+      if (this.#isClean || shards.length === shardCount)
+        await this.#build?.finish(this.#deps.clock.wall(), this.#source.predecessor())
       return true
     })
   }

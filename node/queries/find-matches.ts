@@ -20,7 +20,7 @@ export interface Found {
   readonly tallies?: readonly Tally[] | undefined
   /** The entities behind the total and the tallies, besides those of the rows. Undefined if they are not known. */
   readonly counted?: readonly string[] | undefined
-  /** A row's items were being replaced, so the result must not be cached. */
+  /** A row's items were being replaced, or it lacks an added field, so the result must not be cached. */
   readonly isProvisional?: boolean
 }
 

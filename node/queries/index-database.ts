@@ -92,6 +92,8 @@ export interface IndexDatabase {
   changedTypes?(from: number, to: number): Promise<ReadonlySet<string>>
   /** On a shared store: starts at the journal's tip. */
   openTail?(journal: Pick<Journal, 'tip' | 'refreshTip'>): RecordTail
+  /** In SQLite: empties the write-ahead log now, because doing so when it is full blocks other statements for longer. */
+  checkpoint?(): Promise<void>
   /** Removes overwritten values from the files. */
   scrub(): Promise<void>
   close(): Promise<void>

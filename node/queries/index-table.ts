@@ -312,6 +312,13 @@ export class IndexTable implements TableLayout {
     )
   }
 
+  /** Whether an entity has failed in this table and not in the other. */
+  async lacksRowOf(other: IndexTable): Promise<boolean> {
+    const sql = `select 1 from ${this.table} t where ${inShards(allShards)} and dirty < 0
+      and (select o.dirty from ${other.table} o where o.id = t.id) >= 0 limit 1`
+    return (await this.#database.all(sql)).length > 0
+  }
+
   async isClean(): Promise<boolean> {
     return (await this.#database.all(`select 1 from ${this.table} where dirty <> 0 limit 1`)).length === 0
   }

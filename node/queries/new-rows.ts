@@ -1,4 +1,4 @@
-// Adds a new entity to a cached page, count or group. It has no previous values, so nothing has to be subtracted.
+// Computes a page, a count or groups in memory: from all matches, or from a cached result and a new entity.
 import { toHex } from '../../runtime/bytes/text-encodings.ts'
 import { meetsConditions, ownValue, placeOf } from './plan-matcher.ts'
 import { comparePlaces, isAggregate, isOnPage } from './query-plan.ts'
@@ -36,12 +36,29 @@ export function withNewRow<Result extends Found>(found: Result, plan: QueryPlan,
   }
 }
 
-function withTalliesOf(fields: IndexFields, { groupBy, sum }: QueryPlan, before: readonly Tally[]): Tally[] {
+/** What the plan finds if exactly these rows meet its conditions. */
+export function foundAmong(matches: readonly NewRow[], plan: QueryPlan): Found {
+  const page = (plan.limit === 0 ? [] : matches)
+    .map((row) => Object.assign(placeOf(plan, row), { data: row.data }))
+    .filter((row) => isOnPage(plan, row))
+  return {
+    rows: page.toSorted((a, b) => comparePlaces(plan, a, b)).slice(0, plan.limit + 1),
+    total: plan.count ? matches.length : 0,
+    tallies: isAggregate(plan) ? matches.flatMap(({ fields }) => talliesOf(fields, plan)) : undefined,
+    counted: plan.count || isAggregate(plan) ? matches.map(({ id }) => id) : [],
+  }
+}
+
+function talliesOf(fields: IndexFields, { groupBy, sum }: QueryPlan): Required<Tally>[] {
   const summand = sum === undefined ? missingKey : sortKey(ownValue(fields, sum))
   const value = groupBy === undefined ? undefined : ownValue(fields, groupBy)
   const groups = typeOfKey(sortKey(value)) === 'list' ? itemKeys(value) : [sortKey(value)]
+  return [...new Map(groups.map((group) => [toHex(group), { group, summand, count: 1 }])).values()]
+}
+
+function withTalliesOf(fields: IndexFields, plan: QueryPlan, before: readonly Tally[]): Tally[] {
   const tallies = [...before]
-  for (const group of new Map(groups.map((key) => [toHex(key), key])).values()) {
+  for (const { group, summand } of talliesOf(fields, plan)) {
     const index = tallies.findIndex(
       (tally) =>
         Buffer.compare(tally.group ?? missingKey, group) === 0 &&

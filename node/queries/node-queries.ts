@@ -22,6 +22,7 @@ import { StoreFollower } from './freshness/store-follower.ts'
 import { OwnerQueries } from './owner-queries.ts'
 import { resultKey } from './result-cache.ts'
 import { SharedReads } from './shared-reads.ts'
+import { BuildPace } from './versions/build-pace.ts'
 import type { ChangeFollower } from './freshness/change-follower.ts'
 import type { ClusterResult } from './freshness/cluster-cache.ts'
 import type { RecordDecoder } from './freshness/record-writes.ts'
@@ -89,6 +90,7 @@ export class NodeQueries {
       database,
       durability,
       clock,
+      pace: new BuildPace(clock),
       random: random.fork('indexes'),
       ownShards: (type) => allShards.filter((shard) => servesShard(deps.cluster(), type, shard)),
       buildsOnline: () => behaviourOf(host).buildsIndexesOnline,
@@ -200,7 +202,9 @@ export class NodeQueries {
     if (!isChecked || !isRepeatable || !this.follower().covers(type, plan))
       return await this.#readCluster(type, plan, isChecked)
     const exact = { ...plan, staleMs: 0, listsCounted: plan.paths === undefined }
-    const result = await cache.results.through(key, plan, () => this.#readCluster(type, exact, isChecked))
+    const result = await cache.results.through(key, plan, () =>
+      this.#isShared ? this.#readThroughRows(type, exact) : this.#readCluster(type, exact, true),
+    )
     // The sooner a check follows a large count, the likelier it is that new entities can be added to the count.
     if (
       result.counted === undefined &&
@@ -209,6 +213,16 @@ export class NodeQueries {
     )
       await this.follower().check(type, {})
     return result
+  }
+
+  /** Call after a check. */
+  async #readThroughRows(type: string, plan: QueryPlan): Promise<ClusterResult> {
+    const { clock } = this.#deps.host
+    const untilMs = clock.now() + plan.timeoutMs
+    const part = await this.#cacheOf(type).rows.find(plan)
+    if (part !== undefined)
+      return { rows: part.rows, tallies: part.tallies, counted: part.counted, parts: [part] }
+    return await this.#readCluster(type, { ...plan, timeoutMs: Math.max(0, untilMs - clock.now()) }, true)
   }
 
   async #readCluster(type: string, plan: QueryPlan, isChecked: boolean): Promise<ClusterResult> {
@@ -226,6 +240,10 @@ export class NodeQueries {
       definition,
       follower: this.follower(),
       codec: this.#codec,
+      readTable: async (plan) => {
+        const { parts, isProvisional } = await this.#readCluster(type, plan, true)
+        return isProvisional === true ? undefined : parts[0]
+      },
       readRows: async (paths) => {
         const { rows, isComplete } = await this.query(type, { timeoutMs: lookupMs }, { paths })
         return isComplete

@@ -102,7 +102,8 @@ export class MatcherSet<Entry extends { readonly matcher: PlanMatcher }> {
   }
 }
 
-function labelOf(field: string, key: Uint8Array): string {
+/** Differs from every path, because a path has no space. */
+export function labelOf(field: string, key: Uint8Array): string {
   return `${toHex(key)} ${field}`
 }
 

@@ -104,6 +104,10 @@ export class SqliteDatabase implements IndexDatabase {
     }
   }
 
+  async checkpoint(): Promise<void> {
+    await this.all('pragma wal_checkpoint(passive)')
+  }
+
   async scrub(): Promise<void> {
     if (!this.#exists) return
     // A running scan keeps the old pages in the log.

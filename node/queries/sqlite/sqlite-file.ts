@@ -147,6 +147,7 @@ export class SqliteFile {
     this.#written += rows
     if (this.#written < this.#analyzeAt) return
     this.#analyzeAt = this.#written * 2
-    database.exec('pragma optimize = 0x10002')
+    // The bit 0x10 samples each SQL index. Reading all of it would block queries for a time that grows with the table.
+    database.exec('pragma optimize = 0x10012')
   }
 }

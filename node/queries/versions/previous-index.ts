@@ -8,8 +8,8 @@ import { checkPageBytes, IndexReader } from '../index-reader.ts'
 import { IndexTable } from '../index-table.ts'
 import { meetsConditions, placeOf } from '../plan-matcher.ts'
 import { comparePlaces, hasWords, isOnPage, usedFields } from '../query-plan.ts'
-import { encodeFields } from '../row-data.ts'
-import { computeFields, indexingProblem } from '../stored-states.ts'
+import { decodeFields, encodeFields, withoutFields } from '../row-data.ts'
+import { computeFields } from '../stored-states.ts'
 import { searchField } from '../../../runtime/durable/state/index-fields.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { EntityIndexDeps } from '../entity-index.ts'
@@ -61,8 +61,13 @@ export class PreviousIndex {
       omitted: added,
       open: () => this.#openTable(),
       seed: () => undefined,
+      predecessor: () => undefined,
     }
     this.reader = new IndexReader(new EntityIndex(definition, deps, source), deps)
+  }
+
+  get table(): IndexTable {
+    return this.#previous.table
   }
 
   canAnswer(plan: QueryPlan): boolean {
@@ -75,43 +80,23 @@ export class PreviousIndex {
     const { added, removed } = this.#previous
     if (plan.limit === 0 || [...added, ...removed].every((field) => field === searchField))
       return await this.reader.read(plan, shards, isChecked)
-    let problems: string[] = []
     for (const spare of spareRows) {
       const wider = { ...plan, text: undefined, limit: plan.limit + spare }
       const matches = await this.reader.read(wider, shards, isChecked)
       const end = matches.rows[wider.limit]
       const current = await this.#currentRows(plan, matches.rows)
-      problems = current.problems
       // Beyond the last row that was read, other entities may come first.
       const rows = current.rows.filter((row) => end === undefined || comparePlaces(plan, row, end) <= 0)
       if (end !== undefined && rows.length <= plan.limit) continue
       checkPageBytes(this.reader.index.definition.name, plan, rows)
-      const [problem] = problems
-      const failures =
-        problem === undefined
-          ? null
-          : {
-              waiting: problems.length,
-              failed: problems.length,
-              problem,
-              isListing: false,
-              isUnusable: rows.length === 0,
-            }
       return {
         ...matches,
         rows: rows.slice(0, plan.limit + 1),
         counted: matches.counted?.concat(matches.rows.map(({ id }) => id)),
-        backlog: matches.backlog ?? failures,
+        isProvisional: matches.isProvisional === true || current.lacksFields,
       }
     }
-    const { length: failed } = problems
-    const backlog = {
-      waiting: failed,
-      failed,
-      problem: problems[0] ?? null,
-      isListing: failed === 0,
-      isUnusable: failed > 0,
-    }
+    const backlog = { waiting: 0, failed: 0, problem: null, isListing: true }
     return { rows: [], total: 0, fields: this.#comparable, backlog }
   }
 
@@ -119,29 +104,32 @@ export class PreviousIndex {
   async #currentRows(
     plan: QueryPlan,
     found: readonly FoundRow[],
-  ): Promise<{ rows: FoundRow[]; problems: string[] }> {
-    const rows: FoundRow[] = []
-    const problems: string[] = []
-    for (const entity of await computeFields(
+  ): Promise<{ rows: FoundRow[]; lacksFields: boolean }> {
+    const { codec } = this.#deps.durability
+    const entities = await computeFields(
       this.#deps,
       this.reader.index.definition,
       found.map(({ id }) => id),
-    )) {
+    )
+    const rows: FoundRow[] = []
+    let lacksFields = false
+    for (const [index, stored] of found.entries()) {
+      const [{ id }, entity] = [stored, entities[index]]
       try {
-        if ('error' in entity) throw entity.error
-        const { id, fields } = entity
-        if (fields === null || !meetsConditions(plan, fields)) continue
-        rows.push({
-          ...placeOf(plan, { id, fields }),
-          data: encodeFields(this.#deps.durability.codec, id, fields),
-        })
-      } catch (error) {
-        problems.push(indexingProblem(entity.id, error))
+        if (entity === undefined || 'error' in entity) throw entity?.error
+        const { fields } = entity
+        if (fields !== null && meetsConditions(plan, fields))
+          rows.push({ ...placeOf(plan, { id, fields }), data: encodeFields(codec, id, fields) })
+      } catch {
+        // The stored row is still what the previous release would return. The build reports the error.
+        const kept = withoutFields(decodeFields(codec, stored.data), this.#previous.removed) ?? {}
+        rows.push({ ...stored, data: encodeFields(codec, id, kept) })
+        lacksFields = true
       }
     }
     return {
       rows: rows.filter((row) => isOnPage(plan, row)).toSorted((a, b) => comparePlaces(plan, a, b)),
-      problems,
+      lacksFields,
     }
   }
 

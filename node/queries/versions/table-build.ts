@@ -5,23 +5,30 @@ import { notesOf, saveNote } from '../index-catalog.ts'
 import { keyOf, replayedAtOnce } from '../stored-states.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { IndexStore } from '../stored-states.ts'
+import type { BuildPace } from './build-pace.ts'
 import type { DirtyRow, IndexTable } from '../index-table.ts'
 
-const listedAtOnce = 2_000
+const listedAtOnce = { alone: 2_000, besideQueries: 200 }
+/** A few milliseconds of work for the threads that queries need. PostgreSQL does its part in another process. */
+const computedBesideQueries = { local: 16, shared: 64 }
 /** A smaller table has good plans without statistics. */
 const analyzedRowsLeast = 2_000
 
 /** In `finishing`, the search for dirty rows takes the last batch, and any batch that a crashed node had taken. */
 export type BuildPhase = 'listing' | 'computing' | 'finishing' | 'built'
 
+interface TableBuildDeps extends IndexStore {
+  readonly pace: BuildPace
+}
+
 export class TableBuild {
-  readonly #deps: IndexStore
+  readonly #deps: TableBuildDeps
   readonly #definition: ActorDefinition
   readonly #table: IndexTable
   #phase: BuildPhase = 'listing'
   #takenRows = 0
 
-  constructor(deps: IndexStore, definition: ActorDefinition, table: IndexTable) {
+  constructor(deps: TableBuildDeps, definition: ActorDefinition, table: IndexTable) {
     this.#deps = deps
     this.#definition = definition
     this.#table = table
@@ -48,14 +55,17 @@ export class TableBuild {
     const [table, definition] = [this.#table, this.#definition]
     const { listed } = await table.progress()
     if (listed !== null) {
-      const heads = await this.#deps.durability.journal.heads(listed, listedAtOnce + 1)
+      const { pace } = this.#deps
+      const count = listedAtOnce[pace.hasQueries ? 'besideQueries' : 'alone']
+      await pace.turn()
+      const heads = await this.#deps.durability.journal.heads(listed, count + 1)
       const own = heads.filter(({ id }) => id.startsWith(`${definition.name}/`))
       const lastId = own.at(-1)?.id ?? listed
       if (seed !== undefined) await table.seedFrom(seed, listed, lastId)
       await table.mark(
         own.filter(({ id }) => keyOf(definition, id) !== undefined).map(({ id, seq }) => [id, seq, 1]),
       )
-      const hasMore = own.length > listedAtOnce
+      const hasMore = own.length > count
       if (!hasMore) await saveNote(this.#deps.database, table.name, 'builtTo', '')
       await table.saveListed(listed, hasMore ? lastId : null)
       if (hasMore) return false
@@ -79,9 +89,28 @@ export class TableBuild {
     return undefined
   }
 
-  /** Call when no row of any shard is due. */
-  async finish(nowMs: number): Promise<void> {
+  /** Works through a batch so that no query waits for all of it. */
+  async inSteps(
+    batch: readonly DirtyRow[],
+    compute: (rows: readonly DirtyRow[]) => Promise<void>,
+  ): Promise<void> {
+    const { pace, database } = this.#deps
+    if (!pace.hasQueries) return await compute(batch)
+    const count = computedBesideQueries[database.isShared ? 'shared' : 'local']
+    for (let from = 0; from < batch.length; from += count) {
+      await pace.turn()
+      await compute(batch.slice(from, from + count))
+    }
+    await database.checkpoint?.()
+  }
+
+  /**
+   * Call when no row of any shard is due.
+   * @param predecessor keeps answering as long as it has an entity for which this release's code fails
+   */
+  async finish(nowMs: number, predecessor: IndexTable | undefined): Promise<void> {
     if (this.#phase !== 'finishing') return
+    if (predecessor !== undefined && (await this.#table.lacksRowOf(predecessor))) return
     await saveNote(this.#deps.database, this.#table.name, 'builtMs', nowMs)
     this.#phase = 'built'
   }

@@ -53,6 +53,7 @@ export class TypeIndex implements WriteListener {
       omitted: [],
       open: () => this.#open(),
       seed: () => (this.previous === undefined ? this.#other : undefined),
+      predecessor: () => this.previous?.table,
     })
     this.own = new IndexReader(index, deps)
     this.repair = new ItemRepair(index, deps)
@@ -87,7 +88,11 @@ export class TypeIndex implements WriteListener {
     if (!this.own.index.isBuilt) await this.serving().catch(() => undefined)
     const { previous, own } = this
     const reader = previous?.canAnswer(plan) === true ? previous : own
-    return Object.assign(await reader.read(plan, shards, isChecked), { release: this.#release })
+    const read = (): Promise<Matches> => reader.read(plan, shards, isChecked)
+    const waitsForBuild = reader === own && !own.index.isBuilt
+    return Object.assign(await (waitsForBuild ? read() : this.#deps.pace.prefer(read)), {
+      release: this.#release,
+    })
   }
 
   written(write: EntityWrite): void {
@@ -100,10 +105,10 @@ export class TypeIndex implements WriteListener {
     this.#previous?.reader.unstored.reset()
   }
 
-  /** Does one step of the work that no query waits for. Call once the table is built. @returns whether none is left for now */
+  /** Does one step of the work that no query waits for. Call once the table has caught up. @returns whether none is left for now */
   async upkeep(): Promise<boolean> {
     const { database, clock } = this.#deps
-    this.#previous = undefined
+    if (this.own.index.isBuilt) this.#previous = undefined
     if (this.repair.isDue) await this.repair.advance()
     if (this.repair.isDue) return false
     if (clock.now() < this.#upkeepDueMs) return true

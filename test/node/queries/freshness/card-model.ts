@@ -31,6 +31,7 @@ export class CardModel {
       { where: { rank: { gte: this.#pick([1, 2, 3]) } } },
       { where: { tags: { contains: this.#pick(tags) } } },
       { keys: this.#some(keys) },
+      { where: { rank: { in: [1, ...this.#some([0, 1, 2, 3, 4])] } } },
     ]
     const shapes = [
       { orderBy: 'rank', limit: 2 },
@@ -91,6 +92,7 @@ export class CardModel {
     }))
       .filter(({ key, fields }) => wanted?.includes(key) !== false && fields.rank >= (where.rank?.gte ?? 0))
       .filter(({ fields }) => where.tags === undefined || fields.tags.includes(where.tags.contains))
+      .filter(({ fields }) => where.rank?.in?.includes(fields.rank) !== false)
       .toSorted((a, b) => (orderBy ? a.fields.rank - b.fields.rank : 0) || (a.key < b.key ? -1 : 1))
     if (sum) return { sum: rows.reduce((total, { fields }) => total + fields.rank, 0) }
     if (!groupBy)

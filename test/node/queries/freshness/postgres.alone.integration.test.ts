@@ -94,6 +94,21 @@ describe.skipIf(postgresBin() === undefined)('queries on PostgreSQL', () => {
     expect(ofQueries).toHaveLength(1)
   })
 
+  test('other combinations of cached keys and values read no table, also after a write', async () => {
+    const [node] = await start(1)
+    const [client, model] = [clientOf(node), new CardModel('card', 1)]
+    const compare = async (keys, ranks) => {
+      for (const query of [{ keys }, { where: { rank: { in: ranks } }, sum: 'rank' }])
+        expect(await client.query('card', query)).toMatchObject(model.resultOf(query))
+    }
+    await model.set(client, 'a', stateOf(1))
+    await compare(['a', 'b', 'c'], [1, 2, 3])
+    const statements = vi.spyOn(Database.prototype, 'query')
+    for (const key of ['a', 'b']) await model.set(client, key, stateOf(2))
+    await compare(['b', 'a'], [1, 2])
+    expect(statements.mock.calls.filter(([sql]) => sql.includes('t.data'))).toEqual([])
+  })
+
   test('doctor compares the connections of the nodes and a rollout with the limit', async () => {
     const [node] = await start(1)
     expect(await connectionFindings(node, 2)).toMatchObject([{ level: 'ok' }])

@@ -12,7 +12,7 @@ import { checkRelease } from '../../../../node/release/check-release.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { holdBuilds } from './hold-build.ts'
 import { clientOf, TicketModel } from './ticket-model.ts'
-import { appOf, fieldsOf, releases } from './tickets-app.ts'
+import { appOf, fieldsOf, keptFieldsOf, releases, throwing } from './tickets-app.ts'
 
 const byScore = { where: { score: { gte: 0 } }, count: true, limit: 0 }
 const incomplete = { code: 'index-incomplete' }
@@ -68,6 +68,25 @@ test.each([
     await model.check(await release(first))
   },
 )
+
+test('an added field that throws for one entity fails only the queries that compare it', async () => {
+  const { model, release } = await filled()
+  for (let start = 0; start < 2; start++) {
+    const client = { ...(await release(throwing)), index: keptFieldsOf }
+    await expect(client.query({ ...byScore, allowIncomplete: false })).rejects.toThrow(
+      '"ticket/t20" cannot be indexed: no score',
+    )
+    await model.race([client], 3)
+    await model.check(client)
+    expect(await client.query({ keys: ['t20'] })).toMatchObject({
+      rows: [{ fields: fieldsOf({ id: 20, n: 1 }) }],
+      isComplete: true,
+    })
+  }
+  const fixed = await release(releases.added)
+  expect(await fixed.query(byScore)).toMatchObject({ total: model.sent.length, isComplete: true })
+  await model.check(fixed)
+})
 
 test('a rollback does not use the values of a field that was removed meanwhile', async () => {
   const { model, release } = await filled(releases.added)

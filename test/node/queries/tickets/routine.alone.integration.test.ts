@@ -12,7 +12,7 @@ import { secret } from '../../postgres/servers.ts'
 import { holdBuilds } from './hold-build.ts'
 import { playReordered } from './reordered-store.ts'
 import { clientOf, TicketModel } from './ticket-model.ts'
-import { appOf, fieldsOf, releases } from './tickets-app.ts'
+import { appOf, fieldsOf, keptFieldsOf, releases, throwing } from './tickets-app.ts'
 
 const byScore = { where: { score: { gte: 0 } }, count: true, limit: 0, timeoutMs: 60_000 }
 const patiently = { timeout: 60_000 }
@@ -74,6 +74,26 @@ describe.skipIf(postgresBin() === undefined)('queries on PostgreSQL', () => {
     await Promise.all([routine, model.race(clients, 6)])
     for (const one of clients) await model.check(one)
     expect((await clients[2].query(byScore)).total).toBe(model.sent.length)
+  })
+
+  test('stay complete if an added field throws for one entity, unless they compare it', async () => {
+    const { model, client } = await filled()
+    const next = { ...(await start(throwing)), index: keptFieldsOf }
+    expect(await next.query(byScore)).toMatchObject({ total: 29, isComplete: false })
+    await model.race([client, next], 3)
+    for (const one of [client, next]) await model.check(one)
+    expect(await next.query({ keys: ['t20'] })).toMatchObject({ rows: [{ key: 't20' }], isComplete: true })
+    await expect(next.query({ keys: ['t20'], sum: 'score' })).rejects.toMatchObject({
+      code: 'index-incomplete',
+    })
+  })
+
+  test('go on, also on a removed field, while a release without it rolls out', async () => {
+    const { model, client } = await filled(30, releases.added)
+    const [next] = await Promise.all([start(releases.first), model.race([client], 3)])
+    await model.race([client, next], 3)
+    for (const one of [client, next]) await model.check(one)
+    expect((await client.query(byScore)).total).toBe(model.sent.length)
   })
 
   test('see the writes after a copy that has left the sequences behind', async () => {

@@ -21,6 +21,18 @@ export const releases = {
   },
 }
 
+/** Like `added`, with a bug that shows for one ticket. */
+export const throwing = {
+  ...releases.added,
+  index(state) {
+    if (state.id === 20) throw new Error('no score')
+    return releases.added.index(state)
+  },
+}
+
+/** What queries return under `throwing`. */
+export const keptFieldsOf = (state) => (state.id === 20 ? fieldsOf(state) : releases.added.index(state))
+
 export function ticketOf(options): any {
   return defineEntity('ticket', {
     state: () => ({ id: 0, n: 0 }),
