@@ -1,5 +1,5 @@
 // A stall or a slowdown as a series of pauses, so that every mode of a scenario gives it the same shape.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from 'troupe'
 
 /** Duration of a scenario's stall or slowdown, in milliseconds. */
 export const disruptionMsMax = 60_000
