@@ -152,5 +152,7 @@ async function untilSettled({ ready }: Rig): Promise<void> {
 async function erase(rig: Rig, node: RigNode): Promise<void> {
   const path = `customer/${keyOf(1_000)}`
   await ask(node, path, 'credit')
-  await measureUnderTraffic(rig, 'erasure', () => rig.command('erase', path, `--url=${node.url}`))
+  await measureUnderTraffic(rig, 'erasure', () =>
+    rig.command('erase', path, '--timeout=1h', `--url=${node.url}`),
+  )
 }
