@@ -4,6 +4,7 @@ import { headsBelow } from '../../journal/heads-below.ts'
 import { refusalFault } from '../../cluster/consensus/refusal-fault.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { importedTypesMax, replicaSetsVersion } from '../../../runtime/cluster/state/replica-set.ts'
+import { missingLossMarker, writeLossMarker } from './loss-marker.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
@@ -57,6 +58,8 @@ export class JournalRegistration {
     const name = facts().member(member)?.name ?? ''
     const isFirstJoin = facts().journalOf(name) === undefined
     const importedTypes = isFirstJoin ? await this.#storedTypes() : []
+    if (this.#opened?.condition === 'intact' && (await missingLossMarker(this.#context, name)) !== undefined)
+      this.#opened = { ...this.#opened, condition: 'suspect' }
     while (this.#context.member() === member) {
       const state = this.#opened ?? { position: journal.tip, condition: 'intact' }
       const result = await propose({ type: 'journal', member, importedTypes, ...state }).catch(
@@ -65,6 +68,8 @@ export class JournalRegistration {
       if (result?.type === 'done') {
         this.#opened = undefined
         if (state.condition === 'damaged' && !isFirstJoin) await this.#dismissDamage()
+        // Without the marker, the next start only compares more than it needs to.
+        await writeLossMarker(this.#context, name).catch(() => undefined)
         return
       }
       if (result?.type === 'refused' && result.code !== 'member-unknown') {

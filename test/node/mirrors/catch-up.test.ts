@@ -2,4 +2,5 @@
 import { test } from 'vitest'
 import { runCatchUpStory } from './catch-up-story.ts'
 
-test.each([1, 2, 3, 4])('catch-up keeps its invariants with seed %i', runCatchUpStory)
+// Seed 7040 wipes a disk, and later restores an older image that is longer than the new journal.
+test.each([1, 2, 3, 4, 7040])('catch-up keeps its invariants with seed %i', runCatchUpStory)

@@ -98,3 +98,24 @@ test('without 0.6, the shards of a lost node get new copies at once', async () =
   await cluster.advance(10_000)
   for (const name of 'ab') expect((await cluster.logOf(name)).size).toBe(100)
 })
+
+test.each(['memory', 'disk'])(
+  'a wiped %s journal is copied once, and not at its next restart',
+  async (journal) => {
+    await using cluster = new StockedCluster({ journal })
+    await cluster.open('abc', 60)
+    for (let round = 0; round < 4; round++) await cluster.fill(60)
+    await cluster.renew()
+    cluster.kill('c')
+    cluster.remainsOf('c').loseJournal()
+    await cluster.ready('c')
+    await cluster.settle()
+    await cluster.renew()
+    const before = cluster.visits
+    await cluster.through(cluster.stop('c'))
+    await cluster.ready('c')
+    await cluster.settle()
+    expect(cluster.visits).toBe(before)
+    await cluster.checkCopies()
+  },
+)
