@@ -144,7 +144,7 @@ async function untilSettled({ ready }: Rig): Promise<void> {
       const { shards, mirrors = [] } = await node.post<ClusterView>('/commands/cluster', {})
       const isCopied = ready.size < 3 || mirrors.every(({ held, roots }) => held === roots)
       return isCopied && (shards[node.name] ?? 0) >= Math.floor(256 / ready.size)
-    })
+    }, 1_000)
     await untilQueriesAnswer(node)
   }
 }

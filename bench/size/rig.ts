@@ -131,8 +131,8 @@ export class Rig implements AsyncDisposable {
 }
 
 /** An attempt that throws counts as false. */
-export async function until(isSo: () => Promise<boolean>): Promise<void> {
-  for (const lastMs = Date.now() + waitMsMax; Date.now() < lastMs; await sleep(200))
+export async function until(isSo: () => Promise<boolean>, everyMs: number = 200): Promise<void> {
+  for (const lastMs = Date.now() + waitMsMax; Date.now() < lastMs; await sleep(everyMs))
     if (await isSo().catch(() => false)) return
   throw new Error(`Timed out waiting for ${String(isSo)}`)
 }

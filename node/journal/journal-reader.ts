@@ -132,9 +132,16 @@ export class JournalReader {
     const most = limited(countMax)
     return gate.run(async () => {
       const said = owners.waking(log.tip - 1)
-      const stored = await index.wakes(untilMs, most + said.size, after)
-      const kept = stored.filter(({ id, wakeMs }) => wakeMs <= untilMs && !said.has(id))
-      const due = [...said].filter(([, wakeMs]) => wakeMs <= untilMs && wakeMs !== Infinity)
+      const kept: WakeTime[] = []
+      // Unindexed records seldom replace many of the first entries, so the reads start small.
+      for (let [from, count] = [after, most]; kept.length < most; count *= 2) {
+        const stored = await index.wakes(untilMs, count, from)
+        for (const wake of stored) if (wake.wakeMs <= untilMs && !said.has(wake.id)) kept.push(wake)
+        if (stored.length < count) break
+        from = stored.at(-1)
+      }
+      const lastMs = kept[most - 1]?.wakeMs ?? untilMs
+      const due = [...said].filter(([, wakeMs]) => wakeMs <= lastMs && wakeMs !== Infinity)
       return [...kept, ...due.map(([id, wakeMs]) => ({ id, wakeMs }))]
         .filter((wake) => after === undefined || compareWakeTimes(wake, after) > 0)
         .toSorted(compareWakeTimes)
@@ -151,7 +158,10 @@ export class JournalReader {
     const from = Math.max(fromSeq, head?.floor ?? 0)
     // Copied before any wait, because the owner's list grows by records that are not durable yet.
     const rest = safe.filter(({ seq }) => seq >= from).map(copyRecord)
-    const newest = head && safe.length === 0 ? await index.newestFrom(id, head, from) : undefined
+    const stored = safe.length === 0 ? head : owner?.stored
+    // A record that was just written or copied often replaces all that the index has.
+    const isAllInMemory = safe.length > 0 && stored !== undefined && (stored?.seq ?? -1) < from
+    const newest = isAllInMemory ? [] : stored && (await index.newestFrom(id, stored, from))
     const indexed = newest?.map(copyRecord) ?? [
       ...(await some(index.pages(id, from), most)),
       ...(await some(index.wholes(id, from), most)),
