@@ -7,6 +7,7 @@ import { requireMember } from './require-member.ts'
 import { unlessAborted, within } from '../../../runtime/scheduling/timeout.ts'
 import { defineCommand } from '../define.ts'
 import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
+import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -32,6 +33,7 @@ export interface RemainingRoot {
 
 export interface DrainResult {
   readonly node: string
+  /** 0 for a node that is away. */
   readonly number: number
   readonly status: MemberStatus
   /** Roots that went to other nodes, and the longest pause among them. */
@@ -51,7 +53,7 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   name: 'drain',
   summary: 'Move all roots off a node and stop placing new ones on it.',
   details:
-    'Named and unnamed roots move with their state; the per-node actors of apps stay and are not counted. Entities are passivated and recover their persisted state on another node. ' +
+    'Named and unnamed roots move with their state; the per-node actors of apps stay and are not counted. Entities move with their shards. For a node that is away, it ends the wait for its return. ' +
     'Roots that cannot move keep running and are reported, and the exit code is 1. An interrupt skips the remaining moves. ' +
     '--undo makes the node accept roots again but does not move any back.',
   risk: 'high',
@@ -66,6 +68,8 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   view: async () => (await import('../views/cluster/drain.ts')).drain,
   async run({ node: name, undo, noMove, dryRun }, { node, ...context }) {
     const cluster = requireCluster(node, 'drain')
+    const absent = undo ? undefined : await drainAbsent(cluster, name, dryRun)
+    if (absent !== undefined) return absent
     const { number } = requireMember(cluster.facts, name, 'drain')
     const isPerNode = perNodeMatcher(node.definitions)
     const isWanted = (home: Home): boolean => !isPerNode(home)
@@ -86,6 +90,27 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
     return await answerOf(cluster, name, away)
   },
 })
+
+/** Ends the wait for a node's return. @returns undefined if the cluster does not wait for it */
+async function drainAbsent(
+  { facts, councilClient }: Cluster,
+  name: string,
+  isDryRun: boolean,
+): Promise<DrainResult | undefined> {
+  const held = facts.heldPlacement
+  if (held === undefined || !awaitedNodes(held, facts.members()).includes(name)) return undefined
+  if (!isDryRun) await councilClient.proposals.order({ type: 'end-hold', since: held.since })
+  return {
+    node: name,
+    number: 0,
+    status: 'draining',
+    moved: 0,
+    pausedMsMax: 0,
+    roots: 0,
+    staying: [],
+    shards: 0,
+  }
+}
 
 /** How long `drain` waits for shards with running work, unless the stop timeout is longer. */
 const shardsMsMax = 10_000

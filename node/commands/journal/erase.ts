@@ -15,6 +15,7 @@ import { pause } from '../../../runtime/scheduling/pause.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
 import { pathsOfType } from './type-paths.ts'
+import type { FaultCode } from '../../../runtime/fault.ts'
 import type { Command } from '../define.ts'
 import type { EndedStreams } from '../../journal/end-subtree.ts'
 import type { Erasure } from '../../mirrors/erasure/erasure-log.ts'
@@ -107,7 +108,10 @@ async function eraseType(input: EraseInput, context: MainContext): Promise<Erase
   while (results.length < (expect ?? 0)) {
     checkCancelled(context.signal, `erase the rest of "${type}"`)
     const batch = paths.slice(results.length, results.length + erasedAtOnce)
-    results.push(...(await Promise.all(batch.map((actor) => eraseActor({ ...input, actor }, context)))))
+    const outcomes = await Promise.allSettled(batch.map((actor) => eraseActor({ ...input, actor }, context)))
+    results.push(...outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? outcome.value : [])))
+    const failure = outcomes.find((outcome) => outcome.status === 'rejected')
+    if (failure !== undefined) throw withErasedCount(failure.reason, results.length)
     context.progress?.(results.length, paths.length)
   }
   return {
@@ -118,6 +122,16 @@ async function eraseType(input: EraseInput, context: MainContext): Promise<Erase
     pending: [...new Map(results.flatMap(({ pending }) => pending).map((one) => [one.node, one])).values()],
     absent: [...new Set(results.flatMap(({ absent }) => absent))],
   }
+}
+
+/** The fault of one entity may say that nothing was changed. */
+function withErasedCount(error: unknown, count: number): unknown {
+  if (count === 0 || !Fault.is(error)) return error
+  return new Fault(error.code as FaultCode, error.message, {
+    hint: `${count} other entities are erased. For this entity: ${error.hint}`,
+    details: error.details,
+    cause: error,
+  })
 }
 
 async function eraseActor(input: EraseInput, context: MainContext): Promise<Erased> {

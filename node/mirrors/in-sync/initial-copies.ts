@@ -8,7 +8,7 @@ import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.
 export interface CopyProgress {
   readonly done: number
   readonly all: number
-  /** At the rate since the first call. Absent until a copy has completed since then. */
+  /** At the rate since the first call. Absent until that rate is known. */
   readonly remainingMs?: number
 }
 
@@ -16,6 +16,9 @@ interface Membership {
   readonly facts: ClusterFacts
   readonly member: number
 }
+
+/** The first copies are those of small roots, whose rate says nothing about the shards. */
+const estimatedFromShare = 0.05
 
 const completed = new WeakSet<Membership>()
 const firstSeen = new WeakMap<Membership, { readonly pending: number; readonly atMs: number }>()
@@ -39,7 +42,7 @@ export function withEstimate(cluster: Membership, progress: CopyProgress, nowMs:
   const first = firstSeen.get(cluster)
   // More copies are needed once the other nodes have chosen their mirrors.
   if (first === undefined || pending > first.pending) firstSeen.set(cluster, { pending, atMs: nowMs })
-  if (first === undefined || pending >= first.pending) return progress
+  if (first === undefined || pending > first.pending * (1 - estimatedFromShare)) return progress
   return {
     ...progress,
     remainingMs: Math.round(((nowMs - first.atMs) * pending) / (first.pending - pending)),

@@ -8,6 +8,9 @@ import { domainFindings } from './domain-checks.ts'
 import { lostWriteFindings } from './lost-writes.ts'
 import { preparedTransactions } from '../../commands/api/prepared-transactions.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
+import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
+import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
 import type { ActorStatistics, NodeReport } from '../../commands/api/statistics.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
@@ -82,6 +85,7 @@ export const serviceCheck: AppCommand = defineCommand({
         warning('access', message, hint),
       ),
       ...formatFindings(node.formatLevel),
+      ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
       ...lostWriteFindings(cluster?.facts),
     ]
   },
@@ -254,4 +258,17 @@ function warning(check: string, message: string, hint: string): Finding {
 
 function problem(check: string, message: string, hint: string): Finding {
   return { check, level: 'problem', message, hint }
+}
+
+export function holdFindings(facts: ClusterFacts): Finding[] {
+  return awaitedNodes(facts.heldPlacement, facts.members()).map((name) => {
+    const single = facts
+      .shards()
+      .filter(({ shard }) => inSyncMembers(facts, facts.replicas(shardKey(shard))).length === 1)
+    return warning(
+      'placement',
+      `${name} is away, and the cluster waits up to five minutes for it. ${single.length} shards have one complete live copy`,
+      `Start ${name} before you stop another node. If it does not return, "drain ${name}" begins new copies now.`,
+    )
+  })
 }

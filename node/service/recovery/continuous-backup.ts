@@ -86,6 +86,8 @@ export class ContinuousBackup {
   readonly #parts: Parts
   readonly #health: BackupHealth
   readonly #coordinator: BackupCoordinator
+  /** Erasures that begin together share one probe. Separate ones would queue at the writer, and time out. */
+  #probe: Promise<unknown> | undefined = undefined
   readonly #flushing = new Mutex()
 
   constructor(node: Node, app: AppContext, parts: Parts) {
@@ -174,7 +176,10 @@ export class ContinuousBackup {
   /** @throws {Fault} `backup-failed` */
   async checkErasable(path: string): Promise<void> {
     try {
-      await this.#app.clock.withTimeout(probeMs, () => this.#onCoordinator('backup-probe'))
+      this.#probe ??= this.#app.clock
+        .withTimeout(probeMs, () => this.#onCoordinator('backup-probe'))
+        .finally(() => (this.#probe = undefined))
+      await this.#probe
     } catch (cause) {
       throw new Fault(
         'backup-failed',

@@ -44,3 +44,9 @@ export function hasAllCopies(held: HeldPlacement, facts: ReplicaFacts): boolean 
     return holdersOf(set).length === 0 || heldNodesOf(held, shard).every((node) => set.inSync.includes(node))
   })
 }
+
+/** The nodes for whose return the cluster waits. */
+export function awaitedNodes(held: HeldPlacement | undefined, members: Iterable<Member>): string[] {
+  const present = new Set(Array.from(members, ({ name }) => name))
+  return (held?.nodes ?? []).map(({ name }) => name).filter((name) => !present.has(name))
+}

@@ -2,13 +2,14 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { restoreTask } from '../../../node/commands/offline/backup-tasks.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { eventually } from '../../support/readiness.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { account, app, branch, leaf, plan, tally, tree } from './bank-app.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
+import { Writer } from '../../../node/backup/continuous/writer.ts'
 import type { Recovery } from '../../../node/service/recovery/recovery.ts'
 
 const filesIn = (folder: string) =>
@@ -266,6 +267,17 @@ test('erases the children from before continueAsNew', async () => {
   const { children } = await call('erase', { actor: 'plan/own', children: true })
   expect(children.toSorted()).toEqual(['leaf/own-0', 'leaf/own-1', 'leaf/own-2'])
   expect(holding(join(data, 'journal'), 'own input')).toEqual([])
+})
+
+test('the erasures of a whole type share one probe of the backup', async () => {
+  const { node, call } = (await setUp()).first
+  for (let key = 0; key < 20; key++) await node.entity(account, `k${key}`).ask('note', 'private')
+  const { count } = (await call('erase', { actor: 'account', all: true })).entities
+  using probes = vi.spyOn(Writer.prototype, 'renew')
+  expect(await call('erase', { actor: 'account', all: true, expect: count })).toMatchObject({
+    isComplete: true,
+  })
+  expect(probes).toHaveBeenCalledOnce()
 })
 
 test('a restored service runs the erase hooks once, and a stop ships the last writes', async () => {

@@ -1,4 +1,5 @@
 // A restart costs what changed: counts of visited entities and of copies, in simulated time.
+import { holdFindings } from '../../../node/service/doctor/cluster-checks.ts'
 import { expect, test } from 'vitest'
 import { placementHoldMs } from '../../../runtime/cluster/state/held-placement.ts'
 import { restoreState, snapshotState } from '../../../runtime/cluster/state/state-snapshot.ts'
@@ -58,6 +59,7 @@ test('three releases give none of six nodes a copy of another idle entity', asyn
 
 test.each([
   ['after five minutes', (cluster) => cluster.advance(placementHoldMs)],
+  ['at its drain', (cluster) => cluster.through(cluster.node('a').node.admin.drain('d'))],
   ['when a new node joins', (cluster) => cluster.ready('e')],
   [
     'at a drain',
@@ -70,6 +72,9 @@ test.each([
   cluster.kill('d')
   await cluster.advance(10_000)
   expect(cluster.visits).toBe(before)
+  expect(holdFindings(cluster.facts)).toMatchObject([
+    { message: expect.stringMatching(/^d is away.* [1-9]\d+ shards/) },
+  ])
   const restored = restoreState(snapshotState(cluster.facts))
   expect(restored.heldPlacement).toEqual(cluster.facts.heldPlacement)
   expect(restored.ledger.baselines.all()).toEqual(cluster.facts.ledger.baselines.all())

@@ -10,6 +10,8 @@ export const drain: ViewOf<typeof command> = {
     const { status, roots, staying } = data
     const more = roots - staying.length
     const name = style.safe(data.node, 120)
+    if (data.number === 0)
+      return `${name} is away. A drain ends the wait for it, and "mirrors" shows the new copies.`
     const left = `  ${style.characters.more} ${more} more; see them with "homes --node ${name}"`
     return [
       `${headOf(data, style)}; ${stockOf(data)}`,
