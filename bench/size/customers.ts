@@ -1,4 +1,5 @@
 // Fills a stopped node's journal and index with copies of one real customer, which is far cheaper than asking each.
+import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
@@ -30,21 +31,39 @@ export function stateOf(
   }
 }
 
-export async function cloneCustomers(folder: string, name: string, count: number): Promise<void> {
-  const codec = new BodyCodec(() => {
-    throw new Error('A customer has no refs')
-  })
+export interface Template {
+  readonly record: JournalRecord
+  readonly wakeMs: number | undefined
+}
+
+const codec = new BodyCodec(() => {
+  throw new Error('A customer has no refs')
+})
+
+export async function readTemplate(folder: string, name: string): Promise<Template> {
+  const journal = await openSystemJournal(folder, { name, clock: new SystemClock() })
+  const { seq = 0, wakeMs } = (await journal.head(templatePath)) ?? {}
+  const [record] = await journal.read(templatePath, seq, 1)
+  await journal.close()
+  if (record?.kind !== 'whole') throw new Error(`"${templatePath}" has no whole record`)
+  return { record, wakeMs }
+}
+
+/** @param numbers the customers that this node stores */
+export async function cloneCustomers(
+  folder: string,
+  name: string,
+  { record: template, wakeMs }: Template,
+  numbers: readonly number[],
+): Promise<void> {
   await using cleanup = new AsyncDisposableStack()
   const journal = cleanup.adopt(await openSystemJournal(folder, { name, clock: new SystemClock() }), (open) =>
     open.close(),
   )
-  const { seq = 0, wakeMs } = (await journal.head(templatePath)) ?? {}
-  const [template] = await journal.read(templatePath, seq, 1)
-  if (template?.kind !== 'whole') throw new Error(`"${templatePath}" has no whole record`)
   const commit = codec.decode(template.body)
   const write = async (number: number): Promise<void> => {
     const id = `customer/${keyOf(number)}`
-    const { epoch } = await journal.recover(id, undefined, () => {})
+    const { epoch } = await journal.recover(id, 1, () => {})
     const body = codec.encode({ ...commit, state: { version: 1, data: stateOf(number) } }, id)
     await appendTo(journal, {
       id,
@@ -58,15 +77,13 @@ export async function cloneCustomers(folder: string, name: string, count: number
     })
     journal.release(id, epoch)
   }
-  for (let from = 0; from < count; from += writtenAtOnce)
-    await Promise.all(
-      Array.from({ length: Math.min(writtenAtOnce, count - from) }, (_, index) => write(from + index)),
-    )
-  cloneRows(join(folder, 'queries.sqlite'), codec, count, journal.tip)
+  for (let from = 0; from < numbers.length; from += writtenAtOnce)
+    await Promise.all(numbers.slice(from, from + writtenAtOnce).map(write))
+  cloneRows(join(folder, 'queries.sqlite'), numbers, journal.tip)
 }
 
 /** The workload `restore` measures the real build of this table. */
-function cloneRows(file: string, codec: BodyCodec, count: number, tip: number): void {
+function cloneRows(file: string, numbers: readonly number[], tip: number): void {
   using database = new DatabaseSync(file)
   const table = String(
     database.prepare("select name from query_tables where type = 'customer'").get()?.['name'],
@@ -83,7 +100,7 @@ function cloneRows(file: string, codec: BodyCodec, count: number, tip: number): 
   const insert = database.prepare(
     `insert into ${table} (id, shard, seq, stamp, data, f0, f1, f2) values (?, ?, 1, 1, ?, ?, ?, ?)`,
   )
-  for (let number = 0; number < count; number++) {
+  for (const number of numbers) {
     const [id, state] = [`customer/${keyOf(number)}`, stateOf(number)]
     const fields = Object.fromEntries(names.map((name) => [name, state[name]]))
     insert.run(id, shardOf(id), encodeFields(codec, id, fields), ...names.map((name) => sortKey(state[name])))

@@ -7,15 +7,19 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startPostgres } from '../../test/support/postgres.ts'
 import { freePort } from '../../test/support/programs.ts'
-import { cloneCustomers, keyOf, templatePath } from './customers.ts'
+import { cloneCustomers, keyOf, readTemplate, templatePath } from './customers.ts'
 import { Rig, until } from './rig.ts'
 import { ask, measureUnderTraffic, untilQueriesAnswer } from './traffic.ts'
+import { inSyncNodes, readClusterState } from '../../node/postgres/migration/cluster-state.ts'
+import { renewalMs } from '../../node/mirrors/in-sync/baseline-renewal.ts'
 import type { Workloads } from '../standalone.ts'
 import type { RigNode } from './rig.ts'
 
 const sizes = (process.env['SIZES'] ?? '100000,1000000').split(',').map(Number)
 const customersPerRun = 1_000
 const runsAtOnce = 20
+const clonesReadPerMs = 15
+const names = ['n0', 'n1', 'n2']
 
 export const workloads: Workloads = {
   lone: atEachSize(async (rig) => {
@@ -49,8 +53,7 @@ export const workloads: Workloads = {
 
   embedded: atEachSize(async (rig) => {
     const ports = new Map<string, number>()
-    await cp(join(rig.folder, 'lone'), join(rig.folder, 'scratch/n0'), { recursive: true })
-    await operateCluster(rig, async (name) => {
+    const start = async (name: string): Promise<RigNode> => {
       const trust = `scratch/${name}-cluster`
       if (!ports.has(name)) {
         ports.set(name, await freePort())
@@ -68,7 +71,9 @@ export const workloads: Workloads = {
         `--cluster=${trust}`,
         `--listen=127.0.0.1:${ports.get(name)}`,
       ])
-    })
+    }
+    await fillCluster(rig, start)
+    await operateCluster(rig, start)
   }),
 
   postgres: atEachSize(async (rig) => {
@@ -95,16 +100,21 @@ function atEachSize(run: (rig: Rig) => Promise<void>): Workloads[string] {
   }
 }
 
-async function fill(rig: Rig): Promise<void> {
-  const empty = await rig.start('n0', ['--data=lone'])
+async function addTemplateAndRuns(rig: Rig, empty: RigNode): Promise<void> {
   for (const message of ['subscribe', 'credit']) await ask(empty, templatePath, message)
   for (let from = 0; from < rig.size / customersPerRun; from += runsAtOnce)
     await Promise.all(
       Array.from({ length: runsAtOnce }, (_, index) => ask(empty, `order/${from + index}`, 'start', index)),
     )
   for (const type of ['customer', 'order']) await empty.post('/entities/query', { type, query: { limit: 1 } })
+}
+
+async function fill(rig: Rig): Promise<void> {
+  const empty = await rig.start('n0', ['--data=lone'])
+  await addTemplateAndRuns(rig, empty)
   await empty.stop()
-  await cloneCustomers(join(rig.folder, 'lone/journal'), 'n0', rig.size)
+  const folder = join(rig.folder, 'lone/journal')
+  await cloneCustomers(folder, 'n0', await readTemplate(folder, 'n0'), numbersOf(rig))
   const full = await rig.measure(
     'first start',
     async () => await untilQueriesAnswer(await rig.start('n0', ['--data=lone'])),
@@ -112,11 +122,35 @@ async function fill(rig: Rig): Promise<void> {
   await full.stop()
 }
 
+/** Puts each customer on the in-sync replicas of its shard. */
+async function fillCluster(rig: Rig, start: (name: string) => Promise<RigNode>): Promise<void> {
+  const [first] = (await Array.fromAsync(names, start)) as [RigNode]
+  await addTemplateAndRuns(rig, first)
+  // A cluster that has grown to this size has baselines.
+  await sleep(renewalMs + 2_000)
+  await Promise.all(Array.from(rig.ready, (node) => node.stop('SIGKILL')))
+  const facts = await readClusterState(
+    names.map((name) => join(rig.folder, `scratch/${name}-cluster/council`)),
+  )
+  if (facts === undefined) throw new Error('The cluster has no council log')
+  const template = await readTemplate(join(rig.folder, 'lone/journal'), 'n0')
+  for (const name of names) {
+    const own = numbersOf(rig).filter((number) =>
+      inSyncNodes(facts, `customer/${keyOf(number)}`).includes(name),
+    )
+    await cloneCustomers(join(rig.folder, `scratch/${name}/journal`), name, template, own)
+  }
+}
+
+function numbersOf({ size }: Rig): number[] {
+  return Array.from({ length: size }, (_, number) => number)
+}
+
 async function operateCluster(rig: Rig, start: (name: string) => Promise<RigNode>): Promise<void> {
   const add = (name: string): Promise<void> => start(name).then(() => untilSettled(rig))
-  await rig.measure('first node', () => add('n0'))
-  await rig.measure('second node', () => add('n1'))
-  await measureUnderTraffic(rig, 'third node', () => add('n2'))
+  await rig.measure('first start', () => Promise.all(names.map(start)).then(() => untilSettled(rig)))
+  // The nodes read the cloned records once, as they would have while those were written.
+  await sleep(rig.size / clonesReadPerMs)
   await measureUnderTraffic(rig, 'release', async () => {
     for (const node of Array.from(rig.ready)) await node.stop().then(() => start(node.name))
     await untilSettled(rig)
@@ -129,6 +163,7 @@ async function operateCluster(rig: Rig, start: (name: string) => Promise<RigNode
     await untilQueriesAnswer(survivor)
   })
   await measureUnderTraffic(rig, 'start', () => add(victim.name))
+  await measureUnderTraffic(rig, 'new node', () => add('n3'))
   await erase(rig, survivor)
 }
 

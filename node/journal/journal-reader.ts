@@ -159,8 +159,8 @@ export class JournalReader {
     // Copied before any wait, because the owner's list grows by records that are not durable yet.
     const rest = safe.filter(({ seq }) => seq >= from).map(copyRecord)
     const stored = safe.length === 0 ? head : owner?.stored
-    // A record that was just written or copied often replaces all that the index has.
-    const isAllInMemory = safe.length > 0 && stored !== undefined && (stored?.seq ?? -1) < from
+    // A state that was just written or copied often replaces all that the index has.
+    const isAllInMemory = rest[0]?.kind === 'whole' && stored !== undefined && (stored?.seq ?? -1) < from
     const newest = isAllInMemory ? [] : stored && (await index.newestFrom(id, stored, from))
     const indexed = newest?.map(copyRecord) ?? [
       ...(await some(index.pages(id, from), most)),
