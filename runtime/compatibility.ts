@@ -80,6 +80,8 @@ const table = {
   loneNodeShedsRequests: { since: '0.5' },
   /** A graph import applies only what has changed in each table, instead of refreshing the graph with all of its rows. */
   tracksGraphTables: { since: '0.5' },
+  /** An edge is a bad row if the tables of one graph import disagree about its values or one of its ends. */
+  refusesDisputedEdges: { since: '0.6' },
   /** An app's own fault is hidden from its users if its message looks like an error of the engine. */
   hidesFaultsByWording: { since: '0.5', until: '0.5' },
 

@@ -169,6 +169,7 @@ export async function startDevice(
       (await import('./files/import.ts')).importPath(graph, log, path, author, {
         ...given,
         rules: behaviour().tracksGraphTables ? '0.5' : undefined,
+        refusesDisputedEdges: behaviour().refusesDisputedEdges,
       }),
     export: async (path) => new (await import('./files/export.ts')).Exporter(graph, log).run(path),
     close,

@@ -68,6 +68,32 @@ export class EdgeRows {
     return stored === undefined || stored === '{}' || storedDigest === digest ? 'added' : 'replaced'
   }
 
+  /**
+   * Call it after `apply`. Removes the edge that the same row gave under an earlier type, unless another table gives
+   * it too. Returns whether there was one.
+   */
+  withdrawFormerTypes(transaction: Transaction, table: string, edge: EdgeOperation): boolean {
+    const { from, to, properties = {} } = edge
+    const types = this.#files.types.get(table)
+    if (types?.current !== edge.type) return false
+    let isRetyped = false
+    for (const type of types.former) {
+      const field = edgeRecordField(type, to)
+      const {
+        [table]: digest,
+        rules: _mark,
+        ...others
+      } = JSON.parse(this.#source?.fields.get(field) ?? '{}') as Record<string, string>
+      if (digest === undefined || digest !== shortDigestOf(properties)) continue
+      if (Object.keys(others).length === 0) transaction.changeEdge({ op: 'unlink', from, type, to })
+      const record = this.#files.recordText(others)
+      transaction.setEdgeRecord(from, field, record)
+      this.#source?.fields.set(field, record)
+      isRetyped = true
+    }
+    return isRetyped
+  }
+
   /** Release 0.4.0 needed both ends, and created no vertices. */
   #restores(table: string, { from, to }: Ends): boolean {
     const isPlainNode = (id: string): boolean => (this.#index.typeOf(id) ?? vertexType) !== vertexType

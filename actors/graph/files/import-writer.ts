@@ -11,7 +11,7 @@ import { messageOf } from '../validation.ts'
 import { EdgeRows, digestOf } from './edge-rows.ts'
 import { NodeRows } from './node-rows.ts'
 import { rowRecordOf } from './row-cells.ts'
-import type { Edge, EdgeOperation, PutOperation } from '../model.ts'
+import type { Edge, EdgeOperation, Properties, PutOperation } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 import type { NodeState } from '../store/node-state.ts'
 import type { Transaction } from '../store/transaction.ts'
@@ -33,7 +33,9 @@ const pauseShare = 0.1
 /** Notes that are given once, with a count and an example. */
 const summaries = {
   replaced: (cases: string) =>
-    `rows replace the values of stored edges (${cases}); "graph diff" shows the earlier values, and --edges-as-nodes keeps every row`,
+    `rows replace the values of stored edges (${cases}); "graph diff" shows the earlier values, --type '{file}' keeps tables apart, and --edges-as-nodes keeps every row`,
+  retyped: (cases: string) =>
+    `edges replace those that the same rows gave under another type (${cases}); "graph diff" shows the earlier edges`,
   kept: (cases: string) =>
     `edges that were changed or removed in the graph stay so, because their rows have not changed (${cases})`,
   restored: (cases: string) =>
@@ -43,7 +45,7 @@ const summaries = {
   overridden: (cases: string) =>
     `rows replace values that other tables gave (${cases}); "graph diff" shows the earlier values`,
   shared: (cases: string) =>
-    `several tables give the same edge, which is stored once (${cases}); to keep every row, import with --edges-as-nodes`,
+    `several tables give the same edge, which is stored once (${cases}); to keep every row, import with --type '{file}' or --edges-as-nodes`,
   equal: (cases: string) =>
     `rows equal rows of another table, and both are kept (${cases}); if the file is a copy, delete these nodes`,
   hidden: (cases: string) =>
@@ -76,6 +78,9 @@ type Item = { readonly file: string } & (
 export const edgeName = ({ type, from, to }: Omit<Edge, 'properties'>): string =>
   `"${type}" from "${from}" to "${to}"`
 
+const includesValues = (all: Properties, some: Properties): boolean =>
+  digestOf({ ...all, ...some }) === digestOf(all)
+
 export class ImportWriter {
   readonly report: ImportReport = { added: 0, updated: 0, unchanged: 0, edges: 0, problems: [], notes: [] }
   readonly #graph: Graph
@@ -86,7 +91,7 @@ export class ImportWriter {
   readonly #leftOut = new Set<string>()
   #batch: Item[] = []
   #length = 0
-  #lastEdge: string | undefined
+  #lastEdge: { name: string; file: string; properties: Properties } | undefined
   #unlistedProblems = 0
   #batchSize = batchOperations
   readonly #tableFiles: TableFiles
@@ -140,12 +145,19 @@ export class ImportWriter {
     else this.report.problems.push({ file, problem: messageOf(error) + hint })
   }
 
-  /** Reports a row with an unknown end. Call it once the nodes are stored. */
-  acceptsEnds(file: string, { from, to }: Omit<Edge, 'properties'>): boolean {
+  /** Reports a row with an unknown or disputed end. Call it once the nodes are stored. */
+  acceptsEnds(file: string, table: string, { from, to }: Omit<Edge, 'properties'>): boolean {
     const missing = [from, to].filter((id) => this.#graph.index.typeOf(id) === undefined)
     const unknown = missing.find((id) => !this.#leftOut.has(id))
     if (unknown !== undefined) this.reportProblem(file, `there is no node "${unknown}"`)
-    return unknown === undefined
+    return unknown === undefined && this.#hasUndisputedEnds(file, table, { from, to })
+  }
+
+  #hasUndisputedEnds(file: string, table: string, { from, to }: Pick<Edge, 'from' | 'to'>): boolean {
+    const id = [from, to].find((end) => this.#nodeRows.disputed.has(end))
+    if (id === undefined || !this.#tableFiles.refusesDisputedEdges(table)) return true
+    this.reportProblem(file, `the tables disagree about the node "${id}", so this edge may mean another`)
+    return false
   }
 
   flush(): void {
@@ -219,11 +231,24 @@ export class ImportWriter {
 
   #link(transaction: Transaction, { file, table, operation }: Item & { kind: 'edge' }): void {
     if (this.#leftOut.has(operation.from) || this.#leftOut.has(operation.to)) return
-    const outcome = this.#edgeRows.apply(transaction, table, operation)
     // Edges arrive sorted, and a table's own repeats have been removed.
     const name = edgeName(operation)
-    if (name === this.#lastEdge && outcome === 'unchanged') this.#summarize('shared', file, name)
-    this.#lastEdge = name
+    const { properties = {} } = operation
+    const earlier = name === this.#lastEdge?.name ? this.#lastEdge : undefined
+    if (!this.#hasUndisputedEnds(file, table, operation)) return
+    if (
+      earlier &&
+      this.#tableFiles.refusesDisputedEdges(table) &&
+      !includesValues(properties, earlier.properties)
+    )
+      throw new Error(
+        `the edge ${name} has other values in ${earlier.file}; to keep both, import with --type '{file}' or --edges-as-nodes`,
+      )
+    const outcome = this.#edgeRows.apply(transaction, table, operation)
+    if (this.#edgeRows.withdrawFormerTypes(transaction, table, operation))
+      this.#summarize('retyped', file, name)
+    if (earlier && outcome === 'unchanged') this.#summarize('shared', file, name)
+    this.#lastEdge = { name, file, properties }
     if (outcome !== 'unchanged' && outcome !== 'kept') this.report.edges++
     if (outcome !== 'unchanged' && outcome !== 'added') this.#summarize(outcome, file, name)
   }

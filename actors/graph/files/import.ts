@@ -18,7 +18,7 @@ import { Reimport } from './reimport.ts'
 import { idOf, isMarkdown, markdownSource, storableBytes, suffixedId } from './source-file.ts'
 import { TableFiles, tableKeyOf } from './table-files.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
-import { checkedDeclarations } from '../tables/declarations.ts'
+import { checkedDeclarations, typeForFile } from '../tables/declarations.ts'
 import { vertexType } from './edge-rows.ts'
 import { storedRulesOf } from './import-rules.ts'
 import type { TableDeclarations, TableReading } from '../tables/declarations.ts'
@@ -46,7 +46,7 @@ export interface ImportOptions extends TableDeclarations {
   readonly signal?: AbortSignal | undefined
 }
 
-type Settings = ImportOptions & { readonly reading: TableReading }
+type Settings = ImportOptions & { readonly refusesDisputedEdges?: boolean; readonly reading: TableReading }
 
 /** Without `rules`, the graph's earlier imports decide. */
 export async function importPath(
@@ -54,7 +54,10 @@ export async function importPath(
   log: FeedLog,
   path: string,
   author: string | undefined,
-  options: ImportOptions & { readonly rules: ImportRules | undefined },
+  options: ImportOptions & {
+    readonly rules: ImportRules | undefined
+    readonly refusesDisputedEdges?: boolean
+  },
 ): Promise<ImportReport> {
   const declared = checkedDeclarations(options)
   const info = await stat(path).catch((error: unknown) => {
@@ -99,7 +102,7 @@ class Importer {
     this.#root = root
     this.#author = author
     this.#options = options
-    this.#tableFiles = new TableFiles(log, options.reading.rules)
+    this.#tableFiles = new TableFiles(log, options.reading.rules, options.refusesDisputedEdges)
     this.#writer = new ImportWriter(graph, this.#reimport, this.#tableFiles, root, author)
     this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
@@ -156,16 +159,21 @@ class Importer {
   }
 
   async #readTable(stage: Stage, file: string): Promise<void> {
-    const { encoding, edgesAsNodes = false, reading } = this.#options
+    const { encoding, edgesAsNodes = false } = this.#options
     const problems = this.#report.problems.length
     let table: Table | undefined
     await this.#attempt(file, async () => {
       const path = realpathSync(this.#readablePath(file))
       const key = tableKeyOf(path)
-      const { rows, nodes, notes, columns, header } = await stage.call('read', [
+      const type = typeForFile(this.#options, file) ?? this.#tableFiles.lastTypeOf(key)
+      const reading = { ...this.#options.reading, type }
+      const { rows, nodes, notes, columns, edgeTypes, header } = await stage.call('read', [
         { path, file, key, encoding, edgesAsNodes, reading, isBesideNotes: this.#noteIds.size > 0 },
       ])
       table = { key, columns }
+      if (type !== undefined) this.#tableFiles.declareType(key, type, edgeTypes)
+      if (type !== undefined && this.#options.type === undefined)
+        notes.push(`rows without a type get "${type}", as in the last import; to change that, pass --type`)
       if (edgesAsNodes || header?.isDeclared) this.#tableFiles.ofLaterKind.add(key)
       for (const name of header?.names ?? []) this.#unusedColumns.delete(name)
       if (nodes > 0 || edgesAsNodes) this.#tableFiles.remember(path)
@@ -185,7 +193,7 @@ class Importer {
       for (const { record, content, edge } of rows) {
         const place = placeOf(file, record)
         if (typeof content === 'string') this.#writer.reportProblem(place, content)
-        else if (edge === undefined || this.#writer.acceptsEnds(place, edge))
+        else if (edge === undefined || this.#writer.acceptsEnds(place, table.key, edge))
           await this.#addNode(place, content, { table, edge })
       }
       this.#advance(rows.length)

@@ -1,7 +1,8 @@
 // Merges a table's row into its node. The node records the row that each table last gave it, and an import applies
 // only the cells that have changed since. A changed cell replaces an imported value, and conflicts with an edit.
 import { mergeStates } from '../store/conflicts.ts'
-import { copyState, emptyState, replaceContent, setField } from '../store/node-state.ts'
+import { copyState, emptyState, getField, replaceContent, setField } from '../store/node-state.ts'
+import { vertexType } from './edge-rows.ts'
 import { refreshOf } from './refreshed-row.ts'
 import { cellsOf, cellsOfRow, hasColumnFor, rowRecordOf, rowRecordsOf } from './row-cells.ts'
 import { rowRecordPrefix, stateOf } from './source-file.ts'
@@ -28,6 +29,8 @@ interface Replacement {
 }
 
 export class NodeRows {
+  /** The IDs whose rows contradict another table, and so may name two things. */
+  readonly disputed: Set<string> = new Set()
   readonly #reimport: Reimport
   readonly #files: TableFiles
   /** The tables that this import has given nodes from. */
@@ -42,6 +45,7 @@ export class NodeRows {
   merge(state: NodeState, table: Table, row: RowRecord): Replacement | undefined {
     this.#tables.add(table.key)
     const field = rowRecordPrefix + table.key
+    if (this.#files.types.has(table.key) && !state.fields.has(field)) this.#checkType(state, row)
     const refresh = this.#files.refreshes(table.key) ? this.#refreshBaseline(state, table, row) : undefined
     const json = this.#files.recordText(refresh?.record ?? row)
     if (state.fields.get(field) === json) return undefined
@@ -52,6 +56,24 @@ export class NodeRows {
     else replaceContent(state, { ...stateOf(row), id: state.id })
     state.fields.set(field, json)
     return replaced
+  }
+
+  /** A table with a declared type does not take over a node to which another table gave a different one. */
+  #checkType(state: NodeState, { put }: RowRecord): void {
+    const type = getField(state, 'type')
+    if (!state.exists || type === put.type || type === vertexType) return
+    if (rowRecordsOf(state).some(([, other]) => other.put.type === type)) throw this.#dispute(state, 'type')
+  }
+
+  #dispute({ id }: NodeState, key: string): Error {
+    this.disputed.add(id)
+    const remedy =
+      key === 'type'
+        ? 'use ID spaces, as in the headers :ID(Person) and :START_ID(Person)'
+        : 'rename the column'
+    return new Error(
+      `the ID "${id}" appears twice, and an earlier table gives another ${labelOf(key)}; change the IDs or ${remedy}`,
+    )
   }
 
   #baseline(state: NodeState, table: Table, record: RowRecord): Baseline {
@@ -109,9 +131,7 @@ export class NodeRows {
       const value = cell ?? (isEdited ? undefined : this.#remainingCell(key, stored, others))
       if (!isEdited && stored !== undefined && stored !== before && !isSameCell(stored, value)) {
         if (others.entries().some(([other, cells]) => this.#tables.has(other) && cells.get(key) === stored))
-          throw new Error(
-            `the ID "${state.id}" appears twice, and an earlier table gives another ${labelOf(key)}; change the IDs or rename the column`,
-          )
+          throw this.#dispute(state, key)
         replaced = { kind: 'overridden', label: labelOf(key) }
       } else if (isRecorded && isNews && before !== undefined && before !== ownCells?.get(key))
         replaced = { kind: 'refreshed', label: labelOf(key) }

@@ -14,10 +14,14 @@ export class TableFiles {
   readonly together: Set<string> = new Set()
   /** The tables that release 0.4.0 could not have read, so that none of its rules applies to them. */
   readonly ofLaterKind: Set<string> = new Set()
+  /** By table, its declared type, and the types that its edges may have had before and have no longer. */
+  readonly types: Map<string, { readonly current: string; readonly former: readonly string[] }> = new Map()
+  readonly #refusesDisputedEdges: boolean
   readonly #log: FeedLog
   readonly #presences = new Map<string, 'present' | 'gone' | 'unknown'>()
 
-  constructor(log: FeedLog, rules: ImportRules) {
+  constructor(log: FeedLog, rules: ImportRules, refusesDisputedEdges: boolean = false) {
+    this.#refusesDisputedEdges = refusesDisputedEdges
     this.#log = log
     this.rules = rules
   }
@@ -27,6 +31,11 @@ export class TableFiles {
     return this.rules === '0.4' && !this.ofLaterKind.has(table)
   }
 
+  /** Whether an edge is a bad row if tables disagree about it or its ends. No earlier release took a declared type. */
+  refusesDisputedEdges(table: string): boolean {
+    return this.#refusesDisputedEdges || this.types.has(table)
+  }
+
   /** The JSON to store for the record of a row or an edge. */
   recordText(record: object): string {
     return JSON.stringify(this.rules === '0.4' ? { ...record, ...earlierRulesMark } : record)
@@ -34,6 +43,22 @@ export class TableFiles {
 
   remember(realPath: string): void {
     this.#log.write(`tables-1/${tableKeyOf(realPath)}`, realPath)
+  }
+
+  /** The type that was last declared for the table. */
+  lastTypeOf(table: string): string | undefined {
+    return this.#typesOf(table).at(-1)
+  }
+
+  /** Earlier types stay on record, because an import may be interrupted before it has replaced their edges. */
+  declareType(table: string, current: string, edgeTypes: ReadonlySet<string>): void {
+    const earlier = this.#typesOf(table).filter((type) => type !== current)
+    this.#log.write(`table-types-1/${table}`, [...earlier, current])
+    this.types.set(table, { current, former: ['related', ...earlier].filter((type) => !edgeTypes.has(type)) })
+  }
+
+  #typesOf(table: string): string[] {
+    return this.#log.read(`table-types-1/${table}`) ?? []
   }
 
   /** Undefined if only other devices have imported the table. */

@@ -1,4 +1,5 @@
 // What a user can declare about the tables of an import, so that the importer need not guess it.
+import { basename, extname } from 'node:path'
 import { Fault } from 'troupe'
 import { isRecord } from '../validation.ts'
 import type { ImportRules } from '../files/import-rules.ts'
@@ -30,6 +31,10 @@ export function declaredTypeOf({ columns = {} }: TableDeclarations, column: stri
   return headerTypes.get(columns[column])
 }
 
+export function typeForFile({ type }: TableDeclarations, file: string): string | undefined {
+  return type?.replaceAll('{file}', () => basename(file, extname(file)))
+}
+
 /** The option as a note suggests it. */
 export function columnsOption(column: string, type: 'text' | 'number'): string {
   return `--columns '${JSON.stringify({ [column]: type })}'`
@@ -51,7 +56,7 @@ export function checkedDeclarations({
     throw invalid('totals', totals, 'Use "last" or "none".')
   if (headerLine !== undefined && !(Number.isInteger(headerLine) && headerLine >= 1))
     throw invalid('headerLine', headerLine, 'Use a whole number from 1.')
-  if (type !== undefined && (typeof type !== 'string' || type.trim() === ''))
+  if (type !== undefined && (typeof type !== 'string' || type.trim() === '' || /\{(?!file\})/.test(type)))
     throw invalid('type', type, 'Use a name, or "{file}".')
   return { columns, totals, headerLine, type }
 }

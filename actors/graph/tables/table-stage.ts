@@ -54,6 +54,8 @@ export interface StagedEdge {
 export class TableStage {
   // SQLite removes a database without a name, even if the process is killed.
   readonly #database = new Database(connect(''), [schema], 'FILE')
+  /** Of the table that is being read. */
+  #edgeTypes = new Set<string>()
 
   /** Stages all rows of the file, or none if it throws. */
   read(table: TableFile): {
@@ -61,6 +63,7 @@ export class TableStage {
     nodes: number
     notes: string[]
     columns: Set<string>
+    edgeTypes: Set<string>
     header?: CsvHeader | undefined
   } {
     const notes = new Set<string>()
@@ -68,7 +71,8 @@ export class TableStage {
     const text = withoutFence(decodeText(readFileSync(table.path), note, table.encoding))
     let [rows, nodes] = [0, 0]
     const columns = new Set<string>()
-    const type = table.reading.type?.replaceAll('{file}', () => basename(table.file, extname(table.file)))
+    const { type } = table.reading
+    this.#edgeTypes = new Set()
     let header: CsvHeader | undefined
     const add = (given: unknown, record: number, kind?: RowKind): void => {
       if (given === undefined) return
@@ -87,13 +91,14 @@ export class TableStage {
         else readJsonRows(extension === '.json' ? readJson(text, note) : readJsonLines(text, note), add)
       })
       for (const name of header?.names ?? []) columns.add(name)
-      return { rows, nodes, notes: [...notes], columns, header }
+      return { rows, nodes, notes: [...notes], columns, edgeTypes: this.#edgeTypes, header }
     } catch (error) {
       if (!table.isBesideNotes || isStorageError(error)) throw error
       return {
         rows: 0,
         nodes: 0,
         columns,
+        edgeTypes: new Set(),
         notes: [...notes, `no rows were read, and it is kept as a file: ${messageOf(error)}`],
       }
     }
@@ -169,6 +174,7 @@ export class TableStage {
     try {
       if (row instanceof Error) throw row
       const operations = operationsOf(row, kind)
+      for (const each of operations) if (each.op === 'link') this.#edgeTypes.add(each.type)
       const [operation] = operations
       if (operation?.op !== 'link') store(operations)
       else if (edgesAsNodes) store(this.#asNode(operation, table), operation)
