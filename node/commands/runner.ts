@@ -134,7 +134,12 @@ export class CommandRunner {
     given = this.#withPath(command, given)
     // An anonymous caller is refused whatever the path, and must not cause lookups.
     const resolving = caller.kind === 'anonymous' ? undefined : command.resolveName?.(given, signal)
-    if (resolving !== undefined) given = await resolving
+    if (resolving !== undefined)
+      given = await resolving.catch(async (fault: unknown) => {
+        // The fault of an ambiguous name lists paths, which are not for a caller who may not run the command.
+        await this.#access.authorize(caller, accessRequest(command, given))
+        throw fault
+      })
     const request = accessRequest(command, given)
     await this.#access.authorize(caller, request)
     const input = await validateInput(command, given)

@@ -1,5 +1,6 @@
 // kill: terminates an actor immediately.
 import { actorAt } from '../dispatch/actor-lookup.ts'
+import { refusePassivated } from '../dispatch/stored-entity.ts'
 import { actAndAwaitEvent } from '../inspect/event-subscription.ts'
 import { flag, path } from '../parameters.ts'
 import { defineCommand } from '../define.ts'
@@ -34,7 +35,7 @@ export const kill: Command<KillInput, Killed> = defineCommand({
   explainsNames: true,
   examples: ['kill clicks', 'kill clicks --for-good'],
   runsIn: 'threads',
-  where: ({ actor }) => ({ in: 'home', path: actor }),
+  where: ({ actor }) => ({ in: 'home', path: actor, stored: refusePassivated }),
   view: async () => (await import('../views/actors.ts')).kill,
   async run({ actor, forGood }, { local, signal }) {
     const cell = actorAt(local, actor)

@@ -1,9 +1,10 @@
 // Replaces an app's name for an actor with its path before a command is authorized, so that the policy, the audit
 // event and the command all see the same actor.
 import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { Fault } from '../../../runtime/fault.ts'
 import { isUnknown } from '../dispatch/actor-home.ts'
 import { execute } from '../dispatch/execute.ts'
-import { pathFromApps } from '../dispatch/other-names.ts'
+import { pathsFromApps } from '../dispatch/other-names.ts'
 import { info } from '../inspect/info.ts'
 import { whyNode } from '../inspect/why-node.ts'
 import type { CommandNode } from '../context.ts'
@@ -33,8 +34,12 @@ export async function withResolvedName<I>(
   const name = (given as Readonly<Record<string, unknown>>)[parameter]
   if (typeof name !== 'string' || isKnownPath(node, name)) return given
   if (command === 'why' && whyNode(node, name) !== undefined) return given
-  const path = await pathFromApps(node, name)
-  return path === undefined || (await mayExist(node, name, signal)) ? given : { ...given, [parameter]: path }
+  const paths = [...new Set(await Array.fromAsync(pathsFromApps(node, name)))]
+  if (paths.length === 0 || (await mayExist(node, name, signal))) return given
+  if (paths.length === 1) return { ...given, [parameter]: paths[0] }
+  throw new Fault('argument-invalid', `Cannot use the name "${name}": several actors have it`, {
+    hint: `Use one of their paths: ${paths.join(', ')}.`,
+  })
 }
 
 /** Needs no messages, so that an app that does not answer delays no command on a root. */

@@ -1,6 +1,7 @@
 // restart: restarts an actor.
 import { Fault } from '../../../runtime/fault.ts'
 import { actorAt } from '../dispatch/actor-lookup.ts'
+import { refusePassivated } from '../dispatch/stored-entity.ts'
 import { actAndAwaitEvent } from '../inspect/event-subscription.ts'
 import { duration, optionOr, path } from '../parameters.ts'
 import { durationText } from '../usage.ts'
@@ -35,7 +36,7 @@ export const restart: Command<RestartInput, Restarted> = defineCommand({
   },
   examples: ['restart clicks'],
   runsIn: 'threads',
-  where: ({ actor }) => ({ in: 'home', path: actor }),
+  where: ({ actor }) => ({ in: 'home', path: actor, stored: refusePassivated }),
   view: async () => (await import('../views/actors.ts')).restart,
   async run(input, { local, signal }) {
     const cell = actorAt(local, input.actor)

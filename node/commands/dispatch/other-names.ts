@@ -16,20 +16,19 @@ export async function byPathOrName<D>(
     return await run(name)
   } catch (error) {
     if (!isUnknown(error)) throw error
-    const path = await pathFromApps(node, name)
+    const { value: path } = await pathsFromApps(node, name).next()
     if (path === undefined) throw error
     return await run(path)
   }
 }
 
 /** An app that cannot answer leaves the name unknown. */
-export async function pathFromApps(node: CommandNode, name: string): Promise<string | undefined> {
+export async function* pathsFromApps(node: CommandNode, name: string): AsyncGenerator<string, undefined> {
   for (const pathOf of node.apps.nameResolvers) {
     const asked = Promise.try(pathOf, name).catch(() => undefined)
     const path = await within(node.runtime.host.clock, { ms: lookupMs }, asked)
-    if (path !== expired && path !== undefined && path !== name) return path
+    if (path !== expired && path !== undefined && path !== name) yield path
   }
-  return undefined
 }
 
 export function pathNeeded(name: string, path: string): Fault {

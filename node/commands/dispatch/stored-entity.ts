@@ -1,4 +1,5 @@
 // Reads an entity from its records, for commands whose actor is not in memory. Nothing here activates it.
+import { Fault } from '../../../runtime/fault.ts'
 import { entityKeyOf } from '../../journal/walk.ts'
 import { ownerOf } from '../../projections/committed-records.ts'
 import type { ActorStatus, ActorView } from '../../../runtime/diagnostics/inspect.ts'
@@ -56,4 +57,11 @@ export function passivatedView({
     ...activity,
     ...(owner && { node: owner.name }),
   }
+}
+
+/** For commands that need a running actor, so that they do not suggest another entity with a similar key. */
+export function refusePassivated({ path }: StoredEntity): never {
+  throw new Fault('actor-unknown', `The entity "${path}" is passivated, so it has no running actor`, {
+    hint: 'Its next message starts it from its records. Inspect it with "info" or "state".',
+  })
 }

@@ -1,5 +1,6 @@
 // tree: shows the supervision tree.
 import { actorAt } from '../dispatch/actor-lookup.ts'
+import { refusePassivated } from '../dispatch/stored-entity.ts'
 import { acrossNodes, count, optional, optionOr, path } from '../parameters.ts'
 import { listedDefault, listedMax } from './scan.ts'
 import { locatedAt, placedAt } from '../dispatch/location.ts'
@@ -64,7 +65,10 @@ export const tree: Command<TreeInput, TreeResult> = defineCommand({
   },
   examples: ['tree', 'tree bank --depth 2'],
   runsIn: 'threads',
-  where: ({ path: rootPath, limit }) => homeOrAll(rootPath, (parts) => mergeTrees(parts, limit)),
+  where: ({ path: rootPath, limit }) => ({
+    ...homeOrAll<TreeResult>(rootPath, (parts) => mergeTrees(parts, limit)),
+    stored: refusePassivated,
+  }),
   across: {
     unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
     merge: (parts, { limit }) => mergeNodeTrees(parts, limit),

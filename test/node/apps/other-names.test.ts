@@ -83,3 +83,20 @@ test.each([
       expect(await call(path)).toMatchObject({ path })
   },
 )
+
+test('an ambiguous name is refused with its paths, and state gives the path of a name', async () => {
+  const apps = ['lobby', 'vault'].map((path) =>
+    defineApp({ name: `${path}-names`, pathOf: (name) => ({ twin: path, front: 'lobby' })[name] }),
+  )
+  await using node = await startNode({ apps, threads: 0, compatibility: '0.6' })
+  for (const name of ['lobby', 'vault']) await node.spawn(room, name)
+  await expect(node.apps.call('kill', { actor: 'twin' })).rejects.toMatchObject({
+    hint: 'Use one of their paths: lobby, vault.',
+  })
+  const caller = { id: 'guest', kind: 'user', roles: [] }
+  await expect(node.apps.call('kill', { actor: 'twin' }, { caller })).rejects.toMatchObject({
+    code: 'access-denied',
+  })
+  expect(await node.apps.call('info', { actor: 'front' })).toMatchObject({ path: 'lobby' })
+  await expect(node.apps.call('state', { actor: 'front' })).rejects.toMatchObject({ hint: 'Use "lobby".' })
+})
