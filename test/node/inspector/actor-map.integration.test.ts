@@ -81,3 +81,22 @@ test.skipIf(!hasChromium)(
     expect(ui.errors).toEqual([])
   },
 )
+
+test.skipIf(!hasChromium)(
+  "the chosen actor's actions are in view on a phone, and next in the tab order",
+  async () => {
+    await using service = await serveInProcess()
+    for (let index = 10; index < 50; index++)
+      await service.node.spawn(clerk, `desk-with-a-rather-long-name-${index}`)
+    await using ui = await openInspector(service, 'cluster')
+    const { page } = ui
+    await page.setViewportSize({ width: 390, height: 800 })
+    await page.getByRole('button', { name: 'name-10' }).press('Enter')
+    const { y, height } = await page.getByRole('button', { name: 'Kill' }).boundingBox()
+    expect(y + height).toBeLessThan(800)
+    for (let count = 0; count < 5; count++) await page.keyboard.press('Tab')
+    expect(await page.locator(':focus').textContent()).toBe('Move')
+    await page.getByRole('button', { name: 'Deselect' }).press('Enter')
+    expect(await page.locator(':focus').textContent()).toContain('name-10')
+  },
+)

@@ -1,5 +1,5 @@
 // The nodes with their threads and supervision trees. Choosing an actor offers its actions.
-import { useState } from 'react'
+import { useEffect, useRef, useState } from 'react'
 import { ActorLink, Badge, Button, Card, ErrorNotice, Link, Row, useCommand } from '../index.ts'
 import { ActorActions } from './actor-actions.tsx'
 import { useSightings } from './actor-changes.ts'
@@ -81,7 +81,7 @@ export function ActorMap(): ReactNode {
           </div>
         ))}
       </div>
-      {chosen !== undefined && <Actions key={chosen} actor={chosen} />}
+      {chosen !== undefined && <Actions key={chosen} actor={chosen} close={() => choose(undefined)} />}
     </Card>
   )
 }
@@ -163,12 +163,22 @@ function Actor({
   )
 }
 
-function Actions({ actor }: { actor: string }): ReactNode {
+/** Takes the focus, and returns it to the actor when closed. */
+function Actions({ actor, close }: { actor: string; close: () => void }): ReactNode {
   const { data, error } = useCommand<Info>('info', { actor }, { refreshMs: 2_000 })
+  const bar = useRef<HTMLDivElement>(null)
+  useEffect(() => bar.current?.focus({ preventScroll: true }), [])
+  const leave = (): void => {
+    bar.current?.parentElement?.querySelector<HTMLElement>('.map-tree [aria-pressed=true]')?.focus()
+    close()
+  }
   return (
-    <Row>
-      <ActorLink path={actor} />
-      {data ? <ActorActions info={data} /> : <ErrorNotice error={error} />}
-    </Row>
+    <div ref={bar} role="group" aria-label={`Actions for ${actor}`} tabIndex={-1} className="map-actions">
+      <Row>
+        <ActorLink path={actor} />
+        {data ? <ActorActions info={data} /> : <ErrorNotice error={error} />}
+        <Button onClick={leave}>Deselect</Button>
+      </Row>
+    </div>
   )
 }
