@@ -23,6 +23,7 @@ export const formatLevels = {
   groupWithdrawals: 7,
   baselines: 7,
   heldPlacement: 7,
+  visitorEnds: 7,
 
   // Backup
   backupPassphraseChange: 5,

@@ -111,6 +111,9 @@ export function lostNodes(
   const latest = new Map(cluster?.facts.ended().map((ended) => [ended.name, ended]))
   for (const { name } of members) latest.delete(name)
   return [...latest.values()]
-    .filter(({ end, decision }) => end !== 'left' && decision.atMs > Date.now() - lostShownMsMax)
+    .filter(
+      ({ end, decision, isVisitor }) =>
+        !isVisitor && end !== 'left' && decision.atMs > Date.now() - lostShownMsMax,
+    )
     .map(({ name, decision: { atMs, why } }) => ({ name, atMs, why }))
 }

@@ -1,8 +1,6 @@
 // Runs a scenario on an existing cluster, from a visitor node in this process.
 import { missingHolders, shardIn } from '../../runtime/cluster/state/replica-set.ts'
 import { isVisitor, visitorLabel } from '../../runtime/cluster/state/member.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
-import { refAt } from '../../runtime/messaging/ref.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { hasOptedIn } from '../chaos/attach/guest.ts'
 import { GuestFaults, notOptedIn } from './guest-faults.ts'
@@ -20,7 +18,6 @@ import type { Environment, EnvironmentOptions } from './environment.ts'
 
 /** Timeout for stopping the scenario's actors. */
 const clearMsMax = 5_000
-const clearPollMs = 20
 
 export class AttachedEnvironment implements Environment {
   readonly clock: Clock = new SystemClock()
@@ -111,11 +108,12 @@ export class AttachedEnvironment implements Environment {
   /** Stops the roots that the script spawned, on all nodes. */
   async #stopOwnRoots(): Promise<void> {
     const { cluster, runtime } = this.node
-    const lastMs = this.clock.now() + clearMsMax
-    const own = (): string[] => cluster?.visit?.ownRoots ?? []
-    for (const path of own()) refAt(runtime.host, path).stop()
-    while (own().some((path) => cluster?.facts.home(path) !== undefined) && this.clock.now() < lastMs)
-      await pause(this.clock, clearPollMs)
+    const remaining = (await cluster?.visit?.stopOwnRoots(runtime.host, clearMsMax)) ?? []
+    // A fault would hide the script's own failure or cancellation.
+    if (remaining.length > 0)
+      process.stderr.write(
+        `The script's actors ${remaining.join(', ')} have not stopped. End them with "troupe stop".\n`,
+      )
   }
 }
 

@@ -113,7 +113,9 @@ export class ClusterView {
   lost(): { name: string; why: string }[] {
     const ends = new Map(this.#node.cluster?.facts.ended().map((ended) => [ended.name, ended]))
     return [...ends.values()]
-      .filter(({ name, end }) => end === 'removed' && this.member(name) === undefined)
+      .filter(
+        ({ name, end, isVisitor }) => !isVisitor && end === 'removed' && this.member(name) === undefined,
+      )
       .map(({ name, decision }) => ({ name, why: decision.why }))
   }
 

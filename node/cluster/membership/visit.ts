@@ -1,5 +1,10 @@
 // Records the roots that a visitor has spawned, which are all that it may stop or take away when it leaves.
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import type { Host } from '../../../runtime/cell.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
+
+const stopPollMs = 20
 
 export class Visit {
   readonly #name: string
@@ -39,6 +44,23 @@ export class Visit {
   /** Includes those that have stopped. */
   get ownRoots(): string[] {
     return [...this.#claims.keys()].filter((path) => this.owns(path))
+  }
+
+  /** Stops the visitor's roots on all nodes. Returns those that still have a home after `timeoutMs`. */
+  async stopOwnRoots(host: Host, timeoutMs: number): Promise<string[]> {
+    const client = this.#councilClient
+    const deadlineMs = host.clock.now() + timeoutMs
+    const askedAt = new Map<string, number>()
+    for (; ; await pause(host.clock, stopPollMs)) {
+      for (const path of this.ownRoots) {
+        // A request is lost with its node, so it is repeated after a failover.
+        const member = client.facts.home(path)?.member ?? askedAt.get(path) ?? 0
+        if (askedAt.get(path) !== member) refAt(host, path).stop()
+        askedAt.set(path, member)
+      }
+      const remaining = this.ownRoots.filter((path) => client.facts.home(path) !== undefined)
+      if (remaining.length === 0 || host.clock.now() >= deadlineMs) return remaining
+    }
   }
 
   /** The roots and shards whose only copy is in the visitor's journal, although the visitor did not create them. */

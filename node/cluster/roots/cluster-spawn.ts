@@ -2,7 +2,7 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { readPlace } from '../../threads/placement/place.ts'
 import { checkPath } from '../../../runtime/path.ts'
-import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { placeOn, placeOnFacts } from '../../../runtime/cluster/placement/place-on.ts'
 import { readClusterPlace } from './cluster-place.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
@@ -137,6 +137,11 @@ function memberFor(
   })
   const placed = placeOn(placement, facts)
   if (Fault.is(placed)) throw placed
+  const target = deps.facts().member(placed.member)
+  if (target !== undefined && isVisitor(target) && target.number !== deps.member())
+    throw placeInvalid(request, `"${target.name}" is a visitor, and takes only the roots that it spawns`, {
+      hint: 'Choose a node that is up; see "nodes".',
+    })
   return placed.member
 }
 

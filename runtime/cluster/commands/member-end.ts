@@ -1,6 +1,6 @@
 // Atomically removes a member and reassigns or releases its roots, leases and shards.
 import { formatLevels } from '../../format-level.ts'
-import { isOpen } from '../state/member.ts'
+import { isOpen, isVisitor } from '../state/member.ts'
 import { hosting } from '../placement/hosting.ts'
 import { Spread } from '../placement/spread.ts'
 import { decisionsMax } from '../state/decision.ts'
@@ -31,7 +31,10 @@ export function endMember(
   else beginHold(tables, member)
   tables.expectedBack.delete(number)
   members.remove(member)
-  const fates = planFailover(homes.of(number), assignmentDeps(tables))
+  const endsVisit = isVisitor(member) && tables.formatLevel >= formatLevels.visitorEnds
+  const fates = endsVisit
+    ? Array.from(homes.of(number), (home) => ({ home, to: 'stopped' as const }))
+    : planFailover(homes.of(number), assignmentDeps(tables))
   const count = (isSo: (to: number | 'stopped') => boolean): number =>
     fates.filter(({ to }) => isSo(to)).length
   const ended: Ended = {
@@ -45,6 +48,7 @@ export function endMember(
     rehomed: count((to) => to !== 'stopped' && to !== 0),
     waiting: count((to) => to === 0),
     stopped: count((to) => to === 'stopped'),
+    ...(endsVisit && { isVisitor: true }),
   }
   tables.ended = [...tables.ended, ended].slice(-decisionsMax)
   tables.emit({ type: 'member-ended', member, end: how.end, view: members.view, ended })

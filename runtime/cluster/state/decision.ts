@@ -40,6 +40,8 @@ export interface Ended {
   readonly rehomed: number
   readonly waiting: number
   readonly stopped: number
+  /** The cluster does not miss a visitor. */
+  readonly isVisitor?: boolean | undefined
 }
 
 /**

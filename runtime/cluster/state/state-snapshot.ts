@@ -171,7 +171,7 @@ const member = record<Member>({
   supportedLevel: uint(),
 })
 
-const ended = record<Ended>({
+const endedFields: Fields<Ended> = {
   number: uint(),
   name: field.nodeName,
   peer: field.peer,
@@ -182,7 +182,8 @@ const ended = record<Ended>({
   rehomed: uint(),
   waiting: uint(),
   stopped: uint(),
-})
+  isVisitor: constant(undefined),
+}
 
 const keyedSet = record<KeyedSet>({
   key: field.replicaKey,
@@ -228,7 +229,7 @@ const fields: Fields<Snapshot> = {
   leases: list(record<Lease>({ name: field.path, member: uint(), epoch: uint() }), leasesMax),
   settings: list(record<Setting>({ key: field.nodeName, value: field.setting }), settingsMax),
   revoked: list(field.peer, revokedPeersMax),
-  ended: list(ended, decisionsMax),
+  ended: list(record<Ended>(endedFields), decisionsMax),
   replicas: list(keyedSet, homesMax + stoppedRootsMax + shardsMax),
   stoppedRoots: list(field.top, stoppedRootsMax),
   journals: list(nodeJournal, Infinity),
@@ -247,6 +248,7 @@ const heldPlacement = record<HeldPlacement>({
 const schemas = {
   [formats.current]: record<Snapshot>({
     ...fields,
+    ended: list(record<Ended>({ ...endedFields, isVisitor: optional(flag) }), decisionsMax),
     baselines: list(
       record<Baseline>({ shard: uint(), logs: list(logPosition, 2) }),
       shardsMax * baselinesMax,

@@ -1,5 +1,6 @@
 // A visitor uses the cluster, but the cluster never depends on it.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { lostNodes } from '../../../../node/inspector/cluster-monitor.ts'
 import { visitorLabel } from '../../../../runtime/cluster/state/member.ts'
 import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { account } from '../../../../scenarios/stories/hello/account.ts'
@@ -58,10 +59,47 @@ test('a visitor owns, and takes by a move, only the roots that it spawned', asyn
 
 test('a visitor reports the records of others that only its journal has', async () => {
   await using cluster = new TestCluster()
-  const { node } = await cluster.start('a', { load })
+  await cluster.start('a', { load })
   const visitor = await cluster.start('v', visiting)
   const own = await cluster.through(visitor.node.spawn(account, 'own'))
-  const foreign = await cluster.through(node.spawn(account, { name: 'foreign', place: { node: 'v' } }))
+  // Bypasses the visit's record of spawns.
+  const foreign = await cluster.through(
+    visitor.node.coordinator!.spawn({
+      definition: account,
+      name: 'foreign',
+      wish: 'auto',
+      options: {},
+      args: [],
+      onLoss: 'follow',
+    }),
+  )
   await cluster.through(Promise.all([own.ask('deposit', 1), foreign.ask('deposit', 1)]))
   expect(visitor.cluster.visit?.foreignRecords).toEqual(['foreign'])
+})
+
+test('a visitor takes no root of another node, and its own end with it', async () => {
+  await using cluster = new TestCluster()
+  const a = await cluster.start('a', { load })
+  const visitor = await cluster.start('v', visiting)
+  await cluster.through(visitor.node.spawn(account, 'own'))
+  for (const place of [{ node: 'v' }, { near: a.node.lookup('own') }])
+    await expect(cluster.through(a.node.spawn(account, { name: 'other', place }))).rejects.toThrow(
+      'is a visitor',
+    )
+  cluster.kill('v')
+  await cluster.until(() => a.cluster.facts.memberByName('v') === undefined, 10_000)
+  expect(a.cluster.facts.home('own')).toBeUndefined()
+  using _ = vi.spyOn(Date, 'now').mockReturnValue(a.node.runtime.host.clock.wall())
+  expect(lostNodes(a.node, [])).toEqual([])
+})
+
+test('a visitor names a root that it cannot stop in time, and stops it after a failover', async () => {
+  await using cluster = new TestCluster()
+  await cluster.startAll(['a', 'b', 'c'], { load })
+  const { node, cluster: own } = await cluster.start('v', visiting)
+  await cluster.through(node.spawn(account, { name: 'own', place: { node: 'c' } }))
+  await cluster.advance(5_000)
+  cluster.kill('c')
+  expect(await cluster.through(own.visit!.stopOwnRoots(node.runtime.host, 20))).toEqual(['own'])
+  expect(await cluster.through(own.visit!.stopOwnRoots(node.runtime.host, 5_000))).toEqual([])
 })
