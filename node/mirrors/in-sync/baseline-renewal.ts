@@ -44,8 +44,10 @@ export class BaselineRenewal {
     if (this.#isRunning) return
     this.#isRunning = true
     const { tip } = journal
-    let hasFailed = false
-    for (const [peer, pairs] of Map.groupBy(this.#pairs(), (pair) => pair.peer))
+    const all = this.#pairs()
+    // A node that has just started has no shards or replicas yet.
+    let hasFailed = all.length === 0
+    for (const [peer, pairs] of Map.groupBy(all, (pair) => pair.peer))
       for (const keys of comparisonGroups(
         this.#deps,
         pairs.map(({ key }) => key),

@@ -98,17 +98,19 @@ export class ShardComparison {
       listings.set(side, { type: 'changed', keys, since, from: Math.min(...since) })
     }
     const unmatched = new Map<string, Marks>()
+    const listed = { own: 0, peer: 0 }
     while (listings.size > 0 && this.#hasActive()) {
-      for (const [side, listing] of listings) {
-        const { streams, next } = await this.#list(side, listing)
-        if (next === 'unreadable') return false
-        if (next === 'end') listings.delete(side)
-        else listings.set(side, next)
-        for (const [id, mark] of streams) {
-          const marks = { ...unmatched.get(id), [side]: mark }
-          if (marks.own === marks.peer) unmatched.delete(id)
-          else unmatched.set(id, marks)
-        }
+      // One log may have far more records of other shards. Reading the one that is behind keeps the two in step.
+      const [side, listing] = [...listings].reduce((a, b) => (listed[b[0]] < listed[a[0]] ? b : a))
+      const { streams, next } = await this.#list(side, listing)
+      if (next === 'unreadable') return false
+      if (next === 'end') listings.delete(side)
+      else listings.set(side, next)
+      listed[side] += streams.length
+      for (const [id, mark] of streams) {
+        const marks = { ...unmatched.get(id), [side]: mark }
+        if (marks.own === marks.peer) unmatched.delete(id)
+        else unmatched.set(id, marks)
       }
       if (listings.size > 0 && unmatched.size < unmatchedMax) continue
       await this.#visit([...unmatched], (id, marks) => this.#reconcile(id, marks.peer))
