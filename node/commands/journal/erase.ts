@@ -125,10 +125,10 @@ async function eraseType(input: EraseInput, context: MainContext): Promise<Erase
 }
 
 /** The fault of one entity may say that nothing was changed. */
-function withErasedCount(error: unknown, count: number): unknown {
-  if (count === 0 || !Fault.is(error)) return error
+function withErasedCount(error: unknown, erased: number): unknown {
+  if (erased === 0 || !Fault.is(error)) return error
   return new Fault(error.code as FaultCode, error.message, {
-    hint: `${count} other entities are erased. For this entity: ${error.hint}`,
+    hint: `${erased} other entities are erased. For this entity: ${error.hint}`,
     details: error.details,
     cause: error,
   })
