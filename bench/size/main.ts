@@ -1,15 +1,18 @@
 // What routine operations cost at several sizes. `SIZES` lists the numbers of customers, from 20,000.
 // `WORK` names a folder that keeps the data and the logs between runs.
+import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { cp, mkdtempDisposable, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { startPostgres } from '../../test/support/postgres.ts'
+import { promisify } from 'node:util'
+import { postgresBin, startPostgres } from '../../test/support/postgres.ts'
 import { freePort } from '../../test/support/programs.ts'
 import { cloneCustomers, keyOf, readTemplate, templatePath } from './customers.ts'
 import { Rig, until } from './rig.ts'
-import { ask, measureUnderTraffic, untilQueriesAnswer } from './traffic.ts'
+import { timers } from './timers.ts'
+import { ask, measureUnderTraffic, untilQueriesAnswer, writeHeavily } from './traffic.ts'
 import { inSyncNodes, readClusterState } from '../../node/postgres/migration/cluster-state.ts'
 import { renewalMs } from '../../node/mirrors/in-sync/baseline-renewal.ts'
 import type { Workloads } from '../standalone.ts'
@@ -52,28 +55,32 @@ export const workloads: Workloads = {
   }),
 
   embedded: atEachSize(async (rig) => {
-    const ports = new Map<string, number>()
-    const start = async (name: string): Promise<RigNode> => {
-      const trust = `scratch/${name}-cluster`
-      if (!ports.has(name)) {
-        ports.set(name, await freePort())
-        if (name === 'n0') await rig.command('cluster', 'init', trust)
-        else
-          await rig.command(
-            'cluster',
-            'join',
-            trust,
-            await rig.command('cluster', 'token', 'scratch/n0-cluster'),
-          )
-      }
-      return await rig.start(name, [
-        `--data=scratch/${name}`,
-        `--cluster=${trust}`,
-        `--listen=127.0.0.1:${ports.get(name)}`,
-      ])
-    }
+    const start = embeddedStarter(rig)
     await fillCluster(rig, start)
     await operateCluster(rig, start)
+  }),
+
+  'embedded-restore': atEachSize(async (rig) => {
+    const start = embeddedStarter(rig)
+    await fillCluster(rig, start)
+    await Promise.all(names.map(start))
+    await rig.measure('backup', () =>
+      rig.command('backup', 'scratch/backup', '--whole-cluster', '--cluster=scratch/n0-cluster'),
+    )
+    await measureRestore(rig, start, async () => {
+      for (const name of names) {
+        const [journal, trust] = [`scratch/${name}/journal`, `scratch/${name}-cluster`]
+        for (const folder of [journal, trust]) await rm(join(rig.folder, folder), { recursive: true })
+        await rig.command(
+          'restore',
+          'scratch/backup',
+          '--whole-cluster',
+          `--node=${name}`,
+          `--journal=${journal}`,
+          `--cluster=${trust}`,
+        )
+      }
+    })
   }),
 
   postgres: atEachSize(async (rig) => {
@@ -81,11 +88,21 @@ export const workloads: Workloads = {
     const store = `--store=${server.url}`
     await rig.measure('migration into it', () => rig.command('store', 'migrate', '--from=lone', store))
     await operateCluster(rig, (name) => rig.start(name, [`--data=scratch/${name}`, store]))
+    await using replacement = await startPostgres({ wal_level: 'replica' })
+    const dump = join(rig.folder, 'scratch/dump')
+    await runPostgres('pg_dump', '--format=custom', '--compress=0', `--file=${dump}`, server.url)
+    await measureRestore(
+      rig,
+      (name) => rig.start(name, [`--data=scratch/restored-${name}`, `--store=${replacement.url}`]),
+      () => runPostgres('pg_restore', `--dbname=${replacement.url}`, dump),
+    )
     for (const node of rig.ready) await node.stop()
     await rig.measure('migration out of it', () =>
-      rig.command('store', 'migrate', '--to=scratch/left', store),
+      rig.command('store', 'migrate', '--to=scratch/left', `--store=${replacement.url}`),
     )
   }),
+
+  timers,
 }
 
 function atEachSize(run: (rig: Rig) => Promise<void>): Workloads[string] {
@@ -98,6 +115,45 @@ function atEachSize(run: (rig: Rig) => Promise<void>): Workloads[string] {
       await run(rig)
     }
   }
+}
+
+function embeddedStarter(rig: Rig): (name: string) => Promise<RigNode> {
+  const ports = new Map<string, number>()
+  return async (name: string): Promise<RigNode> => {
+    const trust = `scratch/${name}-cluster`
+    if (!ports.has(name)) {
+      ports.set(name, await freePort())
+      if (name === 'n0') await rig.command('cluster', 'init', trust)
+      else
+        await rig.command(
+          'cluster',
+          'join',
+          trust,
+          await rig.command('cluster', 'token', 'scratch/n0-cluster'),
+        )
+    }
+    return await rig.start(name, [
+      `--data=scratch/${name}`,
+      `--cluster=${trust}`,
+      `--listen=127.0.0.1:${ports.get(name)}`,
+    ])
+  }
+}
+
+async function runPostgres(program: string, ...args: string[]): Promise<void> {
+  await promisify(execFile)(join(postgresBin() ?? '', program), args)
+}
+
+async function measureRestore(
+  rig: Rig,
+  start: (name: string) => Promise<RigNode>,
+  restore: () => Promise<void>,
+): Promise<void> {
+  await Promise.all(Array.from(rig.ready, (node) => node.stop('SIGKILL')))
+  const nodes = await rig.measure('restore until ready', () =>
+    restore().then(() => Promise.all(names.map(start))),
+  )
+  await rig.measure('then until queries answer', () => Promise.all(nodes.map(untilQueriesAnswer)))
 }
 
 async function addTemplateAndRuns(rig: Rig, empty: RigNode): Promise<void> {
@@ -156,6 +212,7 @@ async function operateCluster(rig: Rig, start: (name: string) => Promise<RigNode
     await untilSettled(rig)
   })
   const [survivor, victim] = [...rig.ready] as [RigNode, RigNode]
+  await writeHeavily(rig)
   await victim.stop('SIGKILL')
   await rig.measure('failover', async () => {
     for (let number = 0; number < 20; number++)

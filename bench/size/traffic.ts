@@ -1,10 +1,12 @@
 // The requests that run beside an operation, and the check that every acknowledged write was kept.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { keyOf, stateOf } from './customers.ts'
 import { until } from './rig.ts'
 import type { Rig, RigNode } from './rig.ts'
 
 const writeEveryMs = 50
 const writesPerQuery = 10
+const heavyWrites = { count: 10_000, atOnce: 50, everyMs: 50 }
 
 /** Each call is for another customer, which has been idle. */
 let lastCustomer = 10_000
@@ -52,4 +54,15 @@ export async function measureUnderTraffic(
   for (const [path, balance] of acknowledged)
     if (Number(await ask(anyNode(), path, 'balance')) < balance)
       throw new Error(`A write to ${path} was lost`)
+}
+
+/** Up to 1,000 writes a second, with which the replicas' indexes must keep up. */
+export async function writeHeavily(rig: Rig): Promise<void> {
+  const { count, atOnce, everyMs } = heavyWrites
+  const [nodes, beganMs] = [[...rig.ready], performance.now()]
+  const write = (_: unknown, index: number): Promise<unknown> =>
+    ask(nodes[index % nodes.length] as RigNode, `customer/${keyOf(++lastCustomer % rig.size)}`, 'credit')
+  for (let sent = 0; sent < count; sent += atOnce)
+    await Promise.all([sleep(everyMs), ...Array.from({ length: atOnce }, write)])
+  rig.report('writes before the failover', (1_000 * count) / (performance.now() - beganMs), 'a second')
 }
