@@ -12,6 +12,9 @@ export const replicaStallMsMax = 10_000
 /** Check interval. */
 export const mirrorsEveryMs = 500
 
+/** Mirrors are evened out only while the log is this short, because a new one needs a full copy and the former keeps its own. */
+const evenedOutRecords = 10_000
+
 export interface MirrorMonitorDeps extends ReplicationContext {
   readonly pool: ReplicatorPool
   /** A peer has become late or has recovered. */
@@ -26,6 +29,8 @@ export class MirrorMonitor {
   late: ReadonlySet<number> = new Set()
   /** When this process last resumed after a pause, which must not count against its peers. */
   #resumedMs = -Infinity
+  /** These never relieve another mirror, so that a peer with a bad disk is not tried again and again. */
+  readonly #everLate = new Set<number>()
   #isAsking = false
   #alarm: Alarm | undefined = undefined
   #isClosed = false
@@ -40,10 +45,13 @@ export class MirrorMonitor {
     const { count, facts, member, propose } = this.#deps
     const self = facts().member(member())
     if (self === undefined || this.#isAsking || this.#isClosed) return
+    const late = new Set(this.#stalledFor(mirrorLateMs))
+    for (const peer of late) this.#everLate.add(peer)
     const next = nextMirrors([...facts().members()], {
       of: self,
       count,
-      late: new Set(this.#stalledFor(mirrorLateMs)),
+      late,
+      mayRelieve: (peer) => this.#evensOut() && !this.#everLate.has(peer),
       held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
     })
     if (isSame(next, self.mirrors)) return
@@ -57,6 +65,14 @@ export class MirrorMonitor {
   close(): void {
     this.#isClosed = true
     this.#alarm?.cancel()
+  }
+
+  /** Without held placement, the next restart would undo it. */
+  #evensOut(): boolean {
+    const { facts, journal, holdsPlacement } = this.#deps
+    return (
+      holdsPlacement?.() === true && facts().heldPlacement === undefined && journal.tip < evenedOutRecords
+    )
   }
 
   #stalledFor(ms: number): number[] {

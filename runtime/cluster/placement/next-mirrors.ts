@@ -21,6 +21,8 @@ export interface MirrorRequest {
   readonly late: ReadonlySet<number>
   /** The names of its mirrors while placement is held. They have its shards, so they come before substitutes. */
   readonly held?: readonly string[] | undefined
+  /** Whether a member may replace a healthy mirror that serves more members than it does. Default: none may. */
+  readonly mayRelieve?: (member: number) => boolean
 }
 
 /**
@@ -32,7 +34,7 @@ export interface MirrorRequest {
  */
 export function nextMirrors(
   members: readonly MirrorMember[],
-  { of, count, late, held = [] }: MirrorRequest,
+  { of, count, late, held = [], mayRelieve }: MirrorRequest,
 ): readonly number[] {
   const others = members.filter((one) => one.number !== of.number && isOpen(one))
   if (count === 0 || (of.mirrors.length === 0 && others.length + 1 < mirroredFrom)) return []
@@ -40,8 +42,9 @@ export function nextMirrors(
   const fit = others.filter(keepsJournal)
   const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || rendezvousHash(b) - rendezvousHash(a))
   const returned = fit.filter(({ name }) => held.includes(name)).map(({ number }) => number)
+  const relieved = relievedMirror()
   const kept = [...new Set([...returned, ...of.mirrors])].filter(
-    (number) => fit.some((one) => one.number === number) && !late.has(number),
+    (number) => fit.some((one) => one.number === number) && !late.has(number) && number !== relieved,
   )
   const added = ranked.map(({ number }) => number).filter((number) => !kept.includes(number))
   const candidates = [...kept, ...added]
@@ -54,10 +57,22 @@ export function nextMirrors(
   function costOf({ number, hosts }: MirrorMember): number {
     if (late.has(number)) return Infinity
     const lacksDefinitions = of.hosts.some((definition) => !hosts.includes(definition))
-    const mirroredCount = members.filter(
-      (one) => one.number !== of.number && one.mirrors.includes(number),
-    ).length
-    return mirroredCount + (lacksDefinitions ? members.length : 0)
+    return othersMirroredBy(number).length + (lacksDefinitions ? members.length : 0)
+  }
+
+  function othersMirroredBy(mirror: number): MirrorMember[] {
+    return members.filter((one) => one.number !== of.number && one.mirrors.includes(mirror))
+  }
+
+  /** Of the members that could move from one mirror to the spare one, only the oldest does, or they would all go to and fro. */
+  function relievedMirror(): number | undefined {
+    const spare = ranked.find(({ number }) => !of.mirrors.includes(number))
+    if (spare === undefined || mayRelieve?.(spare.number) !== true) return undefined
+    return of.mirrors.find((mirror) => {
+      const sharers = othersMirroredBy(mirror)
+      const movable = sharers.filter((one) => one !== spare && !one.mirrors.includes(spare.number))
+      return costOf(spare) < sharers.length && movable.every(({ number }) => number > of.number)
+    })
   }
 
   function rendezvousHash({ name }: MirrorMember): number {

@@ -54,6 +54,7 @@ test('three releases give none of six nodes a copy of another idle entity', asyn
   }
   await cluster.settle()
   expect(await idleCopies()).toEqual(before)
+  expect(Math.max(...before) / (400 - writes)).toBeLessThan(0.45)
   await cluster.checkCopies()
 })
 

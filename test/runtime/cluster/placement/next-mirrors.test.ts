@@ -81,3 +81,23 @@ test('spreads copies over the declared zones, unless that mirror lags', () => {
   expect(next(zoned([4, 3]), 2)).toEqual([4, 5])
   expect(next(zoned([2, 4, 5]), 3)).toEqual([2, 4, 5])
 })
+
+test.each([1, 2])('members that all choose %i at once come to rest with even shares', (count) => {
+  for (const sizes of [[3], [6], [12], [3, 4, 5, 6, 7], [3, 9]]) {
+    let members: MirrorMember[] = []
+    const round = () =>
+      members.map((of) => ({
+        ...of,
+        mirrors: nextMirrors(members, { of, count, late: new Set(), mayRelieve: () => true }),
+      }))
+    for (const size of sizes) {
+      while (members.length < size) members.push(member(members.length + 1))
+      for (let turn = 0; turn < size; turn++) members = round()
+      expect(round()).toEqual(members)
+      const served = members.map(
+        ({ number }) => members.filter(({ mirrors }) => mirrors.includes(number)).length,
+      )
+      expect(served).toEqual(members.map(() => count))
+    }
+  }
+})
