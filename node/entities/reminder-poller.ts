@@ -13,7 +13,9 @@ export const reminderPollMsMax = 60_000
 const restingPages = 10
 /** In a burst, the next page follows once no more than this share of a page is unfinished. */
 const stragglerShare = 0.1
-const firstCheckMs = 10
+const checkEveryMs = 10
+/** The rest of a page is checked after this time, even if its last entity has not finished. */
+const slowEntityMs = 300
 
 export interface ReminderPollerDeps {
   readonly clock: Clock
@@ -124,12 +126,24 @@ export class ReminderPoller {
     const { clock, journal, stuck } = this.#deps
     const own = new Set(woken.filter((id) => stuck?.isElsewhere?.(id) !== true))
     if (own.size === 0 || last === undefined) return false
-    for (let waitMs = firstCheckMs; 2 * waitMs < reminderPollMsMin && !this.#isClosed; waitMs *= 2) {
+    const newest = { id: [...own].at(-1) ?? '', wakeMs: last.wakeMs }
+    const untilMs = clock.now() + reminderPollMsMin
+    for (let waitMs = checkEveryMs; clock.now() + waitMs < untilMs && !this.#isClosed; waitMs *= 2) {
       await pause(clock, waitMs)
+      await this.#awaitWake(newest, Math.min(untilMs, clock.now() + slowEntityMs))
       const due = await journal.wakes(last.wakeMs, wakesAtOnceMax, after)
       if (due.filter(({ id }) => own.has(id)).length <= stragglerShare * own.size) return true
     }
     return false
+  }
+
+  /** One head is far cheaper to read than a page of entries, which takes a pass over all unindexed records. */
+  async #awaitWake({ id, wakeMs }: WakeTime, untilMs: number): Promise<void> {
+    const { clock, journal } = this.#deps
+    while (clock.now() < untilMs && !this.#isClosed) {
+      if (((await journal.head(id))?.wakeMs ?? Infinity) > wakeMs) return
+      await pause(clock, checkEveryMs)
+    }
   }
 
   async #wakeEarly(nowMs: number): Promise<void> {

@@ -141,8 +141,8 @@ export class JournalReader {
         from = stored.at(-1)
       }
       const lastMs = kept[most - 1]?.wakeMs ?? untilMs
-      const due = [...said].filter(([, wakeMs]) => wakeMs <= lastMs && wakeMs !== Infinity)
-      return [...kept, ...due.map(([id, wakeMs]) => ({ id, wakeMs }))]
+      for (const [id, wakeMs] of said) if (wakeMs <= lastMs && wakeMs !== Infinity) kept.push({ id, wakeMs })
+      return kept
         .filter((wake) => after === undefined || compareWakeTimes(wake, after) > 0)
         .toSorted(compareWakeTimes)
         .slice(0, most)
