@@ -2,6 +2,7 @@
 import { busy, down, ended, halting, resourcesClosed, starting, stashing, working } from '../cell-flags.ts'
 import { asOwner } from '../context.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
+import { lockedName } from '../durable/transaction/protocol.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from './hook.ts'
@@ -245,6 +246,8 @@ export function abandon(cell: Cell): void {
   cell.flags &= ~(busy | starting | stashing)
   if (current !== undefined) cell.host.latencies?.end(cell, isStashed ? 'stashed' : 'failed')
   if (current !== undefined && isStashed) addToStash(cell, current)
+  // A lock is nobody's message. Its transaction learns of the loss at the next step.
+  else if (current?.name === lockedName) cell.handled++
   else if (current !== undefined) drop(cell, current, 'handler-abandoned')
   onStarted?.('abandoned')
 }

@@ -36,6 +36,7 @@ test.each(storeKinds)('on %s, erases a type without its definition, and a workfl
     expect(await erase(type, { expect: count })).toMatchObject({ isComplete: true })
     expect(await erase(type)).toMatchObject({ entities: { count: 0 } })
   }
+  for (const node of store.nodes()) expect(node.audit().deadLetters).not.toHaveProperty('handler-abandoned')
 
   await store.deploy(appOf(coupon, coupons))
   expect([await ask(coupons, 'kept'), ...(await Array.fromAsync(keys, (key) => ask(coupon, key)))]).toEqual([
