@@ -259,7 +259,7 @@ export function columnOf(text: string, name: string): number {
 /** The fault of one line. */
 export function malformed(line: number, column: number, what: string): Fault {
   return new Fault('export-malformed', `Cannot read line ${line} of the export, column ${column}: ${what}`, {
-    hint: 'Export the journal again; an export is not written by hand.',
+    hint: 'Give an unchanged file of "troupe journal export". A file of "troupe export" cannot be imported.',
     details: { line, column },
   })
 }

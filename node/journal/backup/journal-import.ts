@@ -91,7 +91,8 @@ async function check(reader: ExportReader, { signal, progress }: ProgressOptions
     }
     if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()
-    progress?.(bytes, reader.bytes * 2)
+    // The file is read twice, and each pass counts for half of it.
+    progress?.(Math.floor(bytes / 2), reader.bytes)
   }
   if (end === undefined) throw truncated('its last line is missing')
 }
@@ -107,7 +108,7 @@ async function restore(
     if (line.is === 'record') await importer.take(line.record, { text, number })
     if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()
-    progress?.(reader.bytes + end, reader.bytes * 2)
+    progress?.(Math.floor((reader.bytes + end) / 2), reader.bytes)
   }
   await importer.finish()
 }

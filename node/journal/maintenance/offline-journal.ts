@@ -92,7 +92,7 @@ function journalMissing(folder: string): Fault {
     'journal-missing',
     `Cannot open the journal in "${escapeText(folder, 300)}": there is none`,
     {
-      hint: 'Name the folder that the node was given with --journal.',
+      hint: 'Name the folder that the node was given with --journal, or DATA/journal for a service with --data DATA.',
     },
   )
 }
