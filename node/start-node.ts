@@ -108,14 +108,14 @@ function hasPastStates(node: Node, id: string): boolean {
 
 /** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
 async function openJournal(
-  { journal, data, cluster, compatibility }: NodeOptions,
+  { journal, data, cluster, compatibility, log }: NodeOptions,
   node: { readonly name: string; readonly clock: Clock; readonly deferUpgrade: (upgrade: Upgrade) => void },
 ): Promise<Partial<NodeContracts>> {
   if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
     const folder = journal ?? (data === undefined ? undefined : journalOfData(data))
     return folder === undefined
       ? {}
-      : await systemJournal(folder, { ...node, compatibility, isAlone: cluster === undefined })
+      : await systemJournal(folder, { ...node, compatibility, log, isAlone: cluster === undefined })
   }
   if (journal !== undefined)
     throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
@@ -151,12 +151,15 @@ export async function systemJournal(
     readonly isAlone: boolean
     readonly compatibility?: Compatibility | undefined
     readonly deferUpgrade?: (upgrade: Upgrade) => void
-    readonly progress?: (done: number, all: number) => void
+    readonly log?: NodeOptions['log']
   },
 ): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
   const chosen = chosenCompatibility(node.compatibility)
   const { openNodeJournal } = await import('./journal/system-journal.ts')
-  const { journal, compatibility } = await openNodeJournal(folder, { ...node, compatibility: chosen })
+  const { openingProgress } = await import('./commands/format/opening-progress.ts')
+  const progress = openingProgress(node.name, node.clock, node.log ?? {})
+  const opening = openNodeJournal(folder, { ...node, compatibility: chosen, progress: progress?.report })
+  const { journal, compatibility } = await opening.finally(() => progress?.end())
   return { journal, journalUpkeep: journal, journalCompatibility: compatibility }
 }
 

@@ -37,7 +37,7 @@ export interface RestoreOptions extends NodeFolders {
   /** Where to write the key of users and secrets, and the passphrase that decrypts it. */
   readonly identityKey?: { readonly file: string; readonly passphrase: string } | undefined
   readonly signal?: AbortSignal | undefined
-  /** Counts the bytes that are verified, and again when they are copied. */
+  /** Verifying a file and copying it each count for a part of its bytes. */
   readonly progress?: ByteProgress | undefined
 }
 
@@ -79,8 +79,14 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
     await requireEmpty(folder)
     for (const file of files) copies.push({ file, target: join(folder, file.path) })
   }
-  const bytes = copies.reduce((sum, { file }) => sum + file.bytes * (file.sha256 === undefined ? 1 : 2), 0)
-  const counted = byteCounter(bytes, options.progress)
+  const bytes = copies.reduce((sum, { file }) => sum + file.bytes, 0)
+  const verifiedBytes = copies.reduce(
+    (sum, { file }) => sum + (file.sha256 === undefined ? 0 : file.bytes),
+    0,
+  )
+  const counted = byteCounter(bytes + verifiedBytes, (done, all) =>
+    options.progress?.(Math.floor((done / all) * bytes), bytes),
+  )
   for (const { file } of copies) await verifyFile(backup, file, counted)
   if (options.identityKey !== undefined) await restoreIdentityKey(manifest, options.identityKey)
   if (wholeCluster && options.cluster !== undefined)

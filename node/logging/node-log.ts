@@ -23,7 +23,7 @@ export class NodeLog {
 
   /** @throws {Fault} `log-invalid` */
   constructor(runtime: Runtime, node: string, options: LogOptions | false) {
-    const { level, sink }: LogOptions = options === false ? { level: 'silent' } : checked(options)
+    const { level, sink } = checkedLogOptions(options)
     this.level = level ?? 'info'
     this.#sink = sink
     this.#runtime = runtime
@@ -34,22 +34,23 @@ export class NodeLog {
     for (const follow of this.followers) follow(record)
     if (this.#sink === undefined) stderrSink(record)
     // Deferred, so that a custom sink may send messages.
-    else this.#runtime.host.clock.soon(outsideOfActors(() => void this.#writeToSink(record)))
-  }
-
-  async #writeToSink(record: LogRecord): Promise<void> {
-    try {
-      await this.#sink?.(record)
-    } catch (error) {
-      stderrSink({
-        ...record,
-        message: `${record.message} (the log sink failed: ${describeThrown(error).message})`,
-      })
-    }
+    else this.#runtime.host.clock.soon(outsideOfActors(() => void writeToSink(record, this.#sink)))
   }
 }
 
-function checked(options: LogOptions): LogOptions {
+export async function writeToSink(record: LogRecord, sink: LogOptions['sink'] = stderrSink): Promise<void> {
+  try {
+    await sink(record)
+  } catch (error) {
+    stderrSink({
+      ...record,
+      message: `${record.message} (the log sink failed: ${describeThrown(error).message})`,
+    })
+  }
+}
+
+export function checkedLogOptions(options: LogOptions | false): LogOptions {
+  if (options === false) return { level: 'silent' }
   if (typeof options !== 'object' || options === null) throw invalid('the option is not an object or false')
   const { sink } = options
   if (sink !== undefined && typeof sink !== 'function') throw invalid('the sink is not a function')

@@ -44,7 +44,7 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
   role: 'admin',
   parameters: {
     plan: {
-      ...text('smoke, default, restarts, outages, rollback, long, or a plan file'),
+      ...text('smoke, default, restarts, outages, sick, rollback, long, or a plan file'),
       isRequired: false,
       fallback: 'default',
     },
