@@ -5,6 +5,8 @@ import { pause } from '../../runtime/scheduling/pause.ts'
 import { shardCount } from '../../runtime/cluster/placement/shard-of.ts'
 import { eraseEverywhere } from './index-catalog.ts'
 import { allShards } from './shard-owners.ts'
+import { progressText, timeLeftText } from './versions/build-progress.ts'
+import type { BacklogCount } from './versions/build-progress.ts'
 import type { TypeIndexDeps } from './versions/type-index.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
@@ -45,6 +47,7 @@ export class Indexes {
   #isClosed = false
   /** When each index that is behind next reports its progress. */
   readonly #reportDueMs = new Map<EntityIndex, number | 'counting'>()
+  readonly #lastCounts = new WeakMap<EntityIndex, BacklogCount>()
   /** When a full round last left nothing to do for an index. Absent if the last one did not. */
   readonly #finishedMs = new Map<TypeIndex, number>()
   /** Where the last round's work stopped. */
@@ -245,6 +248,7 @@ export class Indexes {
   async #advanceReporting(index: EntityIndex, shards: readonly number[], position: number): Promise<boolean> {
     const isDone = await index.advance(shards, position, true)
     const [nowMs, dueMs] = [this.#deps.clock.now(), this.#reportDueMs.get(index)]
+    if (dueMs === undefined) this.#lastCounts.delete(index)
     if (isDone) this.#reportDueMs.delete(index)
     else if (dueMs === undefined) this.#reportDueMs.set(index, nowMs + (index.isBuilt ? progressMs : roundMs))
     else if (dueMs !== 'counting' && nowMs >= dueMs) void this.#report(index, position)
@@ -258,7 +262,12 @@ export class Indexes {
     try {
       await index.countBacklog()
       const backlog = await index.backlog(allShards, position)
-      if (backlog.waiting > 0) this.#deps.inform(progressText(index.definition.name, backlog))
+      const count = { ...backlog, atMs: startMs }
+      if (backlog.waiting > 0)
+        this.#deps.inform(
+          progressText(index.definition.name, backlog) + timeLeftText(this.#lastCounts.get(index), count),
+        )
+      this.#lastCounts.set(index, count)
     } catch {
       // The work on the index reports a failure that lasts.
     }
@@ -279,8 +288,4 @@ export class Indexes {
     }
     return isDone && (await type.upkeep()) ? Infinity : 0
   }
-}
-
-function progressText(type: string, { waiting, isListing }: Backlog): string {
-  return `Building the index of "${type}": ${isListing ? 'at least ' : ''}${waiting} entities are waiting`
 }
