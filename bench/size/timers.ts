@@ -18,8 +18,7 @@ export async function timers(report: Report): Promise<void> {
   const plan = defineEntity('plan', {
     state: () => ({ months: 0 }),
     on: {
-      renewAt: (self, atMs: number) =>
-        void self.after(atMs - self.now(), 'renew', undefined, { durable: true }),
+      renewAt: (self, atMs: number) => self.after(atMs - self.now(), 'renew', undefined, { durable: true }),
       renew({ state }): void {
         state.months++
         renewals++
