@@ -6,7 +6,6 @@ import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
 import { fieldsOf, removedFields } from './state-fields.ts'
 import { findSharedObjects } from './shared-objects.ts'
-import { behaviourOf } from '../../compatibility.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { IndexFields } from '../../contracts/query.ts'
@@ -131,7 +130,6 @@ export class StoredState {
     const records = this.#recordsSinceSnapshot(appendedSeq + 1)
     const replacedBytes = records * (saved?.byteLength ?? 0)
     if (records >= betweenWholes.records || replacedBytes >= betweenWholes.bytes) return true
-    if (!behaviourOf(this.#cell.host).dropsReplacedStates) return false
     if (saved === undefined || this.log.willHaveData === false) return false
     return this.#isDeliveryStateWithin(Math.max(replacedBytes, smallDeliveryBytes), staged)
   }

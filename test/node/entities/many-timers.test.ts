@@ -40,7 +40,7 @@ test.each([
       visit: ({ state }) => ++state.visits,
     },
   })
-  await using node = await startTestNode({ compatibility: '0.6' })
+  await using node = await startTestNode()
   const [ref, { journal, codec }, kept] = [node.entity(customer, 'c'), node.runtime.host.durability, []]
   await ref.ask('open')
   for (let visit = 0; visit < 40; visit++) {
@@ -63,7 +63,7 @@ test('compaction removes a deleted value that was stored together with a timer',
     },
   })
   using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
-  await using node = await startNode({ compatibility: '0.6', journal: folder.path })
+  await using node = await startNode({ journal: folder.path })
   for (const message of ['open', 'change'])
     await node.entity(customer, 'c').ask(message, null, { timeoutMs: 60_000 })
   await node.journalUpkeep.compact({ erases: true })
