@@ -208,29 +208,48 @@ export class ActivationTable implements ActiveEntities {
 
   #sweep(lru: ActivationLru, from: Activation | undefined, startMs: number): void {
     let activation = from
+    const writes: Promise<void>[] = []
     for (let budget = sweepBatchMax; budget > 0 && activation !== undefined; budget--) {
       // The list is in LRU order, so the remaining entries have already been visited.
       if (activation.usedMs >= startMs) return
       const { next } = activation
-      if (!this.#isGone(activation)) this.#sweepOne(activation, startMs)
+      const write = this.#isGone(activation) ? undefined : this.#sweepOne(activation, startMs)
+      if (write !== undefined) writes.push(write)
       activation = next
     }
     if (activation === undefined) return
     const cursor = activation
-    this.#host.clock.later(() => {
+    const resume = (): void => {
       if (!cursor.isGone) this.#sweep(lru, cursor, startMs)
-    })
+    }
+    if (writes.length === 0) this.#host.clock.later(resume)
+    else void Promise.all(writes).then(resume)
   }
 
-  #sweepOne(activation: Activation, nowMs: number): void {
+  /** @returns a promise if the entity writes before it passivates */
+  #sweepOne(activation: Activation, nowMs: number): Promise<void> | undefined {
     const { usedMs, isChanged, lru } = activation
     const verdict = sweepDecision({ isChanged, usedMs, nowMs, idleMs: lru.idleMs })
-    if (verdict === 'wait') return
+    if (verdict === 'wait') return undefined
     this.#touch(activation, nowMs)
-    if (verdict === 'used') return
+    return verdict === 'used' ? undefined : this.#passivateIdle(activation)
+  }
+
+  /** An eviction or a handoff must not wait for the disk, so only an idle entity drops its replaced states. */
+  #passivateIdle(activation: Activation): Promise<void> | undefined {
+    const { cell } = activation
     const reason = this.#blocker(activation, true)
-    if (reason === undefined) void this.#passivator.passivate(activation)
-    else this.#countBlocked(activation, reason)
+    const write = reason === undefined ? cell.extrasIfAny?.durable?.atomic?.dropReplacedStates() : undefined
+    if (reason !== undefined) this.#countBlocked(activation, reason)
+    else if (write === undefined) void this.#passivator.passivate(activation)
+    return write
+      ?.catch((error: unknown) => cell.self?.log.warn('Cannot delete the replaced states', error))
+      .then(() => this.#passivateUnlessUsed(activation))
+  }
+
+  #passivateUnlessUsed(activation: Activation): void {
+    if (!this.#isGone(activation) && !activation.isChanged && this.#blocker(activation, true) === undefined)
+      void this.#passivator.passivate(activation)
   }
 
   #blocker({ cell }: Activation, isLongIdle: boolean): PassivationBlocker | undefined {

@@ -127,6 +127,12 @@ export interface AtomicContext {
   stateFor(envelope: Envelope | undefined): unknown
   /** Between messages, appends what is staged, in a record that replaces all earlier ones unless those have events. */
   rewrite(): void
+  /**
+   * For an idle entity: repeats its last change as a record that replaces all earlier ones. An activation that has only
+   * read writes nothing, because that would store a conversion and prevent a rollback.
+   * @returns undefined if nothing is written
+   */
+  dropReplacedStates(): Promise<unknown> | undefined
   /** Makes later records wait for a write to another stream. If that fails, they fail too and the entity recovers. */
   appendAfter(write: Promise<void>): void
   /** A read-only handler has returned. */

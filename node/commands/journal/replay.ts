@@ -1,4 +1,5 @@
 // replay: streams an actor's events with the state after each.
+import { isDeepStrictEqual } from 'node:util'
 import { stateRecords } from './state-records.ts'
 import { appliedTo, commitOf, Replay } from '../../../runtime/durable/state/replay.ts'
 import { escapeText } from '../../../runtime/escape.ts'
@@ -64,6 +65,7 @@ export async function* replaySteps(
   const of = replayTarget(local, actor, name, attempt)
   const past = new Replay(of, 'start')
   let last = 0
+  let lastChange: unknown
   for await (const record of stateRecords(journalAdmin, actor)) {
     if (signal.aborted) return
     if (record.seq > to) break
@@ -74,6 +76,10 @@ export async function* replaySteps(
     if (past.hasGap || seq === last) continue
     past.check()
     last = seq
+    // An idle entity repeats its last change in a whole record, which is no further step.
+    const change = commit.cause && [atMs, commit.cause, commit.state]
+    if (kind === 'whole' && change !== undefined && isDeepStrictEqual(change, lastChange)) continue
+    if (kind !== 'commit' || commit.state !== undefined) lastChange = kind === 'commit' ? change : undefined
     const place = {
       seq,
       at: dateText(atMs),

@@ -59,6 +59,8 @@ export class Atomic implements AtomicContext, WriteMode {
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
   #lent: LentState | undefined = undefined
+  /** The last change of this activation whose record has left a replaced state in the journal. */
+  #appendedChange: Pick<NewRecord, 'cause' | 'atMs'> | undefined = undefined
   readonly #mutations: MutationCheck | undefined
 
   constructor(cell: Cell, stored: StoredState, gate: OutputGate) {
@@ -251,7 +253,7 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   stateReplaced(): void {
-    this.#committed = this.#view = this.#lent = undefined
+    this.#committed = this.#view = this.#lent = this.#appendedChange = undefined
     this.#mutations?.accept()
   }
 
@@ -353,6 +355,18 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#appendChange({ isWhole: this.#cell.definition.keepsState || this.#log.willHaveData === false })
   }
 
+  dropReplacedStates(): Promise<unknown> | undefined {
+    const [change, log] = [this.#appendedChange, this.#log]
+    if (change === undefined || !behaviourOf(this.#cell.host).rewritesIdleEntities) return undefined
+    if (this.open !== undefined || log.refusal !== undefined || isDiskFull(log.owner.durability))
+      return undefined
+    return new Promise((resolve) => {
+      this.write({ ...this.#stored.whole(undefined), ...change }, resolve)
+      this.#stored.snapshotSeq = log.appendedSeq
+      this.#appendedChange = undefined
+    })
+  }
+
   appendAfter(write: Promise<void>): void {
     this.#log.appendAfter(write)
   }
@@ -376,8 +390,13 @@ export class Atomic implements AtomicContext, WriteMode {
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const staged = log.owner.takeStaged()
     const cause = (events ?? saved) && this.#cause()
-    if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
-      return this.write(Object.assign(this.#recordOf(change, staged), { cause }), undefined, change)
+    if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged))) {
+      const replacesState = saved !== undefined && log.willHaveData !== false
+      const origin = { cause, atMs: replacesState ? this.#cell.host.clock.wall() : undefined }
+      this.write(Object.assign(this.#recordOf(change, staged), origin), undefined, change)
+      if (replacesState) this.#appendedChange = origin
+      return
+    }
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const deliveryState = log.staging.deliveryStateAfter(staged) ?? {}
     const hasDeliveryState = Object.keys(deliveryState).length > 0
@@ -386,6 +405,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const kind = hasState || hasDeliveryState ? 'whole' : 'end'
     this.write({ kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause }, undefined, change)
     stored.snapshotSeq = log.appendedSeq
+    this.#appendedChange = undefined
     if (forgets) stored.noteInitial()
   }
 

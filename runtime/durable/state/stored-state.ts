@@ -17,6 +17,8 @@ import type { Replay } from './replay.ts'
 const betweenWholes = { records: 64, bytes: 262_144 }
 /** Timers and keys of up to this size are repeated with each change, so that no replaced state remains. */
 const smallDeliveryBytes = 512
+/** The same for an entity with at most one timer and one key, as after one `retry`. */
+const singleDeliveryBytes = 16_384
 
 /**
  * A snapshot at passivation is skipped if it is larger than both of these. Otherwise a large entity that is used now
@@ -131,7 +133,10 @@ export class StoredState {
     const replacedBytes = records * (saved?.byteLength ?? 0)
     if (records >= betweenWholes.records || replacedBytes >= betweenWholes.bytes) return true
     if (saved === undefined || this.log.willHaveData === false) return false
-    return this.#isDeliveryStateWithin(Math.max(replacedBytes, smallDeliveryBytes), staged)
+    const { timers, keys, unacked } = owner.deliveryState
+    const isSingle = timers.size <= 1 && (keys?.size ?? 0) <= 1 && unacked.size === 0
+    const repeatedBytes = isSingle ? singleDeliveryBytes : smallDeliveryBytes
+    return this.#isDeliveryStateWithin(Math.max(replacedBytes, repeatedBytes), staged)
   }
 
   /** Measures only when the last size fits, so that an entity with many keys does not encode them for each change. */

@@ -23,6 +23,8 @@ export interface NewRecord {
   /** The encoded commit, if the caller has it. */
   readonly body?: Uint8Array | undefined
   cause?: Commit['cause'] | undefined
+  /** The wall time of the change. Default: now. */
+  atMs?: number | undefined
 }
 
 export interface Completion {
@@ -129,7 +131,7 @@ export class CommitLog {
         epoch: this.epoch,
         seq,
         kind,
-        atMs: host.clock.wall(),
+        atMs: record.atMs ?? host.clock.wall(),
         body: (record.cause && this.owner.durability.codec.withCause?.(body, record.cause)) ?? body,
         tags: this.#tagsOf(commit.events),
         keepFrom: replacesAll ? seq : undefined,

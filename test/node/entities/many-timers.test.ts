@@ -2,7 +2,7 @@
 import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, test } from 'vitest'
-import { defineEntity, startNode } from 'troupe'
+import { defineApp, defineEntity, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 
 test.each([
@@ -29,30 +29,99 @@ test.each([
   expect(Math.max(...latenessMs.values()) <= 1_000).toBe(isFast)
 })
 
-test.each([
-  [10, 1],
-  [4_500, 5],
-])('a timer of %i bytes keeps at most %i states of 1 kB', async (timerBytes, most) => {
-  const customer = defineEntity('customer', {
-    state: () => ({ profile: 'p'.repeat(1_000), visits: 0 }),
-    on: {
-      open: (self) => void self.after(1e9, 'visit', 't'.repeat(timerBytes), { durable: true }),
-      visit: ({ state }) => ++state.visits,
+const customer = defineEntity('customer', {
+  state: () => ({ profile: '', visits: 0 }),
+  index: ({ visits }) => ({ visits }),
+  on: {
+    open(self, { timers, timerBytes, stateBytes }) {
+      self.state.profile = 'p'.repeat(stateBytes)
+      for (let timer = 0; timer < timers; timer++)
+        self.after(1e9, 'visit', 't'.repeat(timerBytes), { durable: true, key: `${timer}` })
     },
+    visit: ({ state }) => ++state.visits,
+    visits: ({ state }) => state.visits,
+  },
+})
+
+async function storedStates(node, path) {
+  const { journal, codec } = node.runtime.host.durability
+  const records = await journal.read(path, 1, 100)
+  return records.map(({ atMs, body }) => ({ atMs, ...codec.decode(body) })).filter(({ state }) => state)
+}
+
+test.each([
+  [1, 10, 1_000, 1],
+  [1, 5_000, 10, 1],
+  [3, 1_500, 1_000, 5],
+])(
+  '%i timers of %i bytes keep states of %i bytes at most %i times',
+  async (timers, timerBytes, stateBytes, most) => {
+    await using node = await startTestNode()
+    const [ref, kept] = [node.entity(customer, 'c'), []]
+    await ref.ask('open', { timers, timerBytes, stateBytes })
+    for (let visit = 0; visit < 40; visit++) {
+      await ref.ask('visit')
+      kept.push((await storedStates(node, ref.path)).length)
+    }
+    expect(Math.max(...kept)).toBe(most)
+    expect(await node.runtime.host.durability.journal.wakes(Infinity, 2)).toMatchObject([{ id: ref.path }])
+  },
+)
+
+test.each([
+  ['0.5', 9],
+  ['0.6', 1],
+])('with %s, idle entities with many timers and keys keep %i states', async (compatibility, count) => {
+  await using node = await startTestNode({ compatibility })
+  node.entities(customer, { idleMs: 1_000 })
+  // More than one batch of the sweep.
+  const refs = Array.from({ length: 1_100 }, (_, key) => node.entity(customer, `c${key}`))
+  await Promise.all(refs.map((ref) => ref.ask('open', { timers: 3, timerBytes: 500, stateBytes: 1 })))
+  await node.advance(100)
+  for (let visit = 0; visit < 8; visit++)
+    await Promise.all(refs.map((ref) => ref.ask('visit', undefined, { idempotencyKey: `${visit}` })))
+  const [ref] = refs
+  const { atMs, cause, state } = (await storedStates(node, ref.path)).at(-1)
+  await node.advance(1_500)
+
+  expect(node.entityManager.activations.count).toBe(0)
+  for (const { path } of refs) expect(await storedStates(node, path)).toHaveLength(count)
+  expect((await storedStates(node, ref.path)).at(-1)).toMatchObject({ atMs, cause, state })
+  expect(await node.query(customer, { where: { visits: 8 }, count: true, limit: 0 })).toMatchObject({
+    total: 1_100,
   })
-  await using node = await startTestNode()
-  const [ref, { journal, codec }, kept] = [node.entity(customer, 'c'), node.runtime.host.durability, []]
-  await ref.ask('open')
-  for (let visit = 0; visit < 40; visit++) {
-    await ref.ask('visit')
-    kept.push((await journal.read(ref.path, 1, 100)).filter(({ body }) => codec.decode(body).state).length)
-  }
-  expect(Math.max(...kept)).toBe(most)
-  expect(await journal.wakes(Infinity, 2)).toMatchObject([{ id: ref.path }])
+  const { journal } = node.runtime.host.durability
+  const { tip } = journal
+  expect([await ref.ask('visit', undefined, { idempotencyKey: '2' }), await ref.ask('visits')]).toEqual([
+    3, 8,
+  ])
+  await node.advance(1_500)
+  expect(journal.tip).toBe(tip)
+  expect(await journal.wakes(Infinity, 2_000)).toHaveLength(1_100)
+})
+
+test('an idle entity adds no step to the history that historyKeepMs keeps', async () => {
+  using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
+  const app = defineApp({
+    name: 'shop',
+    compatibility: '0.6',
+    entities: [{ definition: customer, idleMs: 1_000 }],
+  })
+  await using node = await startNode({ apps: [app], journal: folder.path, historyKeepMs: 1e9 })
+  const [ref, patiently] = [node.entity(customer, 'c'), { timeoutMs: 60_000 }]
+  await ref.ask('open', { timers: 3, timerBytes: 500, stateBytes: 1 }, patiently)
+  for (let visit = 0; visit < 2; visit++) await ref.ask('visit', undefined, patiently)
+  await expect.poll(async () => (await storedStates(node, ref.path)).length).toBe(4)
+  const steps = await Array.fromAsync(node.apps.stream('replay', { actor: ref.path }))
+  expect(steps.map(({ message, state }) => [message, state.visits])).toEqual([
+    ['open', 0],
+    ['visit', 1],
+    ['visit', 2],
+  ])
 })
 
 test('compaction removes a deleted value that was stored together with a timer', async () => {
-  const customer = defineEntity('customer', {
+  const contact = defineEntity('contact', {
     state: () => ({ phone: '' }),
     on: {
       open(self) {
@@ -65,7 +134,7 @@ test('compaction removes a deleted value that was stored together with a timer',
   using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
   await using node = await startNode({ journal: folder.path })
   for (const message of ['open', 'change'])
-    await node.entity(customer, 'c').ask(message, null, { timeoutMs: 60_000 })
+    await node.entity(contact, 'c').ask(message, null, { timeoutMs: 60_000 })
   await node.journalUpkeep.compact({ erases: true })
   const log = globSync(`${folder.path}/log/*`)
     .map((file) => readFileSync(file, 'latin1'))
