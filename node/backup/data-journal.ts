@@ -15,7 +15,7 @@ export function journalOfData(data: string): string {
     throw unusable(
       data,
       'a migration into it has not finished',
-      'Run "troupe store migrate --to" again, with a new folder.',
+      'Run "troupe store migrate --to" again. If the command was killed, give it a new folder.',
     )
   if (has('identity.json') && has('log'))
     throw unusable(

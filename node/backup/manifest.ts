@@ -1,4 +1,5 @@
 // The backup format: `manifest.json`, and each node's files under `nodes/NAME/journal` and `nodes/NAME/cluster`.
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -108,6 +109,8 @@ export function pathInBackup(
 
 /** @throws {Fault} `file-unreadable` `backup-damaged` `backup-newer` */
 export async function readManifest(backup: string): Promise<Manifest> {
+  if (existsSync(join(backup, 'nodes')) && !existsSync(join(backup, manifestName)))
+    throw backupUnfinished(backup)
   const text = await new SystemDisk().read(join(backup, manifestName), manifestBytesMax)
   let value: unknown
   try {
@@ -192,6 +195,17 @@ export function backupNewer(format: number, known: number): Fault {
     `Cannot read a backup of format ${format}: this version reads format ${known}`,
     {
       hint: 'Restore it with the version of Troupe that made it.',
+    },
+  )
+}
+
+/** The manifest is written last. */
+function backupUnfinished(backup: string): Fault {
+  return new Fault(
+    'file-unreadable',
+    `Cannot read the backup "${escapeText(backup, 300)}": it has no ${manifestName}`,
+    {
+      hint: 'The backup was interrupted or not copied whole. Use another one.',
     },
   )
 }

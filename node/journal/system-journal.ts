@@ -2,6 +2,7 @@
 import { openJournal } from './open-journal.ts'
 import { openLevelTable } from './index/level-table.ts'
 import { raiseFormat, readCompatibility } from './log/identity-file.ts'
+import { requireFinishedImport } from './backup/unfinished-import.ts'
 import { resolve } from 'node:path'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
@@ -17,16 +18,23 @@ interface JournalOwner {
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
-/** @throws {Fault} those of `openJournal` */
+/** @throws {Fault} `folder-occupied` and those of `openJournal` */
 export async function openSystemJournal(folder: string, node: JournalOwner): Promise<DiskJournal> {
-  return await openJournal({
-    disk: new SystemDurableDisk(),
+  const disk = new SystemDurableDisk()
+  const journal = await openJournal({
+    disk,
     table: openLevelTable,
     folder: resolve(folder),
     identity: { cluster: noCluster, node: node.name },
     clock: node.clock,
     progress: node.progress,
   })
+  // Checked under the folder's lock, so that no import can begin in between.
+  await requireFinishedImport(disk, resolve(folder)).catch(async (fault: unknown) => {
+    await journal.close()
+    throw fault
+  })
+  return journal
 }
 
 /** Opens the journal for a node that will run actors on it. @throws {Fault} those of `openJournal` */

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { exportJournal } from '../../journal/backup/journal-export.ts'
 import { exportHead, importJournal } from '../../journal/backup/journal-import.ts'
+import { whileMarked } from '../../journal/backup/unfinished-import.ts'
 import { openLevelTable } from '../../journal/index/level-table.ts'
 import { openOfflineJournal } from '../../journal/maintenance/offline-journal.ts'
 import { verifyJournal } from '../../journal/maintenance/verify-journal.ts'
@@ -106,7 +107,9 @@ const importTask = inFolder(
     const head = await exportHead(disk, input.file)
     const identity = { node: input.node ?? head.node ?? 'local', cluster: head.cluster ?? noCluster }
     const journal = await open(input, context, { ...identity, compatibility: head.compatibility })
-    return await unlessAborted(context.signal, importJournal(journal, disk, input.file, context))
+    return await whileMarked({ disk, folder: resolve(input.folder), journal: journal.journal }, () =>
+      unlessAborted(context.signal, importJournal(journal, disk, input.file, context)),
+    )
   },
 )
 

@@ -10,6 +10,8 @@ import type { ExportEnd, ExportHead } from './export-line.ts'
 import type { ProgressOptions } from './journal-export.ts'
 
 const cancelCheckLines = 256
+/** The file is read twice. Validating it takes about this share of the time. */
+const validationShare = 0.1
 
 export interface Imported {
   readonly file: string
@@ -91,8 +93,7 @@ async function check(reader: ExportReader, { signal, progress }: ProgressOptions
     }
     if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()
-    // The file is read twice, and each pass counts for half of it.
-    progress?.(Math.floor(bytes / 2), reader.bytes)
+    progress?.(Math.floor(validationShare * bytes), reader.bytes)
   }
   if (end === undefined) throw truncated('its last line is missing')
 }
@@ -108,7 +109,7 @@ async function restore(
     if (line.is === 'record') await importer.take(line.record, { text, number })
     if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()
-    progress?.(Math.floor((reader.bytes + end) / 2), reader.bytes)
+    progress?.(Math.floor(end + validationShare * (reader.bytes - end)), reader.bytes)
   }
   await importer.finish()
 }

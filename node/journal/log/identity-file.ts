@@ -31,7 +31,12 @@ export async function checkIdentity(
       throw foreign(`${folder}/${name}`, own, found)
     return
   }
-  if (hasSegments) throw damaged(`${folder}/${name}`, 'is missing beside segments')
+  if (hasSegments)
+    throw damaged(
+      `${folder}/${name}`,
+      'is missing beside segments, as after an interrupted restore',
+      'Move the folder away, and restore the whole backup into an empty one.',
+    )
   await writeIdentity(disk, folder, own, { format: firstFormat, compatibility: 'current' })
 }
 

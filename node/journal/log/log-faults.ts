@@ -30,9 +30,9 @@ export function foreign(file: string, own: LogIdentity, found: Partial<LogIdenti
 }
 
 /** @param how what is wrong with it */
-export function damaged(file: string, how: string): Fault {
+export function damaged(file: string, how: string, hint?: string): Fault {
   return new Fault('journal-damaged', `Cannot open the journal: "${file}" ${how}`, {
-    hint: 'Restore the file from a backup, or move the folder away and start with an empty one.',
+    hint: hint ?? 'Restore the file from a backup, or move the folder away and start with an empty one.',
     details: { file },
   })
 }

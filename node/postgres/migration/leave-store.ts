@@ -1,5 +1,5 @@
 // Copies the store of a stopped cluster into the data folder of a lone node.
-import { rename, rm } from 'node:fs/promises'
+import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { clusterCompatibility } from '../../../runtime/cluster/state/compatibility-setting.ts'
@@ -42,7 +42,9 @@ interface ActorCopy {
  */
 export async function migrateFromStore(options: LeaveOptions): Promise<MigrationReport> {
   const { folder, name } = options
-  await requireEmpty(folder)
+  const unfinished = join(folder, unfinishedJournalName)
+  const isRepeated = isDeepStrictEqual(await readdir(folder).catch(() => []), [unfinishedJournalName])
+  await requireEmpty(isRepeated ? unfinished : folder)
   await using cleanup = new AsyncDisposableStack()
   const database = cleanup.adopt(await openDatabase(options.url), (open) => open.close())
   const keys = await readClusterKeys(database, options.secret)
@@ -56,8 +58,8 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
     )
   }
   const renewals = await checkStopped(database, 'migrate')
-  const unfinished = join(folder, unfinishedJournalName)
-  cleanup.defer(() => rm(unfinished, { recursive: true, force: true }))
+  await new SystemDurableDisk().makeFolder(unfinished)
+  cleanup.defer(() => discardCopy(unfinished))
   const facts = await readFacts(database)
   const { journal } = await openNodeJournal(unfinished, {
     name,
@@ -76,6 +78,12 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
   await rename(unfinished, join(folder, 'journal'))
   await new SystemDurableDisk().syncFolder(folder)
   return { ...counts, nodes: [name], roots: 0, rootsToSpawn }
+}
+
+/** The empty folder stays, so that no service starts there without the data. After a success it has been renamed. */
+async function discardCopy(unfinished: string): Promise<void> {
+  for (const name of await readdir(unfinished).catch(() => []))
+    await rm(join(unfinished, name), { recursive: true })
 }
 
 /** Keeps the order of the feed, and each actor's record numbers. */

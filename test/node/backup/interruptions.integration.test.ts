@@ -65,13 +65,15 @@ test('a restore refuses a head that is older than the cuts, except for the times
   expect(await site.restoredNotes(at)).toMatchObject({ ada: 'first' })
 })
 
-test('a node does not start empty in a journal folder, or beside an unfinished migration', async () => {
+test('a node does not start empty in a journal folder, or beside an unfinished import or migration', async () => {
   const site = openSite()
   const data = site.newPath()
   const node = await site.open(data)
   await node.entity(account, 'ada').ask('note', 'stored')
   await node.stop()
   await expect(site.open(join(data, 'journal'))).rejects.toThrow('it is a journal folder')
+  fs.writeFileSync(join(data, 'journal/import.unfinished'), '')
+  await expect(site.open(data)).rejects.toThrow('an import into it has not finished')
   fs.renameSync(join(data, 'journal'), join(data, 'journal.unfinished'))
   await expect(site.open(data)).rejects.toThrow('has not finished')
 })

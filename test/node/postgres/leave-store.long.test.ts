@@ -48,6 +48,9 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
   const { id } = clusterKey(first.node)
   expect((await cli('migrate', '--to', data)).stderr).toContain('a node is running')
   await first.stop()
+  const interrupted = { ...store, folder: data, name: 'local', signal: AbortSignal.abort() }
+  await expect(migrateFromStore(interrupted)).rejects.toMatchObject({ code: 'command-cancelled' })
+  await expect(serveInProcess({ apps: [app], data })).rejects.toThrow('a migration into it has not finished')
 
   async function expectSameData(options: object) {
     await using service = await serveInProcess({ apps: [app], ...options })

@@ -1,11 +1,12 @@
 // Offline maintenance with `troupe journal`.
 import { Buffer } from 'node:buffer'
 import { resolve } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { MemoryTables } from '../../../../scenarios/testing/disk/memory-table.ts'
 import { openOfflineJournal } from '../../../../node/journal/maintenance/offline-journal.ts'
 import { runOffline } from '../../../../node/cli/offline.ts'
+import { requireFinishedImport } from '../../../../node/journal/backup/unfinished-import.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
 import { tokensFrom } from '../../../../node/console/parser/tokens.ts'
@@ -134,6 +135,26 @@ test('imports an export into a new journal, and runs compact and accept', async 
   await shelter.run('export copy again')
   const head = await shelter.run('import third again --node new --json')
   expect(JSON.parse(head.out)).toMatchObject({ command: 'journal import', data: { records: 3 } })
+})
+
+test('a folder is refused after an interrupted import, but not after one that has added nothing', async () => {
+  const shelter = await filled()
+  const use = (folder: string) => requireFinishedImport(shelter.disk, resolve(folder))
+  await shelter.run('export data out')
+  await shelter.fill('other', [['bank/ada', { events: [['paid', 9, 1]] }]])
+  expect((await shelter.run('import other out')).err).toContain('is not the one of the file')
+  await use('other')
+
+  const interruption = new AbortController()
+  const open = shelter.disk.open.bind(shelter.disk)
+  using _ = vi.spyOn(shelter.disk, 'open').mockImplementation((path, mode) => {
+    if (path.endsWith('import.unfinished')) interruption.abort()
+    return open(path, mode)
+  })
+  expect((await shelter.run('import copy out', { signal: interruption.signal })).code).not.toBe(0)
+  await expect(use('copy')).rejects.toThrow('an import into it has not finished')
+  expect(await shelter.run('import copy out')).toMatchObject({ code: 0 })
+  await use('copy')
 })
 
 test('verify and accept report the file and offset of damage', async () => {
