@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { App } from '../node/apps/app.ts'
 import { attach } from '../node/cli/attach.ts'
+import { check } from '../node/cli/check.ts'
 import { cliCommands } from '../node/cli/family-commands.ts'
 import { init } from '../node/cli/init.ts'
 import { localCommands } from '../node/cli/local-commands.ts'
@@ -38,7 +39,7 @@ export async function allCommands(files: readonly SourceFile[]): Promise<AllComm
   return {
     programs: [program, serve, dev, attach, upSignature],
     local,
-    offline: [init, doctor, ...(await cliCommands()), ...(await offlineGroupCommands(files))],
+    offline: [init, check, doctor, ...(await cliCommands()), ...(await offlineGroupCommands(files))],
     byApp: new Map(apps.map(({ spec }) => [spec.name, spec.commands ?? []])),
   }
 }

@@ -33,7 +33,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Advanced actors',
     'actors/',
-    'actors handlers supervision durability reliable slow-work patterns projections threads placement migration sandbox',
+    'actors handlers supervision durability reliable slow-work patterns projections threads placement migration sandbox testing',
   ],
   ['Self-healing', 'apps/healing/', 'healing governance ledger'],
   ['Pipelines', 'apps/pipelines/', 'pipelines reports connectors entity-pipelines replicate pii'],

@@ -2,7 +2,7 @@
 
 export const agentsGuide = `# Working on this Troupe app
 
-The manual for the installed version is in \`node_modules/troupe/docs/\`. Begin at its \`README.md\`, and read \`build/checklist.md\` before a release. Run \`npm run check\` and \`npm test\` after each change.
+The manual for the installed version is in \`node_modules/troupe/docs/\`. Begin at its \`README.md\`, and read \`build/releases.md\` before a release. Run \`npm run check\` and \`npm test\` after each change.
 
 These rules are easy to break:
 

@@ -22,6 +22,7 @@ import type { MessageRequest, Operation, ServerFrame } from './protocol.ts'
 
 const codec = 'exact'
 
+/** A query takes no `retry`. It changes nothing, so repeat it yourself after an outage. */
 export interface RequestOptions {
   readonly signal?: AbortSignal | undefined
   readonly progress?: ((done: number, all: number) => void) | undefined

@@ -14,6 +14,7 @@ export type {
   MessageOptions,
   RemoteActor,
   RemoteEntity,
+  RequestOptions,
   Subscription,
 } from './client.ts'
 export type { TokenCallback } from './credentials.ts'

@@ -2,12 +2,18 @@
 import { readFileSync, statSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { brokenLinks } from './links.ts'
+import { agentsGuide } from '../../node/cli/agents-guide.ts'
 import { pathsUnder } from '../../scripts/source-tree.ts'
 
 const manual = pathsUnder().filter((path) => /^docs\/.*\.md$/.test(path))
 
 test.each(['README.md', 'CHANGELOG.md', 'SECURITY.md', ...manual])('links in %s resolve', (page) => {
   expect(brokenLinks(page, readPath)).toEqual([])
+})
+
+test("the pages that a new project's AGENTS.md names exist", () => {
+  const pages = agentsGuide.match(/(?<=`)[\w/]+\.md(?=`)/g)!.map((name) => `docs/${name}`)
+  expect(manual).toEqual(expect.arrayContaining(pages))
 })
 
 test('reports missing files and headings, and ignores URLs and code', () => {
