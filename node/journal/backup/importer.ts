@@ -115,7 +115,9 @@ export class Importer {
   /** Starts an actor at its first usable base record. */
   async #begin(line: RecordLine, place: LinePlace): Promise<ActorProgress> {
     const { id, seq, epoch } = line
-    const [first] = await this.#known.from(id, 1)
+    // Most actors are new, and a missing head is far cheaper to find than missing records.
+    const isNew = (await this.#journalAdmin.journal.head(id)) === undefined
+    const [first] = isNew ? [] : await this.#known.from(id, 1)
     const progress: ActorProgress =
       first === undefined
         ? { shift: 0, seq: 0, epoch: 0, isKnown: false }
