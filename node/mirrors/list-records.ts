@@ -4,6 +4,8 @@ import { shardIn } from '../../runtime/cluster/state/replica-set.ts'
 import type { ReplicationContext } from './replication-context.ts'
 
 const pageIdsMax = 1_024
+const fullScansMax = 6
+const recordsPerFullScan = 5_000
 
 type ListDeps = Pick<ReplicationContext, 'journal' | 'ownership'>
 
@@ -22,6 +24,12 @@ export async function* actorPages(
       if (page.length >= pageIdsMax) yield page.splice(0)
     }
   yield page
+}
+
+/** Splits the shards of a long log into groups that take one scan each, so that a failure repeats only a part of the work. */
+export function scanGroups({ journal }: Pick<ListDeps, 'journal'>, keys: readonly string[]): string[][] {
+  const count = Math.min(fullScansMax, Math.ceil(journal.tip / recordsPerFullScan))
+  return [...Map.groupBy(keys, (_, index) => index % count).values()]
 }
 
 /** All pages at once. A shard can be too large for this. */

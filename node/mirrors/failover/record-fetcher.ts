@@ -3,6 +3,7 @@ import { describeThrown } from '../../../runtime/thrown.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { recordsUnavailable, recordsUnreachable } from '../../rpc/unavailable.ts'
+import { scanGroups } from '../list-records.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import {
   holdersOf,
@@ -81,7 +82,7 @@ export class RecordFetcher {
     for (let keys = this.#mergeable(); keys.length > 0; keys = this.#mergeable()) {
       const running = keys.flatMap((key) => this.#running.get(key) ?? [])
       try {
-        await (running[0] ?? this.#start(keys))
+        await (running[0] ?? this.#merge(keys))
       } catch (error) {
         if (this.#mergeable().length === 0) break
         warn(`Retrying the merge of ${keys.length} shards: ${describeThrown(error).message}`)
@@ -89,6 +90,24 @@ export class RecordFetcher {
       }
     }
     this.#isMerging = false
+  }
+
+  /** All groups count as running from the start, or else each request would begin a scan for its own shard. */
+  async #merge(keys: readonly string[]): Promise<void> {
+    const { clock, warn } = this.#deps
+    const [groups, startMs] = [scanGroups(this.#deps, keys), clock.now()]
+    const merges: Promise<void>[] = []
+    for (const group of groups) merges.push(this.#start(group, merges.at(-1)))
+    // A failure passes down the chain, and the loop reports only the first.
+    void merges.at(-1)?.catch(() => undefined)
+    for (const [done, merge] of merges.entries()) {
+      const leftS = Math.ceil((((clock.now() - startMs) / done) * (groups.length - done)) / 1_000)
+      if (groups.length > 1)
+        warn(
+          `Comparing the unverified copies of ${groups.slice(done).flat().length} shards, whose entities wait for that${done > 0 ? `: about ${leftS} s left` : ''}`,
+        )
+      await merge
+    }
   }
 
   #mergeable(): string[] {
@@ -107,11 +126,12 @@ export class RecordFetcher {
     return shardIn(key) !== undefined && isUnused(key) ? ownership.shardKeys().filter(isUnused) : [key]
   }
 
-  #start(keys: readonly string[]): Promise<void> {
+  /** @param previous a fetch that must succeed first */
+  #start(keys: readonly string[], previous?: Promise<void>): Promise<void> {
     const { facts, ownership } = this.#deps
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
     const fetches = Array.from(units, (unit) => ({ ...unit, set: facts().replicas(unit.key) }))
-    const running = this.#fetch(fetches).finally(() => {
+    const running = (previous?.then(() => this.#fetch(fetches)) ?? this.#fetch(fetches)).finally(() => {
       for (const key of keys) this.#running.delete(key)
     })
     for (const key of keys) this.#running.set(key, running)

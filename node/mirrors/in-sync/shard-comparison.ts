@@ -13,6 +13,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { shardIn } from '../../../runtime/cluster/state/replica-set.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
+import { scanGroups } from '../list-records.ts'
 import { notOwnerFault } from '../ownership.ts'
 import type { Listing, StreamPage } from './stream-listing.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -21,8 +22,6 @@ import type { ReplicatorPool } from '../replicator-pool.ts'
 /** Streams that wait in memory for the other log's record, before they are looked up one by one. */
 const unmatchedMax = 20_000
 const listingMsMax = 15_000
-const fullScansMax = 6
-const recordsPerFullScan = 5_000
 
 export interface ComparisonDeps extends ReplicationContext {
   readonly pool: ReplicatorPool
@@ -213,13 +212,11 @@ export function baselineWith(
 
 /**
  * Splits shards into those that are compared together. One scan of the log serves all that have a baseline. The others
- * need a scan of the index for each group, and go in several groups so that a crash repeats only a part.
+ * need a scan of the index for each group.
  */
 export function comparisonGroups(deps: ComparisonDeps, keys: readonly string[], peer: number): string[][] {
   const { known = [], unknown = [] } = Object.groupBy(keys, (key) =>
     baselineWith(deps, key, peer) === undefined ? 'unknown' : 'known',
   )
-  const count = Math.min(fullScansMax, Math.ceil(deps.journal.tip / recordsPerFullScan))
-  const groups = Map.groupBy(unknown, (_, index) => index % count).values()
-  return [known, ...groups].filter(({ length }) => length > 0)
+  return [known, ...scanGroups(deps, unknown)].filter(({ length }) => length > 0)
 }
