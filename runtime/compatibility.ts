@@ -99,8 +99,8 @@ const table = {
   readsEventsOfAllNodes: { since: '0.6' },
   /** Entities whose timers are due together wake as fast as they finish, instead of 1,000 a second. */
   hurriesDueTimers: { since: '0.6' },
-  /** An idle entity with many timers or keys writes one more record, which replaces its old states. */
-  rewritesIdleEntities: { since: '0.6' },
+  /** Keys, reliable messages and transactions keep no replaced states either, and an idle entity drops the rest. */
+  dropsReplacedStates: { since: '0.6' },
   /** After a start, `/readyz` fails until the cluster's shards and roots have their copies. */
   awaitsCopiesForReadiness: { since: '0.6' },
   /** The shards of a node that stops or fails get no new copies for five minutes, and return to it. */

@@ -357,7 +357,7 @@ export class Atomic implements AtomicContext, WriteMode {
 
   dropReplacedStates(): Promise<unknown> | undefined {
     const [change, log] = [this.#appendedChange, this.#log]
-    if (change === undefined || !behaviourOf(this.#cell.host).rewritesIdleEntities) return undefined
+    if (change === undefined || !behaviourOf(this.#cell.host).dropsReplacedStates) return undefined
     if (this.open !== undefined || log.refusal !== undefined || isDiskFull(log.owner.durability))
       return undefined
     return new Promise((resolve) => {

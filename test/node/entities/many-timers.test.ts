@@ -100,6 +100,16 @@ test.each([
   expect(await journal.wakes(Infinity, 2_000)).toHaveLength(1_100)
 })
 
+test.each([
+  ['0.5', 3],
+  ['0.6', 1],
+])('with %s, one retry keeps %i of three states', async (compatibility, count) => {
+  await using node = await startTestNode({ compatibility })
+  const ref = node.entity(customer, 'c')
+  for (const retry of [true, false, false]) await ref.ask('visit', undefined, { retry })
+  expect(await storedStates(node, ref.path)).toHaveLength(count)
+})
+
 test('an idle entity adds no step to the history that historyKeepMs keeps', async () => {
   using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
   const app = defineApp({
