@@ -104,13 +104,14 @@ export const workloads: Workloads = {
     }
   },
 
+  /** Uses the built package, because the source takes about twice the memory. */
   async overhead(report) {
     const runs = Object.entries({
       healing: ['healing'],
       'its dependencies': ['governance'],
       'no app': [],
     }).map(async ([peer, apps]) => {
-      const args = ['--conditions=troupe-source', join(import.meta.dirname, 'overhead-entry.ts'), ...apps]
+      const args = [join(import.meta.dirname, 'overhead-entry.ts'), ...apps]
       const { stdout } = await promisify(execFile)(process.execPath, args)
       const { cpuPercent, rssMiB } = JSON.parse(stdout) as { cpuPercent: number; rssMiB: number }
       report({ peer, metric: 'cpu', value: cpuPercent, unit: '% of a core' })
