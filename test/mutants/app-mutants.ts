@@ -47,7 +47,7 @@ export const appMutants = [
     find: 'operation.recheck?.(now)',
     plant: 'undefined',
     // Access is checked periodically and before each delivery, and either check would end the watch.
-    also: { file: 'node/http/socket-session.ts', find: 'recheck(caller)', plant: 'undefined' },
+    also: { file: 'node/http/socket-session.ts', find: "recheck(caller, 'delivery')", plant: 'undefined' },
     seenAs: /fay's watch/,
   },
   {

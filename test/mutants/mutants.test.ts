@@ -2,14 +2,16 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { appMutants } from './app-mutants.ts'
 import { mutants } from './mutants.ts'
 import { simMutants } from './sim-mutants.ts'
 
-const all = [...new Set([...mutants, ...simMutants])]
+const all = [...new Set([...mutants, ...simMutants, ...appMutants])]
+const secondEdits = appMutants.flatMap(({ name, also }) => (also === undefined ? [] : { name, ...also }))
 const top = join(import.meta.dirname, '../..')
 
 test('each search string occurs exactly once in its file', () => {
-  const wrong = all.flatMap(({ name, file, find }) => {
+  const wrong = [...all, ...secondEdits].flatMap(({ name, file, find }) => {
     const places = readFileSync(join(top, file), 'utf8').split(find).length - 1
     return places === 1 ? [] : [`${name}: ${places} times in ${file}`]
   })
