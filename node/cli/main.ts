@@ -12,6 +12,7 @@ import { matchCommand, matchSynonym } from '../commands/names.ts'
 import { familyNames } from '../modules/families.ts'
 import { targetOf } from './target.ts'
 import { nodesOnMachine } from '../platform/system/machine-share.ts'
+import { preventExitDeadlock } from '../platform/system/garbage-collector.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
@@ -45,6 +46,7 @@ export async function runCommandLine(
 ): Promise<void> {
   const [word, topic = ''] = given
   const args = word === 'help' && Object.hasOwn(programCommands, topic) ? [topic, '--help'] : given
+  preventExitDeadlock()
   stdout.on('error', () => onOutputClosed())
   stderr.on('error', () => {})
   try {

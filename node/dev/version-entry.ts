@@ -15,6 +15,7 @@ import { serviceOptionsOf } from '../service/settings.ts'
 import { listenForDebugger } from './debug-address.ts'
 import { stampOf } from './file-watcher.ts'
 import { findingLines } from '../release/findings.ts'
+import { preventExitDeadlock } from '../platform/system/garbage-collector.ts'
 import type { Socket } from 'node:net'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
 import type { DevSession, Report, Request, Started } from './protocol.ts'
@@ -133,4 +134,5 @@ process.on('uncaughtException', (error) =>
 )
 // A terminal signals the whole process group. The parent stops this process, or its exit does.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {})
+preventExitDeadlock()
 process.on('disconnect', () => void stop().finally(() => process.exit(0)))

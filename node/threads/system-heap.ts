@@ -1,16 +1,14 @@
 // The heap of the calling thread, as the heap monitor measures and shrinks it.
 import { setImmediate } from 'node:timers/promises'
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { getHeapStatistics } from 'node:v8'
 import { activeEntities } from '../entities/active-entities.ts'
 import { heapBudgetMiB, mainHeapMiB } from '../platform/worker-limits.ts'
+import { collectGarbage } from '../platform/system/garbage-collector.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { HeapMonitor, usedMiB } from './heap-monitor.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { MonitoredHeap } from './heap-monitor.ts'
 import type { ThreadCollection } from './thread-start.ts'
-
-let collectGarbage: ((options?: object) => void) | undefined
 
 /** A monitor with this process's budget. It does not keep the process alive. */
 export function systemHeapMonitor(): HeapMonitor {
@@ -42,13 +40,8 @@ export function monitorMainHeap(monitor: HeapMonitor, host: Host): () => void {
 export async function shrinkHeap(host: Host | undefined, share: number): Promise<ThreadCollection> {
   const table = host && activeEntities.get(host)
   if (share > 0) await table?.passivateShare(share, setImmediate)
-  if (collectGarbage === undefined) {
-    // The collector is given to new contexts alone. The flag stays on, because another thread may be here too.
-    setFlagsFromString('--expose-gc')
-    collectGarbage = runInNewContext('gc') as () => void
-  }
-  collectGarbage()
+  collectGarbage('major')
   // Dead buffers are freed in the background, and count as used until the next collection begins.
-  collectGarbage({ type: 'minor' })
+  collectGarbage('minor')
   return { leftMiB: usedMiB(getHeapStatistics()), hasEntities: (table?.count ?? 0) > 0 }
 }

@@ -4,6 +4,7 @@ import { parseArgs, styleText } from 'node:util'
 import { Fault } from 'troupe'
 import { keyVariable, parseModel } from './model.ts'
 import { startDemo } from './start-demo.ts'
+import { preventExitDeadlock } from '../../node/platform/system/garbage-collector.ts'
 
 const usage = `Usage: npm run demo -- [--port N] [--only FAMILY]… [--model NAME --model-url URL]
   --port N         the inspector's port; default any free one
@@ -53,4 +54,5 @@ try {
   }
 }
 // A family's mock servers may still be open.
+preventExitDeadlock()
 process.exit()

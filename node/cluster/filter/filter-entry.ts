@@ -1,4 +1,5 @@
 // The packet filter's process. `node:ffi` is experimental and not memory-safe, so it stays out of the node's process.
+import { preventExitDeadlock } from '../../platform/system/garbage-collector.ts'
 import type { FilterEntry } from './packet-filter.ts'
 import type { FilterResponse } from './system-filter-process.ts'
 
@@ -13,6 +14,7 @@ process.on('message', (entries: readonly FilterEntry[]) => {
 })
 // A terminal's signals are for the node, which then disconnects.
 process.on('SIGINT', () => undefined)
+preventExitDeadlock()
 process.on('disconnect', () => process.exit(0))
 
 async function attach(device: string) {

@@ -4,6 +4,7 @@ import { dlopen } from 'node:ffi'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { EmulatedLink } from './emulated-link.ts'
+import { preventExitDeadlock } from '../../../node/platform/system/garbage-collector.ts'
 import type { NetworkConditions } from './emulated-link.ts'
 
 /** TUNSETIFF and IFF_TUN | IFF_NO_PI, from if_tun.h. */
@@ -22,6 +23,7 @@ const devices = names.split(',').map(openDevice)
 for (const [index, device] of devices.entries()) forward(index + 1, device)
 // The devices can now be moved into their namespaces.
 process.stdout.write('ready\n')
+preventExitDeadlock()
 process.stdin.on('close', () => process.exit(0)).resume()
 
 function openDevice(name: string): number {

@@ -1,6 +1,7 @@
 // An unauthenticated client that connects to a test node and sends garbage, a partial handshake, or nothing.
 import { connect } from 'node:net'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { preventExitDeadlock } from '../../../node/platform/system/garbage-collector.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 
 const [host = '', port = '', seed = ''] = process.argv.slice(2)
@@ -8,6 +9,7 @@ const socketsAtOnce = 40
 const random = seededRandom(seed)
 
 for (let count = 0; count < socketsAtOnce; count++) intrude()
+preventExitDeadlock()
 // Exit with the parent process.
 process.stdin.on('close', () => process.exit(0)).resume()
 

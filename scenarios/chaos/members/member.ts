@@ -15,6 +15,7 @@ import { setEpochSource, incarnationVariable, logEvent } from './member-log.ts'
 import { scryptPowerBounds } from '../../../node/trust/file-cipher.ts'
 import { voterIdOf } from '../../../node/cluster/consensus/voter-id.ts'
 import { startNode } from '../../../node/start-node.ts'
+import { preventExitDeadlock } from '../../../node/platform/system/garbage-collector.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
 import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
@@ -84,6 +85,7 @@ const trust: TrustCommandOptions = {
   scryptPower: scryptPowerBounds[0],
 }
 
+preventExitDeadlock()
 process.on('uncaughtException', (error) => {
   logEvent({ type: 'note', kind: 'broken', why: describeError(error) })
   process.exit(1)

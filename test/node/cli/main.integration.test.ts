@@ -53,6 +53,32 @@ export const writer = defineActor('writer', {
   expect(await readFile(written, 'utf8')).toBe('last word')
 })
 
+test('exits while a background compilation needs a garbage collection', async () => {
+  // Just before the exit, this starts compiling a large function and takes the heap past its next collection.
+  const path = await file(
+    'compiling.mjs',
+    `import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { defineActor } from 'troupe'
+export const idle = defineActor('idle', { state: () => 0, on: {} })
+setFlagsFromString('--expose-gc --allow-natives-syntax --optimize-on-next-call-optimizes-to-maglev')
+setFlagsFromString('--optimize-for-size')
+process.prependListener('exit', () => {
+  const large = new Function('f', 'o', 'let sum = 0;' + 'sum += f(o.a + 1);'.repeat(3000))
+  eval('%PrepareFunctionForOptimization(large)')
+  large(Number, { a: 1 })
+  large(parseInt, { a: 1 })
+  runInNewContext('gc')()
+  eval('%OptimizeFunctionOnNextCall(large, "concurrent")')
+  large(Number, { a: 1 })
+  globalThis.ballast = new ArrayBuffer(60 * 2 ** 20)
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+})
+`,
+  )
+  expect(await runProgram(['--load', path, '-e', 'ls'])).toMatchObject({ code: 0, err: '' })
+})
+
 test('runs actors in the requested number of threads', async () => {
   const lines = 'spawn counter a --place 2\ntell a increment 3\nask a value\nmove a 1\nask a value\nls\n'
   const { code, out, err } = await runProgram(['--threads', '2'], lines)
