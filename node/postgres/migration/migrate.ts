@@ -77,6 +77,7 @@ export async function migrateToStore(options: MigrationOptions): Promise<Migrati
     ])
     await query(`select setval('positions', max(position)) from records`)
     await query('analyze heads, records')
+    checkCancelled(options.signal)
     const nodes = source.nodes.map(({ name }) => name)
     return { nodes, actors: tables.heads.count, records: tables.records.count, roots: state.homeCount }
   })
