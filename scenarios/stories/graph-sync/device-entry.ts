@@ -1,10 +1,8 @@
 // One device: a standalone service that ends with its parent process.
 import { startService } from 'troupe'
-import { preventExitDeadlock } from '../../../node/platform/system/garbage-collector.ts'
 
 const [name, data = ''] = process.argv.slice(2)
-preventExitDeadlock()
-process.on('disconnect', () => process.exit())
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
 const { url, token } = await startService({
   apps: ['graph'],
   config: { graph: { name } },
