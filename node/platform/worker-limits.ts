@@ -1,6 +1,5 @@
 // Adapts worker threads to the flags, memory limit and CPU load of the process.
-import { readFileSync, readlinkSync } from 'node:fs'
-import { basename } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { nodesOnMachine } from './system/machine-share.ts'
 import { memoryLimitBytes } from './system/system-usage.ts'
@@ -55,15 +54,6 @@ export function withOwnHeapLimit(create: () => Worker): Worker {
   } catch (error) {
     started.resolve(undefined)
     throw error
-  }
-}
-
-/** The kernel's id of the calling thread on Linux; 0 elsewhere. */
-export function kernelThreadId(): number {
-  try {
-    return Number(basename(readlinkSync('/proc/thread-self')))
-  } catch {
-    return 0
   }
 }
 

@@ -1,5 +1,4 @@
 // Bootstraps a worker from its startup data.
-import { kernelThreadId } from '../platform/worker-limits.ts'
 import { workerData } from 'node:worker_threads'
 import { trackTurns } from '../../runtime/context.ts'
 import { Bug } from '../../runtime/invariant.ts'
@@ -47,7 +46,6 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   forwardImportedFiles()
   // Only SystemThreads starts workers with this entry, and it gives them a ThreadStart.
   const start = workerData as ThreadStart
-  Atomics.store(start.turns, 1, kernelThreadId())
   const clock = new SystemClock()
   const inside = new WorkerContext(start, clock)
   compilingListeners.add((isCompiling) => {
