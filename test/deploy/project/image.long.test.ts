@@ -26,7 +26,9 @@ test('its image registers a user, and is replaced by an overlapping instance und
   execFileSync(process.execPath, [join(root, 'dist/troupe.js'), 'init', project, '--template', 'web'], {
     env,
   })
-  execFileSync('npm', ['install', '--no-audit', '--prefer-offline'], { cwd: project, env })
+  // The image is built offline. Without URLs in the lockfile, npm would consult cached version lists, which may be older.
+  const withUrls = '--omit-lockfile-registry-resolved=false'
+  execFileSync('npm', ['install', '--no-audit', '--prefer-offline', withUrls], { cwd: project, env })
   const config = join(project, 'troupe.yaml')
   fs.writeFileSync(config, fs.readFileSync(config, 'utf8').replace('# store:', 'store:'))
   fs.writeFileSync(join(project, '.env'), 'SECRET=1')
