@@ -172,6 +172,7 @@ export class Cluster {
       takeovers: this.#claims.takeovers,
       staleLeases: this.#staleLeases,
       shards: this.shardHandoff,
+      mail: coordinator.rootHost.handoffMail,
       routes: new RouteInvalidation({
         clock,
         router: coordinator.rootHost.endpoint.router,

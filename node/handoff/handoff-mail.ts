@@ -12,6 +12,8 @@ import { isCarriedAsk } from '../migration/validate-capture.ts'
 import { isPath } from '../../runtime/path.ts'
 import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
+import { writerOf } from '../../runtime/cluster/state/replica-set.ts'
+import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { CarriedAsk } from '../migration/carried-asks.ts'
 import type { Cell } from '../../runtime/cell.ts'
@@ -28,6 +30,8 @@ export interface HandoffMessage {
   readonly from: string | undefined
   readonly isFromPeer: boolean
   readonly ask: CarriedAsk | undefined
+  /** The shard's epoch in this handoff. Absent between threads, and before release 0.6.0. */
+  readonly epoch: number | undefined
 }
 
 /** Selects the entities of some shards. */
@@ -37,9 +41,17 @@ export interface ShardSelection {
   readonly types: readonly string[]
 }
 
+interface Transfer {
+  /** The asks whose replies bypass this node. */
+  readonly direct?: ReadonlyMap<Origin, CarriedAsk> | undefined
+  readonly epoch?: number | undefined
+}
+
 export class HandoffMail {
   readonly #endpoint: Endpoint
   readonly #byEntity = new Map<string, Envelope[]>()
+  /** For the entities whose stored messages came from another node. */
+  readonly #epochs = new Map<string, number>()
   /** Main thread only: called with an entity's first message. */
   onStored: (entity: string) => void = () => undefined
 
@@ -87,15 +99,19 @@ export class HandoffMail {
    * Passes an entity's messages on to a thread or node. Those that certainly fail become dead letters.
    * @param isLeaving whether the replies should bypass this node
    */
-  async sendTo(target: number, entity: string, isLeaving: boolean = false): Promise<void> {
+  async sendTo(target: number, entity: string, isLeaving: boolean = false, epoch?: number): Promise<void> {
     const mail = this.#take(entity)
     const origins = mail.map(({ origin }) => origin)
     const direct = isLeaving ? await introduceSuccessor(this.#endpoint, target, origins) : undefined
-    await Promise.all(mail.map((envelope) => this.#send(target, entity, envelope, direct)))
+    await Promise.all(mail.map((envelope) => this.#send(target, entity, envelope, { direct, epoch })))
   }
 
-  /** @param source a node, or any thread of this one */
-  receive(source: number, { entity, to, name, payload, from, isFromPeer, ask }: HandoffMessage): void {
+  /**
+   * @param source a node, or any thread of this one
+   * @param knownEpoch the shard's epoch in this node's replica, which may lag
+   */
+  receive(source: number, message: HandoffMessage, knownEpoch: number = 0): void {
+    const { entity, to, name, payload, from, isFromPeer, ask, epoch } = message
     const origin = ask === undefined ? undefined : originOfCarried(this.#endpoint, source, ask)
     const { replies, thread } = this.#endpoint
     // An ask that this runtime sent or passed on must outlive the source, from which it expected the reply.
@@ -103,7 +119,27 @@ export class HandoffMail {
     else if (origin instanceof RemoteOrigin && origin.ask.thread === thread)
       replies.sentTo(origin.ask.id, thread)
     const sender = from === undefined ? undefined : new RemoteAddress(from)
-    this.#store(entity, new Envelope(new RemoteAddress(to), name, payload, sender, origin, isFromPeer))
+    const envelope = new Envelope(new RemoteAddress(to), name, payload, sender, origin, isFromPeer)
+    if (epoch !== undefined) {
+      const storedEpoch = this.#epochs.get(entity) ?? epoch
+      if (epoch < Math.max(knownEpoch, storedEpoch))
+        return rejectUndeliverable(this.#endpoint.runtime.host, envelope, 'node-lost')
+      if (storedEpoch < epoch) this.fail(entity, 'node-lost')
+      this.#epochs.set(entity, epoch)
+    }
+    this.#store(entity, envelope)
+  }
+
+  /**
+   * Refuses the messages of handoffs that the council has cancelled. Their entities may have handled later messages
+   * elsewhere, so these must not be delivered if the shard comes here after all.
+   */
+  failCancelled(facts: Pick<ClusterFacts, 'shardOf'>, member: number): void {
+    for (const [entity, epoch] of this.#epochs) {
+      const shard = facts.shardOf(entity)
+      if (shard !== undefined && shard.epoch > epoch && writerOf(shard) !== member)
+        this.fail(entity, 'node-lost')
+    }
   }
 
   /** Activates an entity after resending its undelivered messages, and restores its mailbox. */
@@ -143,6 +179,7 @@ export class HandoffMail {
   #take(entity: string): Envelope[] {
     const stored = this.#byEntity.get(entity) ?? []
     this.#byEntity.delete(entity)
+    this.#epochs.delete(entity)
     return stored
   }
 
@@ -151,7 +188,7 @@ export class HandoffMail {
     target: number,
     entity: string,
     envelope: Envelope,
-    direct?: ReadonlyMap<Origin, CarriedAsk>,
+    { direct, epoch }: Transfer = {},
   ): Promise<void> {
     const { to, name, payload, from, origin, isFromPeer } = envelope
     const { host } = this.#endpoint.runtime
@@ -160,7 +197,16 @@ export class HandoffMail {
     const ask = isAsk
       ? (direct?.get(origin) ?? new CarriedAsks(this.#endpoint, target).take(origin))
       : undefined
-    const message: HandoffMessage = { entity, to: to.path, name, payload, from: from?.path, isFromPeer, ask }
+    const message: HandoffMessage = {
+      entity,
+      to: to.path,
+      name,
+      payload,
+      from: from?.path,
+      isFromPeer,
+      ask,
+      epoch,
+    }
     try {
       await this.#endpoint.callInBulk(target, 'handoff-mail', message)
     } catch (error) {
@@ -177,10 +223,11 @@ export class HandoffMail {
 
 /** Validates a message from another node. */
 export function parseHandoffMessage(input: unknown): HandoffMessage | undefined {
-  const { entity, to, name, payload, from, ask } = Object(input) as Record<string, unknown>
+  const { entity, to, name, payload, from, ask, epoch } = Object(input) as Record<string, unknown>
   if (typeof entity !== 'string' || !isPath(entity) || typeof to !== 'string' || typeof name !== 'string')
     return undefined
   if ((from !== undefined && typeof from !== 'string') || (ask !== undefined && !isCarriedAsk(ask)))
     return undefined
-  return { entity, to, name, payload, from, ask, isFromPeer: true }
+  if (epoch !== undefined && typeof epoch !== 'number') return undefined
+  return { entity, to, name, payload, from, ask, epoch, isFromPeer: true }
 }

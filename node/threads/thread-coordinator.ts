@@ -308,8 +308,8 @@ export class ThreadCoordinator {
   ): Promise<void> {
     const { runtime, entities } = this.#deps
     const { handoffMail, endpoint } = this.rootHost
-    const owners = new Map(released.map(({ shard, owner }) => [shard, owner]))
-    const selection = { shards: [...owners.keys()], groups, types: entities.register.names }
+    const shards = new Map(released.map((one) => [one.shard, one]))
+    const selection = { shards: [...shards.keys()], groups, types: entities.register.names }
     const collect = (thread: number): Promise<unknown> =>
       this.call(thread, 'collect-sent', selection).catch((fault: unknown) => {
         if (!endpoint.wasLost(thread, fault)) throw fault
@@ -318,8 +318,8 @@ export class ThreadCoordinator {
     await withTimeout(runtime.host, arriveMsMax, Promise.all(threads.map(collect)))
     await Promise.all(
       handoffMail.entities.flatMap((entity) => {
-        const owner = owners.get(shardOf(entity, groups))
-        return owner === undefined ? [] : [handoffMail.sendTo(-owner, entity, isLeaving)]
+        const shard = shards.get(shardOf(entity, groups))
+        return shard === undefined ? [] : [handoffMail.sendTo(-shard.owner, entity, isLeaving, shard.epoch)]
       }),
     )
   }

@@ -54,7 +54,11 @@ export class MoveHandler {
       'move-landed': rpcMethod('any', textInput, (rootPath) => this.#awaitHandoff(rootPath)),
       // These concern roots that the caller does not own.
       'handoff-mail': rpcMethod('trusted', parseHandoffMessage, (message, member) =>
-        coordinator.rootHost.handoffMail.receive(-member, message),
+        coordinator.rootHost.handoffMail.receive(
+          -member,
+          message,
+          deps.councilClient.directory.facts.shardOf(message.entity)?.epoch,
+        ),
       ),
       'expect-replies': rpcMethod('trusted', parseIntroduction, (introduction, member) =>
         expectReplies(coordinator.rootHost.endpoint, -member, introduction),
