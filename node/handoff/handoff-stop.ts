@@ -1,5 +1,5 @@
 // Stops a busy entity between two messages for a shard handoff, and takes its mailbox for the new owner.
-import { detached, ended, halting, paused, quiescePending } from '../../runtime/cell-flags.ts'
+import { committing, detached, ended, halting, paused, quiescePending } from '../../runtime/cell-flags.ts'
 import { drop } from '../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
 import { finish, halt } from '../../runtime/lifecycle/termination.ts'
@@ -18,7 +18,12 @@ export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void
     backgroundWorkOf(one, ({ reader }) => reader === undefined),
   )
   quiesce(cell, { deadlineMs: handoffStopMsMax, keepsResources: true }, (result) => {
-    if (result !== 'still') return
+    if (result !== 'still') {
+      // On a slow disk, an entity that resumed would begin further writes, and outlast every attempt.
+      const awaitsOnlyWrites = (cell.flags & committing) !== 0 && cell.current === undefined
+      if (awaitsOnlyWrites) stopForHandoff(cell, collect)
+      return
+    }
     if (interrupted.length > 0)
       cell.host.events.emit('log', cell, {
         level: 'warn',
