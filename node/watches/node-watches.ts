@@ -119,6 +119,17 @@ export class NodeWatches {
   }
 
   /**
+   * Follows an actor to another node. If it has already ended there, only that node knows how.
+   * @param node undefined if it was lost meanwhile
+   */
+  movedTo(path: string, node: number | undefined): void {
+    if (this.#table.get(path) === undefined) return
+    if (node === undefined) this.#observe(path, NODE_LOST)
+    else if (this.#claimOf(path) === undefined) this.#subscribe(path, node)
+    else this.#observe(path)
+  }
+
+  /**
    * Observes a watched root that has started here. A remote reporter may forward the request back to this node, and
    * a pending lookup may finish after the root has ended. The first report wins.
    */

@@ -219,10 +219,11 @@ export class OutboundMoves {
   }
 
   /** After the commit: turns local watches into remote ones, and releases the waiting lookups and the journals. */
-  #complete({ entry }: OutboundMove, captured: Captured): void {
+  #complete({ entry, target }: OutboundMove, captured: Captured): void {
     const { directory, rootHost } = this.#deps.coordinator
     const { durability } = rootHost.endpoint.runtime.host
-    directory.movedAway(entry, captured)
+    const isAlive = this.#deps.facts().member(target) !== undefined
+    directory.movedAway(entry, captured, isAlive ? -target : undefined)
     for (const [index, path] of capturedPaths(captured).entries()) {
       const durable = captured.cells[index]?.durable
       if (durable !== undefined) durability?.journal.release(path, durable.epoch)

@@ -146,14 +146,14 @@ export class NodeDirectory implements DirectoryClient {
    * Records that a root has moved to another node. Watches on its subtree continue through this node; the target
    * re-creates the watches that the subtree holds.
    */
-  movedAway(entry: HomeEntry, captured: Captured): void {
+  movedAway(entry: HomeEntry, captured: Captured, node: number | undefined): void {
     this.homes.release(entry)
     // It has already moved back, with its watches.
     if (this.homes.get(entry.top) !== undefined) return
     for (const [index, path] of capturedPaths(captured).entries()) {
       const cell = captured.cells[index]
       for (const target of cell?.watches ?? []) this.unwatch(target, { path })
-      if (cell?.isWatched === true) this.watches.reobserve(path)
+      if (cell?.isWatched === true) this.watches.movedTo(path, node)
     }
   }
 
