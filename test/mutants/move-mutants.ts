@@ -58,7 +58,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: 'remote watchers are dropped on a move',
     file: 'node/threads/directory/node-directory.ts',
-    find: 'if (cell?.isWatched === true) this.watches.reobserve(path)',
+    find: 'if (cell?.isWatched === true) this.watches.movedTo(path, node)',
     plant: 'void cell',
     tests: tests.whole,
   },
