@@ -4,6 +4,7 @@ import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { subjectOf } from '../initial-value.ts'
 import { loading } from '../live.ts'
 import { noPages } from '../live-pages.ts'
+import { useRenderInterruption } from './render-interruption.ts'
 import { shareWatch } from './shared-watch.ts'
 import type { Source } from './shared-watch.ts'
 import type { PageWatch, PageBounds, PagesState } from '../live-pages.ts'
@@ -251,7 +252,11 @@ function useSource<State extends LiveState<unknown>, S extends Source<State>>(
     }
   }, [open])
   const state = last !== undefined && last.open === open ? last.state : empty
-  const caughtUp = useCallback(async () => await source.current?.caughtUp(), [])
+  const interruptRender = useRenderInterruption()
+  const caughtUp = useCallback(async () => {
+    await source.current?.caughtUp()
+    interruptRender()
+  }, [interruptRender])
   return [useMemo(() => ({ ...state, caughtUp }), [state, caughtUp]), source]
 }
 
