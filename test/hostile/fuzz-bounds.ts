@@ -1,6 +1,5 @@
 // Checks a fuzz run for stalls, leaks and uncaught errors, tolerating timing noise.
-import { runInNewContext } from 'node:vm'
-import { setFlagsFromString } from 'node:v8'
+import { collectGarbage } from '../../node/platform/system/garbage-collector.ts'
 
 /** Limits on the time per input and on retained memory. */
 export const stallMs = 50
@@ -52,11 +51,7 @@ export class StallWatch {
 
 /** This thread's live heap after a full collection. */
 export function heapBytes(): number {
-  // `gc` is exposed only to contexts created while the flag is set.
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('gc') as () => void
-  setFlagsFromString('--no-expose-gc')
-  collect()
+  collectGarbage('major')
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return heapUsed + arrayBuffers
 }
