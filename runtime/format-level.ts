@@ -24,6 +24,7 @@ export const formatLevels = {
   baselines: 7,
   heldPlacement: 7,
   visitorEnds: 7,
+  keptHandoffMail: 7,
 
   // Backup
   backupPassphraseChange: 5,

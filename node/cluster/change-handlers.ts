@@ -15,7 +15,6 @@ import type { Home } from '../../runtime/cluster/state/home.ts'
 import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { Peers } from './peers/peers.ts'
 import type { PeerId } from '../../runtime/contracts/transport.ts'
-import type { HandoffMail } from '../handoff/handoff-mail.ts'
 import type { ShardHandoff } from '../handoff/shard-handoff.ts'
 import type { Takeovers } from './roots/takeovers.ts'
 
@@ -27,7 +26,6 @@ export interface ChangeHandlersDeps {
   readonly takeovers: Takeovers
   readonly staleLeases: StaleLeases
   readonly shards: ShardHandoff
-  readonly mail: HandoffMail
   readonly routes: RouteInvalidation
   readonly peers: Peers
   readonly book: Pick<AddressBook, 'entries' | 'save'>
@@ -78,7 +76,7 @@ export class ChangeHandlers {
         if (change.to === this.#deps.member()) {
           this.#deps.links.requireIndex(this.#deps.directory.index)
           if (change.from === 0 && this.#deps.staleLeases.mayBeValid) guide.hold(change.shard)
-        } else this.#deps.mail.failCancelled(this.#deps.directory.facts, this.#deps.member())
+        }
         if (change.from === 0) this.#deps.routes.shardMoved(change.shard)
         guide.changed()
         shards.changed()
@@ -143,7 +141,6 @@ export class ChangeHandlers {
     bindings.requireIndex(directory.index)
     bindings.sync()
     if (own !== 0) this.#resyncRoots(own)
-    this.#deps.mail.failCancelled(directory.facts, own)
     this.#deps.shards.changed()
     this.#deps.routes.invalidateAll()
     this.#membersChanged()

@@ -26,6 +26,7 @@ import { ChangeHandlers } from './change-handlers.ts'
 import { RootClaims } from './roots/root-claims.ts'
 import { spawnInCluster } from './roots/cluster-spawn.ts'
 import { serveEvents } from '../projections/cluster-server.ts'
+import { MailTransfer } from '../handoff/mail-transfer.ts'
 import { openShardHandoff } from './roots/open-shard-handoff.ts'
 import type { ShardHandoff } from '../handoff/shard-handoff.ts'
 import { MemberLifecycle } from './membership/member-lifecycle.ts'
@@ -141,10 +142,15 @@ export class Cluster {
     })
     this.peerNetwork = this.#makeNetwork(deps)
     this.#lifecycle = this.#makeLifecycle(deps)
-    this.shardHandoff = openShardHandoff(this, this.#resolver, deps)
+    const mail = new MailTransfer({
+      rootHost: coordinator.rootHost,
+      replica: councilClient.directory,
+      member,
+    })
+    this.shardHandoff = openShardHandoff(this, this.#resolver, mail, deps)
     this.groups = this.#makeGroups(deps)
     this.visit = isVisitor(deps) ? new Visit(deps.name, councilClient) : undefined
-    this.moves = new NodeMoves({ ...deps, councilClient, visit: this.visit, member, isLeaving })
+    this.moves = new NodeMoves({ ...deps, councilClient, mail, visit: this.visit, member, isLeaving })
     this.peerRpc = this.#makePeerRpc(deps)
     this.peerRpc.extraMethods.set(
       'format-level',
@@ -172,7 +178,6 @@ export class Cluster {
       takeovers: this.#claims.takeovers,
       staleLeases: this.#staleLeases,
       shards: this.shardHandoff,
-      mail: coordinator.rootHost.handoffMail,
       routes: new RouteInvalidation({
         clock,
         router: coordinator.rootHost.endpoint.router,

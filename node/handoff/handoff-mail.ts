@@ -1,38 +1,17 @@
 // The messages that follow an entity to its shard's new owner: its mailbox, and what it sent that is still undelivered.
 // Each runtime on the way stores them here, and the last one delivers them before the entity accepts anything else.
-import { Ask } from '../../runtime/messaging/ask.ts'
-import { CarriedAsks, originOfCarried } from '../migration/carried-asks.ts'
+import { CarriedAsks } from '../migration/carried-asks.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
-import { Fault } from '../../runtime/fault.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import { RemoteOrigin } from '../../transports/rpc/remote-origin.ts'
 import { SenderFence } from '../../transports/routing/sender-fence.ts'
-import { introduceSuccessor } from '../migration/direct-replies.ts'
-import { isCarriedAsk } from '../migration/validate-capture.ts'
-import { isPath } from '../../runtime/path.ts'
 import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
-import { writerOf } from '../../runtime/cluster/state/replica-set.ts'
-import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
+import { envelopeOf, ownAskId, reportUnsent, sendMessage } from './handoff-message.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
-import type { CarriedAsk } from '../migration/carried-asks.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
-import type { Origin } from '../../runtime/messaging/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
-
-/** The wire form. */
-export interface HandoffMessage {
-  readonly entity: string
-  readonly to: string
-  readonly name: string
-  readonly payload: unknown
-  readonly from: string | undefined
-  readonly isFromPeer: boolean
-  readonly ask: CarriedAsk | undefined
-  /** The shard's epoch in this handoff. Absent between threads, and before release 0.6.0. */
-  readonly epoch: number | undefined
-}
+import type { HandoffMessage } from './handoff-message.ts'
 
 /** Selects the entities of some shards. */
 export interface ShardSelection {
@@ -41,17 +20,9 @@ export interface ShardSelection {
   readonly types: readonly string[]
 }
 
-interface Transfer {
-  /** The asks whose replies bypass this node. */
-  readonly direct?: ReadonlyMap<Origin, CarriedAsk> | undefined
-  readonly epoch?: number | undefined
-}
-
 export class HandoffMail {
   readonly #endpoint: Endpoint
   readonly #byEntity = new Map<string, Envelope[]>()
-  /** For the entities whose stored messages came from another node. */
-  readonly #epochs = new Map<string, number>()
   /** Main thread only: called with an entity's first message. */
   onStored: (entity: string) => void = () => undefined
 
@@ -95,58 +66,40 @@ export class HandoffMail {
     }
   }
 
-  /**
-   * Passes an entity's messages on to a thread or node. Those that certainly fail become dead letters.
-   * @param isLeaving whether the replies should bypass this node
-   */
-  async sendTo(target: number, entity: string, isLeaving: boolean = false, epoch?: number): Promise<void> {
-    const mail = this.#take(entity)
-    const origins = mail.map(({ origin }) => origin)
-    const direct = isLeaving ? await introduceSuccessor(this.#endpoint, target, origins) : undefined
-    await Promise.all(mail.map((envelope) => this.#send(target, entity, envelope, { direct, epoch })))
+  /** Passes an entity's messages on to the thread that is about to activate it. */
+  sendTo(thread: number, entity: string): void {
+    for (const envelope of this.take(entity)) void this.#send(thread, entity, envelope)
   }
 
-  /**
-   * @param source a node, or any thread of this one
-   * @param knownEpoch the shard's epoch in this node's replica, which may lag
-   */
-  receive(source: number, message: HandoffMessage, knownEpoch: number = 0): void {
-    const { entity, to, name, payload, from, isFromPeer, ask, epoch } = message
-    const origin = ask === undefined ? undefined : originOfCarried(this.#endpoint, source, ask)
-    const { replies, thread } = this.#endpoint
+  /** Takes a message from another thread of this node. */
+  receive(message: HandoffMessage): void {
+    this.accept(message.entity, envelopeOf(this.#endpoint, 0, message))
+  }
+
+  /** Stores a message that its source has given up. */
+  accept(entity: string, envelope: Envelope): void {
     // An ask that this runtime sent or passed on must outlive the source, from which it expected the reply.
-    if (origin instanceof Ask) replies.track(origin, thread)
-    else if (origin instanceof RemoteOrigin && origin.ask.thread === thread)
-      replies.sentTo(origin.ask.id, thread)
-    const sender = from === undefined ? undefined : new RemoteAddress(from)
-    const envelope = new Envelope(new RemoteAddress(to), name, payload, sender, origin, isFromPeer)
-    if (epoch !== undefined) {
-      const storedEpoch = this.#epochs.get(entity) ?? epoch
-      if (epoch < Math.max(knownEpoch, storedEpoch))
-        return rejectUndeliverable(this.#endpoint.runtime.host, envelope, 'node-lost')
-      if (storedEpoch < epoch) this.fail(entity, 'node-lost')
-      this.#epochs.set(entity, epoch)
-    }
+    const id = ownAskId(this.#endpoint, envelope)
+    if (id !== undefined) this.#endpoint.replies.sentTo(id, this.#endpoint.thread)
     this.#store(entity, envelope)
   }
 
-  /**
-   * Refuses the messages of handoffs that the council has cancelled. Their entities may have handled later messages
-   * elsewhere, so these must not be delivered if the shard comes here after all.
-   */
-  failCancelled(facts: Pick<ClusterFacts, 'shardOf'>, member: number): void {
-    for (const [entity, epoch] of this.#epochs) {
-      const shard = facts.shardOf(entity)
-      if (shard !== undefined && shard.epoch > epoch && writerOf(shard) !== member)
-        this.fail(entity, 'node-lost')
-    }
+  take(entity: string): Envelope[] {
+    const stored = this.#byEntity.get(entity) ?? []
+    this.#byEntity.delete(entity)
+    return stored
+  }
+
+  /** Undoes `take`: the messages go before those that were stored since. */
+  restore(entity: string, mail: readonly Envelope[]): void {
+    for (const envelope of [...mail, ...this.take(entity)]) this.#store(entity, envelope)
   }
 
   /** Activates an entity after resending its undelivered messages, and restores its mailbox. */
   activate(entity: string, start: () => Cell): Cell {
     if (!this.#byEntity.has(entity)) return start()
     const { host } = this.#endpoint.runtime
-    const { mailbox = [], sent = [] } = Object.groupBy(this.#take(entity), ({ to }) =>
+    const { mailbox = [], sent = [] } = Object.groupBy(this.take(entity), ({ to }) =>
       to.path === entity ? 'mailbox' : 'sent',
     )
     for (const envelope of sent) host.remoting?.send(new RemoteAddress(envelope.to.path), envelope)
@@ -163,7 +116,7 @@ export class HandoffMail {
   }
 
   fail(entity: string, reason: DeadReason): void {
-    for (const envelope of this.#take(entity))
+    for (const envelope of this.take(entity))
       rejectUndeliverable(this.#endpoint.runtime.host, envelope, reason)
   }
 
@@ -176,58 +129,9 @@ export class HandoffMail {
     }
   }
 
-  #take(entity: string): Envelope[] {
-    const stored = this.#byEntity.get(entity) ?? []
-    this.#byEntity.delete(entity)
-    this.#epochs.delete(entity)
-    return stored
+  async #send(thread: number, entity: string, envelope: Envelope): Promise<void> {
+    const asks = new CarriedAsks(this.#endpoint, thread)
+    const failure = await sendMessage(this.#endpoint, thread, envelope, { entity, asks })
+    if (failure !== undefined) reportUnsent(this.#endpoint, envelope, failure)
   }
-
-  /** One call per message, so that the mailbox has no size limit and a bad payload fails alone. */
-  async #send(
-    target: number,
-    entity: string,
-    envelope: Envelope,
-    { direct, epoch }: Transfer = {},
-  ): Promise<void> {
-    const { to, name, payload, from, origin, isFromPeer } = envelope
-    const { host } = this.#endpoint.runtime
-    if (origin?.wanted === false) return rejectUndeliverable(host, envelope, 'message-unwanted')
-    const isAsk = origin instanceof Ask || origin instanceof RemoteOrigin
-    const ask = isAsk
-      ? (direct?.get(origin) ?? new CarriedAsks(this.#endpoint, target).take(origin))
-      : undefined
-    const message: HandoffMessage = {
-      entity,
-      to: to.path,
-      name,
-      payload,
-      from: from?.path,
-      isFromPeer,
-      ask,
-      epoch,
-    }
-    try {
-      await this.#endpoint.callInBulk(target, 'handoff-mail', message)
-    } catch (error) {
-      const fault = Fault.is(error) ? error : undefined
-      if (fault?.outcome !== 'unknown')
-        return rejectUndeliverable(host, envelope, 'payload-unencodable', fault)
-      // The target may have the message, so replaying a dead letter could handle it twice.
-      origin?.refuse(fault)
-      const warning = `The message "${name}" may have been lost in a handoff: ${fault.message}`
-      if (!isAsk) host.events.emit('log', { path: to.path }, { level: 'warn', message: warning })
-    }
-  }
-}
-
-/** Validates a message from another node. */
-export function parseHandoffMessage(input: unknown): HandoffMessage | undefined {
-  const { entity, to, name, payload, from, ask, epoch } = Object(input) as Record<string, unknown>
-  if (typeof entity !== 'string' || !isPath(entity) || typeof to !== 'string' || typeof name !== 'string')
-    return undefined
-  if ((from !== undefined && typeof from !== 'string') || (ask !== undefined && !isCarriedAsk(ask)))
-    return undefined
-  if (epoch !== undefined && typeof epoch !== 'number') return undefined
-  return { entity, to, name, payload, from, ask, epoch, isFromPeer: true }
 }

@@ -47,7 +47,7 @@ export async function introduceSuccessor(
   endpoint: Endpoint,
   target: number,
   origins: readonly (Origin | undefined)[],
-  dropProxy: (id: number) => void = (id) => endpoint.replies.delete(id),
+  dropProxy: (id: number) => void,
 ): Promise<Map<Origin, CarriedAsk>> {
   const { replies, runtime, ids } = endpoint
   const { clock } = runtime.host

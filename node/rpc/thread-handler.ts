@@ -85,7 +85,7 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     'unfinished-work': (query) => unfinishedWork(endpoint.runtime, query),
     'passivate-shards': (shards) => rootHost.passivateShards(shards),
     'collect-sent': (selection) => rootHost.handoffMail.collectSent(selection),
-    'handoff-mail': (message) => rootHost.handoffMail.receive(0, message),
+    'handoff-mail': (message) => rootHost.handoffMail.receive(message),
     'activation-stats': () => [...rootHost.activations.lrus()].map(activationStats),
     books: () => countersOf(endpoint.thread, endpoint.runtime),
     shares: () => threadLoadOf(endpoint.runtime),

@@ -6,7 +6,6 @@ import { Fault } from '../../runtime/fault.ts'
 import { NodeDirectory } from './directory/node-directory.ts'
 import { MainThreadHandler } from '../rpc/main-thread-handler.ts'
 import { arriveMsMax } from '../migration/root-move.ts'
-import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { withTimeout } from '../../runtime/scheduling/timeout.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { ThreadMoves, moveDeadlineMsDefault } from '../migration/thread/thread-moves.ts'
@@ -30,7 +29,6 @@ import type { LogRecord } from '../logging/log-record.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { RootSpawnRequest } from './directory/spawn-request.ts'
 import type { SenderCheck } from '../../transports/routing/inbound.ts'
-import type { Shard } from '../../runtime/cluster/state/cluster-facts.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
 import type { ThreadedActivator } from '../entities/threaded-activator.ts'
@@ -203,7 +201,7 @@ export class ThreadCoordinator {
       placeFor: (path, request) => this.placeFor(path, request),
       spawn: (thread, order, definition) => {
         if (thread === 0) return this.rootHost.spawn(order, definition)
-        void this.rootHost.handoffMail.sendTo(thread, order.path)
+        this.rootHost.handoffMail.sendTo(thread, order.path)
         return this.call(thread, 'spawn', order).catch(async (fault: unknown) => {
           // A wire closes before its thread exits, and the next attempt would choose the same thread until then.
           if (this.rootHost.endpoint.wasLost(thread, fault))
@@ -298,30 +296,19 @@ export class ThreadCoordinator {
   }
 
   /**
-   * Sends the mailboxes and undelivered messages of these shards' former entities to the new owners.
+   * Collects the mailboxes and undelivered messages of these shards' former entities on the main thread.
    * @throws {Fault} if a fence is not acknowledged in time
    */
-  async transferHandoffMail(
-    released: readonly Shard[],
-    groups: ShardGroups,
-    isLeaving: boolean,
-  ): Promise<void> {
+  async collectHandoffMail(shards: readonly number[], groups: ShardGroups): Promise<void> {
     const { runtime, entities } = this.#deps
-    const { handoffMail, endpoint } = this.rootHost
-    const shards = new Map(released.map((one) => [one.shard, one]))
-    const selection = { shards: [...shards.keys()], groups, types: entities.register.names }
+    const { endpoint } = this.rootHost
+    const selection = { shards, groups, types: entities.register.names }
     const collect = (thread: number): Promise<unknown> =>
       this.call(thread, 'collect-sent', selection).catch((fault: unknown) => {
         if (!endpoint.wasLost(thread, fault)) throw fault
       })
     const threads = [0, ...this.workerPool.members.map(({ id }) => id)]
     await withTimeout(runtime.host, arriveMsMax, Promise.all(threads.map(collect)))
-    await Promise.all(
-      handoffMail.entities.flatMap((entity) => {
-        const shard = shards.get(shardOf(entity, groups))
-        return shard === undefined ? [] : [handoffMail.sendTo(-shard.owner, entity, isLeaving, shard.epoch)]
-      }),
-    )
   }
 
   /** Stops an entity between messages and keeps its mailbox for its new node. */

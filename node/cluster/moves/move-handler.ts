@@ -8,11 +8,12 @@ import {
   parseMoveRequest,
 } from './move-protocol.ts'
 import { expectReplies, parseIntroduction } from '../../migration/direct-replies.ts'
-import { parseHandoffMessage } from '../../handoff/handoff-mail.ts'
+import { parseHandoffMessage } from '../../handoff/handoff-message.ts'
 import { isBoundToNode } from './node-bound.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
 import { notOwnerFault } from '../../mirrors/ownership.ts'
 import { trafficSampleMsMax, sampleTraffic } from './traffic-sample.ts'
+import type { MailTransfer } from '../../handoff/mail-transfer.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { MoveRequests } from './move-requests.ts'
@@ -27,6 +28,7 @@ export const namelessMax = 10_000
 
 export interface MoveHandlerDeps extends Pick<ClusterDeps, 'coordinator' | 'definitions' | 'runtime'> {
   readonly councilClient: CouncilClient
+  readonly mail: MailTransfer
   readonly inbound: InboundMoves
   readonly requests: MoveRequests
   readonly handoff: ThreadHandoff
@@ -54,11 +56,7 @@ export class MoveHandler {
       'move-landed': rpcMethod('any', textInput, (rootPath) => this.#awaitHandoff(rootPath)),
       // These concern roots that the caller does not own.
       'handoff-mail': rpcMethod('trusted', parseHandoffMessage, (message, member) =>
-        coordinator.rootHost.handoffMail.receive(
-          -member,
-          message,
-          deps.councilClient.directory.facts.shardOf(message.entity)?.epoch,
-        ),
+        deps.mail.receive(member, message),
       ),
       'expect-replies': rpcMethod('trusted', parseIntroduction, (introduction, member) =>
         expectReplies(coordinator.rootHost.endpoint, -member, introduction),

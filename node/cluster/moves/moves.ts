@@ -13,6 +13,7 @@ import { sampleTraffic } from './traffic-sample.ts'
 import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
 import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
+import type { MailTransfer } from '../../handoff/mail-transfer.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
@@ -33,6 +34,7 @@ export interface NodeMovesDeps extends Pick<
   'coordinator' | 'definitions' | 'clock' | 'usage' | 'failpoint' | 'runtime'
 > {
   readonly councilClient: CouncilClient
+  readonly mail: MailTransfer
   readonly visit: Visit | undefined
   member(): number
   isLeaving(): boolean
@@ -119,7 +121,7 @@ export class NodeMoves {
       handoff: this.#handoff,
       journalTransfer: () => this.journalTransfer,
     })
-    // Must be the first listener, so that lookups triggered by the change find the root.
+    // Must precede the listeners that start lookups, so that those find the root.
     councilClient.directory.watch(
       (change) => {
         if (change.type === 'home-changed') this.#inbound.homeChanged(change.top)

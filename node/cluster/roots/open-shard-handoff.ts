@@ -12,6 +12,7 @@ import type { ClusterDeps } from '../cluster-deps.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterResolver } from './cluster-resolver.ts'
 import type { ShardDowngradeDeps } from '../../handoff/shard-downgrade.ts'
+import type { MailTransfer } from '../../handoff/mail-transfer.ts'
 import type { ShardPauses } from '../../handoff/shard-handoff.ts'
 
 export interface HandoffContext {
@@ -25,6 +26,7 @@ export interface HandoffContext {
 export function openShardHandoff(
   cluster: HandoffContext,
   resolver: ClusterResolver,
+  mail: MailTransfer,
   { clock, coordinator, runtime, definitions }: ClusterDeps,
 ): ShardHandoff {
   const { directory } = coordinator
@@ -64,10 +66,11 @@ export function openShardHandoff(
       while (shards.some(({ shard }) => resolver.isHolding(shard))) await pause(clock, handoffRetryMs)
       await downgradeShards(downgrades, shards)
       await cluster.mirrors?.upgrade.beforeHandoff(shards)
-      const { facts, member } = cluster
-      const isLeaving =
-        facts.formatLevel >= formatLevels.servingHandoffs && facts.member(member)?.status === 'draining'
-      await coordinator.transferHandoffMail(shards, facts.shardGroups, isLeaving)
+      await coordinator.collectHandoffMail(
+        shards.map(({ shard }) => shard),
+        cluster.facts.shardGroups,
+      )
+      await mail.send(shards)
     },
     stop: (path) => coordinator.handOffEntity(path),
   })

@@ -185,7 +185,9 @@ export class NodeDirectory implements DirectoryClient {
           handoffMail.fail(entity, typeof found === 'string' ? found : 'node-lost')
       })
     const entry = this.homes.get(entity)
-    if (entry !== undefined && this.clusterDirectory?.keeps(entity) === false) entry.whenGone(awaken)
+    // An entity that gives up its mailbox is stopping, even if the handoff has been cancelled meanwhile.
+    const isStopping = mail?.[0]?.to.path === entity || this.clusterDirectory?.keeps(entity) === false
+    if (entry !== undefined && isStopping) entry.whenGone(awaken)
     // This node's replica may not show the handoff yet.
     else this.clusterDirectory?.catchUp(awaken)
   }

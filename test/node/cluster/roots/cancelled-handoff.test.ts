@@ -1,57 +1,129 @@
-// The mail of a cancelled handoff must not reach its entity in a later one, after newer messages.
-import { startNode } from 'troupe'
-import { expect, onTestFinished, test } from 'vitest'
-import { HandoffMail } from '../../../../node/handoff/handoff-mail.ts'
+// However a handoff is cancelled, the entity handles each message of its mailbox once, and in order.
+import { expect, test, vi } from 'vitest'
+import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { Bank } from '../membership/bank.ts'
+import { poster, shop } from './print-shop.ts'
 
-const [sender, recipient] = [1, 2]
-const entity = 'list/a'
+const load = [new URL('print-shop.ts', import.meta.url).pathname]
 
-async function openMail() {
-  const node = await startNode()
-  onTestFinished(() => node.stop())
-  const mail = new HandoffMail({ runtime: node.runtime, thread: 0 })
+/** Three nodes, and an entity whose shard has a copy on `recipient`. */
+async function open(cluster, threads, key = 'k') {
+  shop.wait = (ms) => pause(cluster.clock, ms)
+  if (cluster.running.length === 0) await cluster.startAll(['a', 'b', 'c'], { load, threads })
+  const nodes = cluster.running.map(({ node }) => node)
+  await cluster.through(Promise.all(nodes.map((node) => node.entity(poster, key).ask('mark', 'first'))))
+  await cluster.advance(3_000)
+  const shardOn = (node) => node.cluster.facts.shardOf(`poster/${key}`)
+  const owner = nodes.find((node) => node.cluster.member === shardOn(node).owner)
+  const { facts, member, councilClient } = owner.cluster
+  const { shard, epoch } = shardOn(owner)
+  const copies = () => facts.replicas(shardKey(shard))
+  const others = nodes.filter((node) => node !== owner)
+  const recipient = others.find(({ name }) => copies().inSync.includes(name)) ?? others[0]
+  const propose = councilClient.proposals.propose.bind(councilClient.proposals)
+  const sent = new Map(nodes.map(({ name }) => [name, []]))
+  const replies = []
   return {
-    receive: (name, { epoch, knownEpoch }) =>
-      mail.receive(-sender, { entity, to: entity, name, epoch }, knownEpoch),
-    apply: (shard) => mail.failCancelled({ shardOf: () => shard }, recipient),
-    outcome: () => ({
-      stored: mail.storedFor(entity)?.map(({ name }) => name) ?? [],
-      dead: node.runtime.host.deadLetters.list().map(({ envelope }) => envelope.name),
-    }),
+    nodes,
+    owner,
+    recipient,
+    /** How often the shard has been reassigned. */
+    reassignments: () => shardOn(owner).epoch - epoch,
+    keepBusy: (ms) => owner.entity(poster, key).tell('render', ms),
+    send(senders, count, method = 'tell') {
+      for (const node of senders)
+        for (let index = 0; index < count; index++) {
+          const mark = `${node.name} ${sent.get(node.name).length}`
+          sent.get(node.name).push(mark)
+          const reply = node.entity(poster, key)[method]('mark', mark, { timeoutMs: 30_000 })
+          if (method === 'ask') replies.push(reply.catch((fault) => fault.code))
+        }
+    },
+    handOff: () =>
+      propose({ type: 'pin', shards: [{ shard, epoch }], to: recipient.cluster.member, pin: 'operator' }),
+    dropCopy() {
+      const update = { key: shardKey(shard), epoch: shardOn(owner).epoch, version: copies().version }
+      return propose({
+        type: 'replicas',
+        member,
+        updates: [{ ...update, add: [], remove: [recipient.name] }],
+      })
+    },
+    /** Runs once the recipient has the mail. */
+    beforeCommit(disturb) {
+      const spy = vi.spyOn(councilClient.proposals, 'propose').mockImplementation(async (command) => {
+        if (command.type === 'shed' && command.shards.some((one) => one.shard === shard)) {
+          spy.mockRestore()
+          await disturb()
+        }
+        return await propose(command)
+      })
+    },
+    async expectAllHandled() {
+      expect((await cluster.through(Promise.all(replies))).filter(Boolean)).toEqual([])
+      const marks = await cluster.through(cluster.running[0].node.entity(poster, key).ask('marks'))
+      for (const [name, own] of sent) expect(marks.filter((mark) => mark.startsWith(`${name} `))).toEqual(own)
+      for (const node of nodes) expect(node.runtime.host.deadLetters.list()).toEqual([])
+    },
   }
 }
 
-test('mail that arrives after the cancellation is refused', async () => {
-  const { receive, outcome } = await openMail()
-  receive('old', { epoch: 5, knownEpoch: 7 })
-  receive('new', { epoch: 7, knownEpoch: 7 })
-  expect(outcome()).toEqual({ stored: ['new'], dead: ['old'] })
+test.for([
+  { threads: 0, count: 1, isLeaving: false },
+  { threads: 2, count: 100, isLeaving: false },
+  { threads: 0, count: 1, isLeaving: true },
+  { threads: 2, count: 1, isLeaving: true },
+])('the recipient falls out of sync after it has got the mail: %o', async ({ threads, count, isLeaving }) => {
+  await using cluster = new Bank()
+  const entity = await open(cluster, threads)
+  entity.keepBusy(100)
+  await cluster.advance(5)
+  for (const method of ['tell', 'ask']) entity.send(entity.nodes, count, method)
+  entity.beforeCommit(async () => {
+    await entity.dropCopy()
+    entity.send([entity.recipient], count)
+  })
+  await cluster.through(isLeaving ? cluster.stop(entity.owner.name) : entity.handOff())
+  await cluster.advance(5_000)
+  expect(entity.reassignments()).toBeGreaterThan(1)
+  await entity.expectAllHandled()
 })
 
-test('mail that arrived before the cancellation is refused then', async () => {
-  const { receive, apply, outcome } = await openMail()
-  receive('old', { epoch: 5, knownEpoch: 5 })
-  apply({ epoch: 6, owner: sender, from: 0 })
-  expect(outcome()).toEqual({ stored: [], dead: ['old'] })
+test.for([
+  { store: 'embedded', threads: 0 },
+  { store: 'postgres', threads: 2 },
+])('the recipient dies after it has got the mail: %o', async ({ store, threads }) => {
+  await using cluster = new Bank(store)
+  const entity = await open(cluster, threads)
+  const survivors = entity.nodes.filter((node) => node !== entity.recipient)
+  entity.keepBusy(100)
+  await cluster.advance(5)
+  entity.send(survivors, 3)
+  entity.beforeCommit(async () => {
+    cluster.kill(entity.recipient.name)
+    while (entity.reassignments() < 2) await pause(cluster.clock, 100)
+  })
+  await cluster.through(entity.handOff())
+  await cluster.until(() => entity.reassignments() > 1)
+  entity.send(survivors, 3, 'ask')
+  await entity.expectAllHandled()
 })
 
-test('a node that lags keeps only the mail of the latest handoff', async () => {
-  const { receive, apply, outcome } = await openMail()
-  receive('old', { epoch: 5, knownEpoch: 4 })
-  receive('new', { epoch: 7, knownEpoch: 4 })
-  apply({ epoch: 6, owner: sender, from: 0 })
-  expect(outcome()).toEqual({ stored: ['new'], dead: ['old'] })
-})
-
-test('mail is kept if its handoff completed and the shard moves on', async () => {
-  const { receive, apply, outcome } = await openMail()
-  receive('first', { epoch: 5, knownEpoch: 5 })
-  apply({ epoch: 6, owner: 3, from: recipient })
-  expect(outcome()).toEqual({ stored: ['first'], dead: [] })
-})
-
-test('mail from a release that sends no epoch is kept', async () => {
-  const { receive, outcome } = await openMail()
-  receive('first', { knownEpoch: 5 })
-  expect(outcome()).toEqual({ stored: ['first'], dead: [] })
+test('the cancellation may come at any moment', async () => {
+  await using cluster = new Bank()
+  const wasCancelled = new Set()
+  for (let delayMs = 22; delayMs < 38; delayMs++) {
+    const entity = await open(cluster, 2, `k${delayMs}`)
+    entity.keepBusy(30)
+    await cluster.through(entity.handOff())
+    for (let ms = 0; ms < delayMs + 30; ms++, await cluster.advance(1)) {
+      if (ms === delayMs) void entity.dropCopy()
+      if (ms % 5 === 0) entity.send(entity.nodes, 1, ms % 10 === 0 ? 'ask' : 'tell')
+    }
+    await cluster.advance(2_000)
+    await entity.expectAllHandled()
+    wasCancelled.add(entity.reassignments() > 1)
+  }
+  expect(wasCancelled).toEqual(new Set([true, false]))
 })
