@@ -23,7 +23,7 @@ export interface EntityMove {
   readonly isDryRun: boolean
 }
 
-/** @throws {Fault} `move-refused` `move-busy` `cluster-unfinalized` */
+/** @throws {Fault} `move-refused` `move-busy` `member-unknown` `cluster-unfinalized` */
 export async function moveEntity(
   node: CommandNode,
   cluster: Cluster,
@@ -54,13 +54,13 @@ export async function moveEntity(
 
   const { clock } = node.runtime.host
   const untilMs = clock.now() + move.timeoutMs
+  using arrival = watchArrival(cluster, move)
   for (; clock.now() < untilMs && !signal.aborted; await pause(clock, pollMs)) {
-    const { owner, target: heading = owner, from, epoch, pin } = facts.shardOf(path) ?? shard
-    if (pin !== 'operator' || heading !== target.number) {
-      const shards = [{ shard: shard.shard, epoch }]
-      await cluster.councilClient.proposals.order({ type: 'pin', shards, to: target.number, pin: 'operator' })
-    } else if (owner === target.number && from === 0)
+    const { owner, target: heading = owner, from, epoch, pin } = cluster.facts.shardOf(path) ?? shard
+    const isPinned = pin === 'operator' && heading === target.number
+    if (isPinned ? owner === target.number && from === 0 : arrival.hasHappened)
       return { ...plan, hasMoved: plan.fromNode !== plan.toNode }
+    if (!isPinned) await pinShard(cluster, move, epoch)
   }
   throw new Fault(
     'move-busy',
@@ -70,6 +70,38 @@ export async function moveEntity(
       outcome: 'unknown',
     },
   )
+}
+
+/** Another move may take the shard on at once. If each missed its arrival, the two would pass it back and forth. */
+function watchArrival(
+  cluster: Cluster,
+  { path, shard, target }: EntityMove,
+): Disposable & { hasHappened: boolean } {
+  let writer = writerOf(shard)
+  const look = (): void => {
+    const now = cluster.facts.shardOf(path) ?? shard
+    if (writerOf(now) === writer) return
+    writer = writerOf(now)
+    arrival.hasHappened ||= writer === target.number && now.pin === 'operator'
+  }
+  const arrival = { hasHappened: false, [Symbol.dispose]: cluster.councilClient.directory.watch(look, look) }
+  return arrival
+}
+
+async function pinShard(cluster: Cluster, { path, shard, target }: EntityMove, epoch: number): Promise<void> {
+  const shards = [{ shard: shard.shard, epoch }]
+  try {
+    await cluster.councilClient.proposals.order({ type: 'pin', shards, to: target.number, pin: 'operator' })
+  } catch (error) {
+    if (!Fault.is(error) || error.code !== 'member-unknown') throw error
+    throw new Fault(
+      'member-unknown',
+      `Cannot move "${path}" to "${target.name}": that node has left or was lost`,
+      {
+        hint: 'Move the entity again once the node is back, or choose another node.',
+      },
+    )
+  }
 }
 
 function obstacleTo(
