@@ -51,7 +51,7 @@ export interface PlanOptions {
   readonly threads?: number | undefined
   /** Default 30,000. */
   readonly troubleMs?: number | undefined
-  /** Fault kinds to inject. Default: a random subset; none in one run of ten. */
+  /** Fault kinds to inject, such as `kill`, `freeze`, `split` or `disk-slow`. Default: a random subset; none in one run of ten. */
   readonly kinds?: readonly InjectedFaultKind[] | undefined
   /** Whether a node loses its journal, or its disk. Default: in one run of six. */
   readonly losesJournal?: boolean | undefined

@@ -10,11 +10,12 @@ import type { RunRecorder } from '../run-recorder.ts'
 /** The context passed to a story. */
 export interface Arena {
   readonly plan: Plan
+  /** `cluster.node(name)` is a `ClusterNode`. The plan decides which nodes fail, and when. */
   readonly cluster: TestCluster
   readonly recorder: RunRecorder
   /** The story's own seeded random source. */
   readonly random: Random
-  /** Nodes that are running and not frozen. */
+  /** Nodes that are running and not frozen. Each has its `name`, and its `Node` as `node`. */
   readonly able: readonly ClusterNode[]
   /** True once fault injection has ended; `play` should then return. */
   readonly isCalm: boolean
