@@ -19,6 +19,7 @@ test.each([
   ['- [ ] milk\n', '- [x] milk\n', '- [ ] oat milk\n', '- [x] oat milk\n'],
   ['- [ ] a\n- [ ] b\n', '- [x] a\n- [x] b\n', '- [x] a\n- [ ] b\n- [ ] c\n', '- [x] a\n- [x] b\n- [ ] c\n'],
   ['red green blue', 'pink green blue', 'red green navy', 'pink green navy'],
+  ['log\n', 'log\nbuy oat milk\n', 'log\nbuy bread\n', 'log\nbuy oat milk\nbuy bread\n'],
   ['log', 'log\none', 'log\ntwo', 'log\none\ntwo'],
   ['log\n', 'log\none\ntwo\n', 'log\none\n', 'log\none\ntwo\n'],
   ['晴れ。寒い。', '雨。寒い。', '晴れ。暑い。', '雨。暑い。'],
@@ -61,6 +62,21 @@ function edit(text: string, kind: number, position: number, word: string) {
 const start = 'w1 w2 w3 w4\n\nw5 w6 w7\nw8 w9\n\nw10 w11 w12\n'
 const edits = fc.array(fc.tuple(fc.nat(5), fc.nat(99)), { maxLength: 3 })
 
+/** Two new lines that have less than half of their words in common are separate additions, and each keeps its words. */
+function sharedByUnlikeLines(ours: string, theirs: string, merged: string) {
+  const [kept, old] = [merged.split('\n'), new Set(wordsOf(start))]
+  const [mine, other] = [ours, theirs].map((text) =>
+    text
+      .split('\n')
+      .filter((line) => kept.includes(line))
+      .map((line) => new Set(wordsOf(line)))
+      .filter((words) => words.isDisjointFrom(old)),
+  )
+  const areUnlike = (a, b) =>
+    !a.isSubsetOf(b) && !b.isSubsetOf(a) && 4 * a.intersection(b).size < a.size + b.size
+  return mine.flatMap((a) => other.filter((b) => areUnlike(a, b)).flatMap((b) => [...a.intersection(b)]))
+}
+
 test('without a conflict, a merge has exactly the words that the edits leave, each once', () => {
   const property = fc.property(edits, edits, edits, (shared, left, right) => {
     let count = 100
@@ -72,7 +88,10 @@ test('without a conflict, a merge has exactly the words that the edits leave, ea
     const [base, mine, other] = [start, ours, theirs].map((text) => new Set(wordsOf(text)))
     const expected = mine!.union(other!).difference(base!).union(mine!.intersection(other!))
     if (merged.includes('<<<<<<<')) expect(expected.difference(new Set(wordsOf(merged))).size).toBe(0)
-    else expect(wordsOf(merged).toSorted()).toEqual([...expected].toSorted())
+    else
+      expect(wordsOf(merged).toSorted()).toEqual(
+        [...expected, ...sharedByUnlikeLines(ours, theirs, merged)].toSorted(),
+      )
   })
   fc.assert(property, { seed, numRuns: Number(process.env['TEST_RUNS'] ?? 2_000) })
 })
