@@ -176,7 +176,7 @@ export class NodeDirectory implements DirectoryClient {
    * node, the handoff has taken the mail by then.
    */
   deliverHandoffMail(entity: string): void {
-    const { handoffMail } = this.#rootHost()
+    const { handoffMail, endpoint } = this.#rootHost()
     const mail = handoffMail.storedFor(entity)
     const awaken = (): void =>
       this.awaken(entity, 0, (found) => {
@@ -185,9 +185,11 @@ export class NodeDirectory implements DirectoryClient {
           handoffMail.fail(entity, typeof found === 'string' ? found : 'node-lost')
       })
     const entry = this.homes.get(entity)
+    const isOpen = this.clusterDirectory?.keeps(entity) !== false
     // An entity that gives up its mailbox is stopping, even if the handoff has been cancelled meanwhile.
-    const isStopping = mail?.[0]?.to.path === entity || this.clusterDirectory?.keeps(entity) === false
-    if (entry !== undefined && isStopping) entry.whenGone(awaken)
+    if (entry !== undefined && (!isOpen || mail?.[0]?.to.path === entity)) entry.whenGone(awaken)
+    // The rest of its mail is stored in this turn.
+    else if (isOpen) endpoint.runtime.host.clock.later(awaken)
     // This node's replica may not show the handoff yet.
     else this.clusterDirectory?.catchUp(awaken)
   }

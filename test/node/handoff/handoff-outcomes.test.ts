@@ -38,7 +38,8 @@ test('a commit calls each listener once in order, and a cancellation in reverse'
 
 test('after a cancellation, a mailbox that is still arriving from a worker waits for its entity to stop', async () => {
   const mail = [{ to: { path: 'list/a' } }]
-  const directory = new NodeDirectory(() => ({ handoffMail: { storedFor: () => mail } }))
+  const endpoint = { runtime: { host: { clock: { later: (run) => run() } } } }
+  const directory = new NodeDirectory(() => ({ endpoint, handoffMail: { storedFor: () => mail } }))
   directory.clusterDirectory = { keeps: () => true, catchUp: (run) => run() }
   const gone = Promise.withResolvers()
   vi.spyOn(directory.homes, 'get').mockReturnValue({ whenGone: (run) => gone.promise.then(run) })
