@@ -1,6 +1,7 @@
 // However a handoff is cancelled, the entity handles each message of its mailbox once, and in order.
 import { expect, test, vi } from 'vitest'
 import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { poster, shop } from './print-shop.ts'
@@ -40,8 +41,10 @@ async function open(cluster, threads, key = 'k') {
           if (method === 'ask') replies.push(reply.catch((fault) => fault.code))
         }
     },
-    handOff: () =>
-      propose({ type: 'pin', shards: [{ shard, epoch }], to: recipient.cluster.member, pin: 'operator' }),
+    handOff(to = recipient) {
+      const shards = [{ shard, epoch: shardOn(owner).epoch }]
+      return propose({ type: 'pin', shards, to: to.cluster.member, pin: 'operator' })
+    },
     dropCopy() {
       const update = { key: shardKey(shard), epoch: shardOn(owner).epoch, version: copies().version }
       return propose({
@@ -126,4 +129,61 @@ test('the cancellation may come at any moment', async () => {
     wasCancelled.add(entity.reassignments() > 1)
   }
   expect(wasCancelled).toEqual(new Set([true, false]))
+})
+
+test.for(['before', 'after'])(
+  'unsent tells arrive if they are collected %s the cancellation',
+  async (when) => {
+    await using cluster = new Bank()
+    const sender = await open(cluster, 2)
+    const { owner } = sender
+    const { coordinator } = owner
+    const key = [...'lmnopqrs'].find(
+      (one) => owner.cluster.facts.shardOf(`poster/${one}`).owner !== owner.cluster.member,
+    )
+    const receiver = await open(cluster, 2, key)
+    const ref = owner.entity(poster, 'k')
+    const relay = (mark) => ref.ask('relay', { key, mark })
+    // The sender must restart on the thread that has its tells, not on the one that its key hashes to.
+    await cluster.through(
+      owner.move(ref, { thread: (coordinator.directory.homes.get(ref.path).thread % 2) + 1 }),
+    )
+    // The receiver's own handoff keeps the tells waiting.
+    receiver.beforeCommit(() => pause(cluster.clock, 800))
+    await cluster.through(receiver.handOff())
+    await cluster.advance(100)
+    await cluster.through(Promise.all([1, 2].map(relay)))
+
+    const spy = vi.spyOn(coordinator, 'collectHandoffMail').mockImplementation(async (...selection) => {
+      spy.mockRestore()
+      if (when === 'before') await coordinator.collectHandoffMail(...selection)
+      await sender.handOff(owner)
+      await sender.dropCopy()
+      await relay(3)
+      if (when === 'after') await coordinator.collectHandoffMail(...selection)
+    })
+    await cluster.through(sender.handOff())
+    await cluster.advance(2_000)
+
+    expect(sender.reassignments()).toBe(2)
+    const marks = await cluster.through(owner.entity(poster, key).ask('marks'))
+    expect(marks.filter((mark) => mark !== 'first')).toEqual([1, 2, 3])
+  },
+)
+
+test("mail that names no handoff, like an earlier release's, is delivered", async () => {
+  await using cluster = new Bank()
+  const entity = await open(cluster, 2)
+  for (const node of entity.nodes)
+    vi.spyOn(node.cluster.facts, 'formatLevel', 'get').mockReturnValue(formatLevels.keptHandoffMail - 1)
+  using calls = vi.spyOn(entity.owner.coordinator.rootHost.endpoint, 'callInBulk')
+  entity.keepBusy(100)
+  await cluster.advance(5)
+  for (const method of ['tell', 'ask']) entity.send(entity.nodes, 2, method)
+  await cluster.through(entity.handOff())
+  await cluster.advance(2_000)
+
+  const mail = calls.mock.calls.filter(([, method]) => method === 'handoff-mail')
+  expect(mail.map(([, , { handoff }]) => handoff)).toEqual(Array(12).fill(undefined))
+  await entity.expectAllHandled()
 })

@@ -24,6 +24,7 @@ export const poster = defineEntity('poster', {
     dried: ({ state }) => void state.marks.push('dried'),
     smudged: ({ state }) => void state.marks.push('smudged'),
     mark: ({ state }, mark) => void state.marks.push(mark),
+    relay: (self, { key, mark }) => self.entity(poster, key).tell('mark', mark),
     marks: ({ state }) => [...state.marks],
   },
 })
