@@ -57,6 +57,8 @@ interface OpenOperation {
   guard?: DeliveryGuard
   /** The entity or topic whose data it delivers. */
   subject?: string
+  /** A presence that its room has not admitted yet. */
+  isJoining?: boolean
   /** The client acknowledges its patches. */
   readonly acks: boolean
   update?: (value: unknown) => void
@@ -288,6 +290,7 @@ export class SocketSession implements MovableSession {
       case 'presence':
       case 'events':
         operation.codec = 'exact'
+        operation.isJoining = type === 'presence'
         if (type !== 'events') operation.credit = operation.acks ? watchWindow : Infinity
         return this.#serveLive(operation, type, asObject(input))
       default:
@@ -414,10 +417,11 @@ export class SocketSession implements MovableSession {
       hasMoved: () => this.#phase === 'moved',
       isCompact: operation.acks,
       seated: (seat) => void this.#seats.set(id, seat),
+      admitted: () => void (operation.isJoining = false),
       inOrder: (path, accept) => this.#inOrder(path, accept),
       endAll: (path, fault) => {
         for (const other of this.#operations.values())
-          if (other.subject === path) other.controller.abort(fault)
+          if (other.subject === path && other.isJoining !== true) other.controller.abort(fault)
       },
       send: (frame) =>
         this.send(

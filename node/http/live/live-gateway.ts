@@ -59,6 +59,8 @@ export interface LiveChannel extends SeatChannel {
   follow(subject: Subject): void
   /** After `follow`: resolves if the client may get what has been read so far. Otherwise the operation ends. */
   confirmed(): Promise<void>
+  /** The room has admitted the seat. */
+  admitted(): void
   onUpdate(listener: (value: unknown) => void): void
 }
 
@@ -238,6 +240,7 @@ export class LiveGateway {
     const opened = (): void => {
       // It precedes the messages that `connected` has sent.
       channel.send({ type: 'subscribed', id: channel.id, value: id, isConnection: true })
+      channel.admitted()
       admitted.resolve()
     }
     const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data, secret, opened })

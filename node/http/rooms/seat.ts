@@ -30,7 +30,7 @@ export interface SeatChannel {
   readonly otherReleases: OtherReleases | undefined
   /** Keeps the order with the client's other messages to this receiver. */
   inOrder(path: string, accept: () => Promise<void>): Promise<void>
-  /** Ends all of the socket's operations that deliver this entity's data. */
+  /** Ends the socket's operations that deliver this entity's data. The room itself decides on seats that are still joining. */
   endAll(path: string, fault: Fault): void
 }
 

@@ -118,6 +118,24 @@ test('after a close, the client gets nothing more on any channel and does not re
   expect(await venue.hooks()).toEqual(['tom connected', 'tom connected', 'tom closed', 'tom closed'])
 })
 
+test.for([
+  { names: ['a'], threads: 0 },
+  { names: ['a', 'b', 'c'], threads: 1 },
+  { names: ['a', 'b', 'c'], store: 'postgres' },
+])('a close spares a seat that the room admits after it: %o', async ({ names, ...options }) => {
+  await using venue = await Venue.open(names, options)
+  const [owner, edge = owner] = venue.around()
+  const tom = await venue.join('tom', [edge])
+  // The close is still on its way when the new seat reaches the client's node.
+  venue.network.clog(venue.peerOf(edge), 100)
+  await venue.through(venue.node(owner).node.entity(hall, 'main').ask('kick', 'tom'))
+  const seat = tom.entity.presence()
+  await venue.advance(3_000)
+  expect([tom.seat.state.error.code, seat.state.status]).toEqual(['connection-closed', 'live'])
+  expect(await venue.hooks()).toEqual(['tom connected', 'tom closed', 'tom connected'])
+  expect(await venue.ask('members')).toEqual([['tom', true]])
+})
+
 test.each([
   ['kick', 'ada', 'access-denied'],
   ['connected', {}, 'message-forbidden'],
