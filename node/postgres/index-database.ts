@@ -1,4 +1,5 @@
 // Keeps the cluster's indexes in tables of the store.
+import { IndexStatistics } from './index-statistics.ts'
 import { PostgresRecordTail } from './record-tail.ts'
 import { SqlIndexBuilder, unlessLocked } from './online-ddl.ts'
 import { Mutex } from '../../runtime/scheduling/mutex.ts'
@@ -32,6 +33,7 @@ export class PostgresIndexDatabase implements IndexDatabase {
   }
   readonly #database: Database
   readonly #builder: SqlIndexBuilder
+  readonly #statistics: IndexStatistics
   /** Leaves the lane's other connection to lookups. */
   readonly #slowTurns = new Mutex()
 
@@ -39,6 +41,7 @@ export class PostgresIndexDatabase implements IndexDatabase {
     this.#database = database
     this.#builder = new SqlIndexBuilder(database)
     this.prefix = `${database.schema}.`
+    this.#statistics = new IndexStatistics(this.prefix, (sql) => this.all(sql, [], { isSlow: true }))
   }
 
   all<Row>(
@@ -73,6 +76,7 @@ export class PostgresIndexDatabase implements IndexDatabase {
       `select ${this.prefix}put_index_rows($1, $2, $3, $4) as id`,
       [name, upsert, JSON.stringify(records), JSON.stringify(items)],
     )
+    this.#statistics.countWrites(name, written.length)
     return written.map(({ id }) => id)
   }
 
@@ -94,10 +98,8 @@ export class PostgresIndexDatabase implements IndexDatabase {
     return !(await this.hasTable(name))
   }
 
-  async analyze(tables: readonly string[]): Promise<void> {
-    await this.all(`analyze (skip_locked) ${tables.map((name) => this.prefix + name).join()}`, [], {
-      isSlow: true,
-    })
+  analyze(name: string): Promise<void> {
+    return this.#statistics.analyze(name)
   }
 
   async currentRecords(ids: readonly string[]): Promise<Map<string, StoredRecord[]>> {

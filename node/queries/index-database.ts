@@ -80,8 +80,8 @@ export interface IndexDatabase {
   createIndexes(table: string, indexes: readonly SqlIndex[]): Promise<void>
   /** @returns false if another session uses the table */
   dropTable(name: string): Promise<boolean>
-  /** On a shared store: renews the planner's statistics, unless the tables are locked. */
-  analyze?(tables: readonly string[]): Promise<void>
+  /** On a shared store: renews the planner's statistics of a table and its items, unless they are locked. */
+  analyze?(name: string): Promise<void>
   /** On a shared store: the records of entities from their newest snapshots on. Leaves out entities with very many. */
   currentRecords?(ids: readonly string[]): Promise<ReadonlyMap<string, readonly StoredRecord[]>>
   /** The changes to one type's paths from a position on, as far as one call reads but at most up to `to`. */

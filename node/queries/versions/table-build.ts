@@ -11,7 +11,7 @@ import type { DirtyRow, IndexTable } from '../index-table.ts'
 const listedAtOnce = { alone: 2_000, besideQueries: 200 }
 /** A few milliseconds of work for the threads that queries need. PostgreSQL does its part in another process. */
 const computedBesideQueries = { local: 16, shared: 64 }
-/** A smaller table has good plans without statistics. */
+/** A smaller table has good plans with the statistics from the middle of its build. */
 const analyzedRowsLeast = 2_000
 
 /** In `finishing`, the search for dirty rows takes the last batch, and any batch that a crashed node had taken. */
@@ -85,7 +85,7 @@ export class TableBuild {
     this.#takenRows += rows.length
     if (lastId !== null) return rows.filter(({ dirty }) => dirty > 0)
     this.#phase = 'finishing'
-    if (this.#takenRows >= analyzedRowsLeast) await database.analyze?.([this.#table.name, 'query_items'])
+    if (this.#takenRows >= analyzedRowsLeast) await database.analyze?.(this.#table.name)
     return undefined
   }
 

@@ -135,6 +135,20 @@ describe.skipIf(postgresBin() === undefined)('queries on PostgreSQL', () => {
     await model.check(client)
   })
 
+  test('compare no more rows than there are, in a table that has grown before any autovacuum', async () => {
+    const { model, client } = await filled()
+    await model.create(client, 1_500)
+    using statements = vi.spyOn(Database.prototype, 'query')
+    const where = { team: { lt: 7 }, members: { containsAny: ['all', 'm1'] } }
+    const { groups } = await client.query({ where, groupBy: 'n', timeoutMs: 60_000 })
+    expect(groups).toEqual([{ value: 1, count: 1_530 }])
+
+    const [sql, values] = statements.mock.calls.findLast(([text]) => text.includes('as "group"'))
+    const plan = JSON.stringify(await server.query(`explain analyze ${sql}`, values))
+    expect(plan).toContain('query_items')
+    expect(Number(/Rows Removed by Join Filter: (\d+)/.exec(plan)?.[1] ?? 0)).toBeLessThan(1_530)
+  })
+
   test('a late field of a large table gets its SQL index in the background, and a rebuild reads in batches', async () => {
     const padding = 'x'.repeat(400)
     const index = (state) => ({ ...fieldsOf(state), padding, ...(state.n > 1 && { late: true }) })
