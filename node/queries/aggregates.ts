@@ -41,7 +41,9 @@ export function aggregate(
 /** @throws {Fault} `query-too-large` if the statement has reached its limit */
 export function allTallies(tallies: Tally[]): Tally[] {
   if (tallies.length <= queryTalliesMax) return tallies
-  throw aggregateTooLarge(`its matches have more than ${queryTalliesMax} different values`)
+  throw aggregateTooLarge(
+    `its matches have more than ${queryTalliesMax} different values, counted separately in each group`,
+  )
 }
 
 /** Adds in the order of the values, so that the result does not depend on which node has which. */
@@ -66,6 +68,6 @@ function sumOf(field: string, tallies: readonly Tally[]): number {
 
 function aggregateTooLarge(problem: string): Fault {
   return new Fault('query-too-large', `Cannot group or sum a query: ${problem}`, {
-    hint: 'Narrow it with "where" or "limit", or keep the total in an entity.',
+    hint: 'Narrow it with "where", or keep the total in an entity. "limit" only shortens the list of groups.',
   })
 }
