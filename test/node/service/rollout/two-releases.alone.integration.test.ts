@@ -97,6 +97,8 @@ test('clients keep their order, streams, watches and subscriptions while their n
   const [moving, routing] = [fleet.client([next, old], { sendsToOwner: false }), fleet.client([old, next])]
   const news = []
   await moving.subscribe('news', (item) => news.push(Number(item))).ready
+  // The other node learns of the subscription a moment later. A publication returns its number of subscribers.
+  await expect.poll(() => routing.call('announce', { key: '-1' })).toBe(1)
   const watched = moving.entity('card', 'mine').watch()
   const baked = keys.map((key) => moving.entity('oven', key).ask('bake', 3_000, { timeoutMs: 60_000 }))
   const told = Array.fromAsync(moving.entity('oven', 'story').stream('narrate', 150))
@@ -115,7 +117,7 @@ test('clients keep their order, streams, watches and subscriptions while their n
   expect(await Promise.all(mine)).toEqual(upTo(mine.length, 1))
   expect(await Promise.all(theirs)).toEqual(upTo(theirs.length, 4))
   expect([await Promise.all(baked), await told]).toEqual([keys.map(() => 'baked'), upTo(150)])
-  await expect.poll(() => [watched.state.value, news]).toEqual([mine.length, upTo(mine.length)])
+  await expect.poll(() => [watched.state.value, news]).toEqual([mine.length, [-1, ...upTo(mine.length)]])
   expect([moving.url, await request(`${old}/app-2.js`)]).toEqual([old, 'script 2'])
   expect(fleet.nodes[1].log).not.toMatch(/interrupts|still in progress/)
 })
