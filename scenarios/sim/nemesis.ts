@@ -1,4 +1,5 @@
 // Injects and heals the scheduled faults in a simulated cluster.
+import { definitionName, hosting } from '../../runtime/cluster/placement/hosting.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { convertBack, rollBack, rollOut } from '../testing/app/roll-release.ts'
@@ -64,6 +65,22 @@ export class Nemesis {
     if (isOnlyUpgraded || !isMirrored(cluster, victim)) return undefined
     this.#do(outage)
     return victim
+  }
+
+  /**
+   * The last node of an older version does not drain when it is sick, because that would upgrade its entities unasked.
+   * @returns whether the outage's node is one, and is now being upgraded
+   */
+  finishRollout(outage: InjectedFault): boolean {
+    const { cluster, names } = this.#deps
+    const { facts, member } = cluster.node(names[outage.whom % names.length] ?? '').cluster
+    const others = [...facts.members()].filter(({ number }) => number !== member)
+    const isLeftBehind = (type: string): boolean =>
+      facts.shardGroups.has(definitionName(type)) &&
+      others.every(({ hosts }) => hosting(hosts, type) === 'newer')
+    if (others.length === 0 || facts.member(member)?.hosts.some(isLeftBehind) !== true) return false
+    this.#do({ ...outage, kind: 'upgrade', forMs: 1_000 })
+    return true
   }
 
   /** Does what a process manager would for a node that exits because only a restart helps. */

@@ -225,6 +225,10 @@ class Simulation implements Arena {
   /** One node stays slow: soon the others must write as fast as before. Then it must take work again by itself. */
   async #checkAvailability(outage: InjectedFault): Promise<void> {
     const { cluster, plan } = this
+    if (this.#nemesis.finishRollout(outage)) {
+      await this.#advanceAndCheck(aftermathMs)
+      await this.#awaitHealthy('after the rollout')
+    }
     const isWell = (): boolean =>
       cluster.running.every(
         ({ cluster: { health, selfDrain }, clock }) =>

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { diagnose } from '../../../../node/service/doctor/cluster-checks.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { Bank, stores } from './bank.ts'
+import { Bank, paths, stores } from './bank.ts'
 
 function slowSyncs(bank, name, ms) {
   bank.diskOf(name).hook = ({ op }) =>
@@ -49,6 +49,20 @@ test.each([['abc'], ['bc']])('no node drains when the disks of %s are slow', asy
   for (const name of names) slowSyncs(bank, name, 800)
   await bank.depositFor('b', 20_000)
   expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
+})
+
+test('the last node of an older version keeps its shards, so that no entity is upgraded unasked', async () => {
+  await using bank = new Bank()
+  const newer = { load: [new URL('../releases/v2.ts', import.meta.url).pathname] }
+  const [{ cluster }] = await bank.open(['a'])
+  await bank.open(['b', 'c'], () => newer)
+  slowSyncs(bank, 'a', 800)
+  await bank.depositFor('b', 20_000)
+  expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
+  expect(new Set(paths.map((path) => cluster.facts.shardOf(path).owner))).toEqual(new Set([cluster.member]))
+  expect(await speedFindings(bank)).toEqual([expect.stringContaining('a is slow: its disk takes')])
+  expect(await bank.deposit('b', 5_000)).toBe(1)
+  expect(await bank.wrongAccounts('b')).toEqual([])
 })
 
 test('a slow database is named as the cause, and drains no node', async () => {
