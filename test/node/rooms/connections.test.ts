@@ -119,22 +119,46 @@ test('after a close, the client gets nothing more on any channel and does not re
 })
 
 test.for([
-  { names: ['a'], threads: 0 },
-  { names: ['a', 'b', 'c'], threads: 1 },
-  { names: ['a', 'b', 'c'], store: 'postgres' },
-])('a close spares a seat that the room admits after it: %o', async ({ names, ...options }) => {
-  await using venue = await Venue.open(names, options)
-  const [owner, edge = owner] = venue.around()
-  const tom = await venue.join('tom', [edge])
-  // The close is still on its way when the new seat reaches the client's node.
-  venue.network.clog(venue.peerOf(edge), 100)
-  await venue.through(venue.node(owner).node.entity(hall, 'main').ask('kick', 'tom'))
-  const seat = tom.entity.presence()
-  await venue.advance(3_000)
-  expect([tom.seat.state.error.code, seat.state.status]).toEqual(['connection-closed', 'live'])
-  expect(await venue.hooks()).toEqual(['tom connected', 'tom closed', 'tom connected'])
-  expect(await venue.ask('members')).toEqual([['tom', true]])
-})
+  { names: ['a'], threads: 0, users: 1 },
+  { names: ['a', 'b', 'c'], threads: 1, users: 1 },
+  { names: ['a', 'b', 'c'], store: 'postgres', users: 1 },
+  { names: ['a', 'b', 'c'], threads: 1, users: 1, hasMoved: true },
+  { names: ['a', 'b', 'c'], store: 'postgres', users: 100, hasMoved: true },
+])(
+  'a close spares a seat that the room admits after it: %o',
+  async ({ names, users, hasMoved, ...options }) => {
+    await using venue = await Venue.open(names, options)
+    const [first, edge = first, spare] = venue.around()
+    const ids = Array.from({ length: users }, (_, n) => `user-${n}`)
+    const guests = []
+    for (const id of ids) guests.push(await venue.join(id, [edge]))
+    const { node, cluster } = venue.node(hasMoved ? spare : first)
+    if (hasMoved) {
+      const { shard, epoch } = cluster.facts.shardOf('hall/main')
+      const pin = { type: 'pin', shards: [{ shard, epoch }], to: cluster.member, pin: 'operator' }
+      await venue.through(cluster.councilClient.proposals.propose(pin))
+      await venue.advance(3_000)
+      expect(venue.around()[0]).toBe(spare)
+    }
+
+    // The close is still on its way when the new seat reaches the client's node.
+    venue.network.clog(venue.peerOf(edge), 100)
+    await venue.through(Promise.all(ids.map((id) => node.entity(hall, 'main').ask('kick', id))))
+    const seats = guests.map(({ entity }) => entity.presence())
+    await venue.advance(3_000)
+
+    const hooks = await venue.hooks()
+    for (const [n, id] of ids.entries()) {
+      expect([guests[n].seat.state.error.code, seats[n].state.status]).toEqual(['connection-closed', 'live'])
+      expect(hooks.filter((line) => line.startsWith(`${id} `))).toEqual([
+        `${id} connected`,
+        `${id} closed`,
+        `${id} connected`,
+      ])
+    }
+    expect((await venue.ask('members')).toSorted()).toEqual(ids.map((id) => [id, true]).toSorted())
+  },
+)
 
 test.each([
   ['kick', 'ada', 'access-denied'],
