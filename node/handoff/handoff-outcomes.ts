@@ -7,12 +7,15 @@ export interface WatchedFacts {
   watch(changed: () => void, snapshotInstalled: () => void): unknown
 }
 
-/** `unknown`: a snapshot has skipped the end of the handoff. */
+/**
+ * `unknown`: a snapshot has skipped both the end of the handoff and a later change of the shard's writer. A member
+ * stays the writer until it hands off or ends, so a node that is still a member has nothing to deliver then.
+ */
 export type HandoffOutcome = 'completed' | 'cancelled' | 'unknown'
 export type OutcomeListener = (outcome: HandoffOutcome) => void
 
 /** A shard's entry while the handoff is under way. */
-type Handoff = Pick<Shard, 'shard' | 'epoch' | 'from' | 'owner'>
+type Handoff = Pick<Shard, 'shard' | 'epoch'>
 
 export class HandoffOutcomes {
   readonly #replica: WatchedFacts
@@ -46,13 +49,12 @@ export class HandoffOutcomes {
     }
   }
 
-  #outcomeOf({ shard, epoch, from, owner }: Handoff, hasSkipped: boolean): HandoffOutcome | undefined {
+  #outcomeOf({ shard, epoch }: Handoff, hasSkipped: boolean): HandoffOutcome | undefined {
     const now = this.#replica.facts.shards()[shard]
     if (now === undefined || now.epoch < epoch) return undefined
     if (now.epoch === epoch) return now.from === 0 ? 'completed' : undefined
-    // One command can end a handoff and begin the next.
-    const nextSender = now.epoch === epoch + 1 ? now.from : 0
-    if (nextSender === owner) return 'completed'
-    return nextSender === from || !hasSkipped ? 'cancelled' : 'unknown'
+    const { writerEpoch = 0 } = now
+    if (writerEpoch === epoch) return 'completed'
+    return writerEpoch > epoch && hasSkipped ? 'unknown' : 'cancelled'
   }
 }

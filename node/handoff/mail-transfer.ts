@@ -47,9 +47,10 @@ export class MailTransfer {
     if (handoff === undefined) return handoffMail.accept(entity, envelope)
     const id = ownAskId(endpoint, envelope)
     if (id !== undefined) endpoint.replies.addSuccessor(id, -from, endpoint.thread)
-    this.#outcomes.whenEnded({ ...handoff, from, owner: member() }, (outcome) => {
+    const recipient = member()
+    this.#outcomes.whenEnded(handoff, (outcome) => {
       if (outcome === 'completed') handoffMail.accept(entity, envelope)
-      else if (outcome === 'unknown') this.#warnOfLoss(entity, 1)
+      else if (outcome === 'unknown') this.#warnIfEnded(recipient, entity, 1)
     })
   }
 
@@ -70,7 +71,7 @@ export class MailTransfer {
     if (isKept)
       this.#outcomes.whenEnded(shard, (end) => {
         outcome = end
-        if (end === 'unknown') this.#warnOfLoss(entity, mail.length)
+        if (end === 'unknown') this.#warnIfEnded(shard.from, entity, mail.length)
         if (end !== 'cancelled') return
         asks.rollBack()
         handoffMail.restore(entity, mail)
@@ -90,8 +91,9 @@ export class MailTransfer {
     )
   }
 
-  /** The other node may have delivered them, so replaying dead letters could handle them twice. */
-  #warnOfLoss(entity: string, count: number): void {
+  /** The other node may have delivered the messages, so replaying dead letters could handle them twice. */
+  #warnIfEnded(member: number, entity: string, count: number): void {
+    if (this.#deps.replica.facts.member(member) !== undefined) return
     const message = `This node has missed the end of a handoff, in which ${count} of the entity's messages may have been lost`
     this.#deps.rootHost.endpoint.runtime.host.events.emit('log', { path: entity }, { level: 'warn', message })
   }

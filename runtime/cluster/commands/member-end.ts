@@ -93,10 +93,13 @@ export function rebalanceShards(tables: StateTables): void {
   const previous = shards.all()
   const placed: Shard[] = []
   const keepsRecipients = tables.formatLevel >= formatLevels.servingHandoffs
+  const recordsWriters = tables.formatLevel >= formatLevels.keptHandoffMail
   while (placed.length < previous.length) {
     const group = previous.slice(placed.length, placed.length + shardCount)
     const hosts = groupHosts(tables, groupOf(placed.length))
-    placed.push(...placeShards(group, { ...hosts, replicas, heldPlacement, isLiving, keepsRecipients }))
+    placed.push(
+      ...placeShards(group, { ...hosts, replicas, heldPlacement, isLiving, keepsRecipients, recordsWriters }),
+    )
   }
   shards.restore(placed)
   for (const shard of placed) {

@@ -39,13 +39,15 @@ export function migrateEntityTypes(
 export function shed(tables: StateTables, { member, shards: marks }: Shed): CommandResult {
   const { members, shards } = tables
   if (members.get(member) === undefined) return memberUnknown(member)
+  const recordsWriters = tables.formatLevel >= formatLevels.keptHandoffMail
   const changed = shards.change(marks, (shard) => {
     if (shard.from !== member) return shard
     const owner = members.get(shard.owner)
-    const { isReturning, needs: _, ...rest } = shard
-    if (isReturning !== true || owner === undefined) return { ...shard, from: 0 }
+    const completed = { ...shard, from: 0, ...(recordsWriters && { writerEpoch: shard.epoch }) }
+    const { isReturning, needs: _, ...rest } = completed
+    if (isReturning !== true || owner === undefined) return completed
     const needs = releaseOf(owner, typesIn(shards.groups, groupOf(shard.shard)))
-    return { ...rest, from: 0, ...(needs.length > 0 && { needs }) }
+    return { ...rest, ...(needs.length > 0 && { needs }) }
   })
   noteShards(tables, changed)
   // A shard whose target changed during the handoff moves on now.

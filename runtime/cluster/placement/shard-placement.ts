@@ -16,6 +16,8 @@ export interface ShardPlacementFacts {
   isLiving(member: number): boolean
   /** Whether a handoff keeps its recipient, which may already hold the mailboxes of the shard's entities. */
   readonly keepsRecipients?: boolean
+  /** Whether a shard gets a `writerEpoch` when its writer changes. */
+  readonly recordsWriters?: boolean
   /** Empty for all members before cluster version 3. */
   releaseOf(member: number): Release
 }
@@ -53,11 +55,15 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
       pin === before.pin && owner === before.owner && from === before.from && target === before.target
     if (isPlaced && needs === (before.needs ?? noNeeds) && isReturning === (before.isReturning === true))
       return before
+    const epoch = owner === before.owner ? before.epoch : before.epoch + 1
+    const isTakenOver = facts.recordsWriters === true && writerOf({ owner, from }) !== writer
+    const writerEpoch = isTakenOver ? epoch : before.writerEpoch
     return {
       shard: before.shard,
       owner,
-      epoch: owner === before.owner ? before.epoch : before.epoch + 1,
+      epoch,
       from,
+      ...(writerEpoch !== undefined && { writerEpoch }),
       ...(target === undefined ? {} : { target }),
       ...(needs.length > 0 && { needs }),
       ...(isReturning && { isReturning }),

@@ -22,6 +22,8 @@ export interface Shard {
   readonly epoch: number
   /** The member that must hand it off before the owner may start, or 0. */
   readonly from: number
+  /** The epoch in which its writer took over. Absent if that was before format level 7. */
+  readonly writerEpoch?: number
   /** The member that takes over once it is in sync. Absent if the shard is where it should be. */
   readonly target?: number
   /** The highest versions of its entity types that have owned it, as `name@version`. Absent if all were 1. */

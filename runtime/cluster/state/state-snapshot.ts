@@ -213,6 +213,7 @@ const shardFields: Fields<Shard> = {
   needs: optional(field.hosts),
   isReturning: optional(flag),
   pin: optional(field.pin),
+  writerEpoch: constant(undefined),
 }
 const unpinned = { ...shardFields, pin: constant(undefined) }
 const versionless = { ...unpinned, needs: constant(undefined), isReturning: constant(undefined) }
@@ -248,6 +249,7 @@ const heldPlacement = record<HeldPlacement>({
 const schemas = {
   [formats.current]: record<Snapshot>({
     ...fields,
+    shards: list(record<Shard>({ ...shardFields, writerEpoch: optional(uint()) }), shardsMax),
     ended: list(record<Ended>({ ...endedFields, isVisitor: optional(flag) }), decisionsMax),
     baselines: list(
       record<Baseline>({ shard: uint(), logs: list(logPosition, 2) }),

@@ -2,11 +2,11 @@ import { expect, test, vi } from 'vitest'
 import { HandoffOutcomes } from '../../../node/handoff/handoff-outcomes.ts'
 import { NodeDirectory } from '../../../node/threads/directory/node-directory.ts'
 
-const handoff = { shard: 0, epoch: 5, from: 1, owner: 2 }
+const handoff = { shard: 0, epoch: 5 }
 
 /** What two listeners hear once the replica has this entry for the shard. */
 function heardAfter(entry, how: 'change' | 'snapshot') {
-  const [shards, watchers, heard] = [[{ epoch: 3, from: 0, owner: 1 }], {}, []]
+  const [shards, watchers, heard] = [[{ epoch: 3 }], {}, []]
   const outcomes = new HandoffOutcomes({
     facts: { shards: () => shards },
     watch: (change, snapshot) => Object.assign(watchers, { change, snapshot }),
@@ -19,13 +19,15 @@ function heardAfter(entry, how: 'change' | 'snapshot') {
 }
 
 test.for([
-  [{ epoch: 4, from: 0, owner: 1 }, undefined, undefined],
-  [{ epoch: 5, from: 1, owner: 2 }, undefined, undefined],
-  [{ epoch: 5, from: 0, owner: 2 }, 'completed', 'completed'],
-  [{ epoch: 6, from: 2, owner: 3 }, 'completed', 'completed'],
-  [{ epoch: 6, from: 1, owner: 3 }, 'cancelled', 'cancelled'],
-  [{ epoch: 6, from: 0, owner: 1 }, 'cancelled', 'unknown'],
-  [{ epoch: 7, from: 1, owner: 2 }, 'cancelled', 'unknown'],
+  [{ epoch: 4, writerEpoch: 3 }, undefined, undefined],
+  [{ epoch: 5, from: 1 }, undefined, undefined],
+  [{ epoch: 5, from: 0 }, 'completed', 'completed'],
+  [{ epoch: 6, writerEpoch: 5 }, 'completed', 'completed'],
+  [{ epoch: 9, writerEpoch: 5 }, 'completed', 'completed'],
+  [{ epoch: 6 }, 'cancelled', 'cancelled'],
+  [{ epoch: 6, writerEpoch: 3 }, 'cancelled', 'cancelled'],
+  [{ epoch: 7, writerEpoch: 3 }, 'cancelled', 'cancelled'],
+  [{ epoch: 6, writerEpoch: 6 }, 'cancelled', 'unknown'],
 ])('%o means %s after a change, and %s after a snapshot', ([entry, afterChange, afterSnapshot]) => {
   expect(heardAfter(entry, 'change')[0]?.outcome).toBe(afterChange)
   expect(heardAfter(entry, 'snapshot')[0]?.outcome).toBe(afterSnapshot)
@@ -33,7 +35,7 @@ test.for([
 
 test('a commit calls each listener once in order, and a cancellation in reverse', () => {
   expect(heardAfter({ epoch: 5, from: 0 }, 'change')).toMatchObject([{ listener: 1 }, { listener: 2 }])
-  expect(heardAfter({ epoch: 6, from: 0 }, 'change')).toMatchObject([{ listener: 2 }, { listener: 1 }])
+  expect(heardAfter({ epoch: 6 }, 'change')).toMatchObject([{ listener: 2 }, { listener: 1 }])
 })
 
 test('after a cancellation, a mailbox that is still arriving from a worker waits for its entity to stop', async () => {

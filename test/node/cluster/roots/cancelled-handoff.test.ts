@@ -113,6 +113,61 @@ test.for([
   await entity.expectAllHandled()
 })
 
+/** Commits so much that a node that is cut off needs a snapshot to catch up. */
+async function outgrowLog(cluster, node) {
+  const write = () =>
+    node.cluster.councilClient.proposals.order({ type: 'set', key: 'filler', value: 'x'.repeat(4_000) })
+  for (let batch = 0; batch < 50; batch++)
+    await cluster.through(Promise.all(Array.from({ length: 50 }, write)))
+  await cluster.advance(500)
+}
+
+test.for([
+  { lagging: 'owner', isCommitted: false, threads: 0, count: 1 },
+  { lagging: 'owner', isCommitted: false, threads: 2, count: 100 },
+  { lagging: 'recipient', isCommitted: false, threads: 0, count: 1 },
+  { lagging: 'owner', isCommitted: true, threads: 0, count: 1 },
+  { lagging: 'recipient', isCommitted: true, threads: 2, count: 1 },
+])('a node learns the outcome from a snapshot: %o', async ({ lagging, isCommitted, threads, count }) => {
+  await using cluster = new Bank()
+  const entity = await open(cluster, threads)
+  const third = entity.nodes.find((node) => node !== entity.owner && node !== entity.recipient)
+  const [installed, arrived, resumed] = [
+    vi.fn<() => void>(),
+    Promise.withResolvers(),
+    Promise.withResolvers(),
+  ]
+  entity[lagging].cluster.councilClient.directory.watch(() => {}, installed)
+  entity.keepBusy(100)
+  await cluster.advance(5)
+  entity.send([third], count)
+  entity.beforeCommit(() => (arrived.resolve(), resumed.promise))
+  await cluster.through(Promise.all([entity.handOff(), arrived.promise]))
+
+  // The council gets the command, but its answer does not reach the lagging node.
+  if (isCommitted) resumed.resolve()
+  else void entity.dropCopy().catch(() => undefined)
+  await cluster.advance(1)
+  const heal = cluster.cutOff([entity[lagging].name], 'reset')
+  const { facts, councilClient } = third.cluster
+  await outgrowLog(cluster, third)
+  const { shard, epoch, owner } = facts.shardOf('poster/k')
+  expect(owner).toBe((isCommitted ? entity.recipient : entity.owner).cluster.member)
+  // Whatever the outcome was, the snapshot shows the first owner again.
+  const to = entity.owner.cluster.member
+  await cluster.through(
+    councilClient.proposals.propose({ type: 'pin', shards: [{ shard, epoch }], to, pin: 'operator' }),
+  )
+  await outgrowLog(cluster, third)
+  expect(entity[lagging].cluster.facts.shardOf('poster/k').from, 'it has missed the end').toBe(to)
+  heal()
+  resumed.resolve()
+  await cluster.advance(5_000)
+
+  expect(installed).toHaveBeenCalled()
+  await entity.expectAllHandled()
+})
+
 test('the cancellation may come at any moment', async () => {
   await using cluster = new Bank()
   const wasCancelled = new Set()

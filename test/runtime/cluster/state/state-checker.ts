@@ -1,9 +1,11 @@
 // Rebuilds a model from change events alone and checks the cluster state against it.
+import { formatLevels } from '../../../../runtime/format-level.ts'
+import { writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { hosting } from '../../../../runtime/cluster/placement/hosting.ts'
 import type { Applied } from '../../../../runtime/cluster/state/cluster-state.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
-import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
+import type { ClusterFacts, Shard } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Home } from '../../../../runtime/cluster/state/home.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 
@@ -18,6 +20,9 @@ export class StateChecker {
   readonly #runners = new Map<number, number>()
   /** The recipient of each handoff. It remains one after the handoff for as long as no member is eligible. */
   readonly #recipients = new Map<number, number>()
+  #previousShards: readonly Shard[] = []
+  /** A command raises the level after its other effects. */
+  #previousLevel = 0
   readonly #leases = new Map<string, number>()
   readonly #settings = new Map<string, string>()
   #lastNumber = 0
@@ -31,6 +36,7 @@ export class StateChecker {
     this.#checkKin(facts)
     this.#checkHomeless(facts)
     this.#checkShards(facts)
+    this.#checkWriters(facts)
     const leases = [...facts.leases()]
     if (
       leases.length !== this.#leases.size ||
@@ -244,6 +250,20 @@ export class StateChecker {
       )
       if (able.length > 0) this.#complain(`"${home.top}" is unassigned although a member could host it`)
     }
+  }
+
+  #checkWriters(facts: ClusterFacts): void {
+    for (const now of facts.shards()) {
+      const before = this.#previousShards[now.shard] ?? { owner: 0, from: 0 }
+      const isRecorded =
+        this.#previousLevel >= formatLevels.keptHandoffMail && writerOf(now) !== writerOf(before)
+      // One command can complete a handoff and begin the next.
+      const takenOver = now.from === 0 ? now.epoch : now.epoch - 1
+      if (now.writerEpoch !== (isRecorded ? takenOver : before.writerEpoch))
+        this.#complain(`shard ${now.shard} has a wrong writer epoch: ${JSON.stringify([before, now])}`)
+    }
+    this.#previousShards = facts.shards()
+    this.#previousLevel = facts.formatLevel
   }
 
   #checkShards(facts: ClusterFacts): void {
