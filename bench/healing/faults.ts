@@ -14,6 +14,8 @@ const quick = { timeoutMs: 2_000 }
 async function defective({ node, traffic }: Trial, defect: Defect): Promise<Probe> {
   const ref = await node.spawn(service, 'service')
   await ref.ask('inject', defect)
+  // The first probe must meet the defect, because a quick repair can answer a later one within its timeout.
+  ref.tell('work')
   traffic(() => ref.tell('work'))
   return async () => (await ref.ask('retained', undefined, quick)) === 0
 }

@@ -18,13 +18,14 @@ test.concurrent.each([
   ['message-flood', 'suspend'],
   ['pool-overload', 'resize'],
 ])('repairs %s with %s', async (name, action) => {
-  const { repairedMs, incidents } = await runTrial(faults[name], {
+  const { hasFailed, repairedMs, incidents } = await runTrial(faults[name], {
     hasHealing: true,
     durationMs: 120_000,
     endsEarly: true,
     config,
   })
   expect(incidents).toContainEqual(expect.objectContaining({ status: 'resolved', action }))
+  expect(hasFailed, 'a probe has seen the fault').toBe(true)
   expect(repairedMs).toBeDefined()
 })
 
