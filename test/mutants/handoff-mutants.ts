@@ -1,8 +1,10 @@
-// Mutants of the hold and of the order of a shutdown's stages. A repeated key moves a stage to its first position.
+// Mutants of the hold, of a handoff's outcome, and of the order of a shutdown's stages.
+// A repeated key moves a stage to its first position.
 import type { Mutant } from './mutant.ts'
 
 const tests = {
   hold: ['test/node/handoff/hold.test.ts'],
+  outcome: ['test/node/cluster/roots/cancelled-handoff.test.ts'],
   stages: ['test/node/shutdown/stages.test.ts'],
 } as const satisfies Record<string, readonly string[]>
 
@@ -20,6 +22,20 @@ export const handoffMutants: readonly Mutant[] = [
     find: " hold(cell, 'shard-pause')",
     plant: ' void cell',
     tests: tests.hold,
+  },
+  {
+    name: 'a snapshot hides that a handoff was cancelled',
+    file: 'node/handoff/handoff-outcomes.ts',
+    find: 'writerEpoch > epoch && hasSkipped',
+    plant: 'hasSkipped',
+    tests: tests.outcome,
+  },
+  {
+    name: 'a shard that has left and returned counts as a cancelled handoff',
+    file: 'node/handoff/handoff-outcomes.ts',
+    find: 'writerEpoch > epoch && hasSkipped',
+    plant: 'false',
+    tests: tests.outcome,
   },
   {
     name: 'apps stop before the work ends',

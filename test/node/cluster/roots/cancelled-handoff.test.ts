@@ -1,5 +1,6 @@
 // However a handoff is cancelled, the entity handles each message of its mailbox once, and in order.
 import { expect, test, vi } from 'vitest'
+import { PostgresCouncil } from '../../../../node/postgres/council/postgres-council.ts'
 import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
@@ -165,6 +166,57 @@ test.for([
   await cluster.advance(5_000)
 
   expect(installed).toHaveBeenCalled()
+  await entity.expectAllHandled()
+})
+
+/** Delays a node's reads of the log on PostgreSQL. Returns what answers them with a snapshot instead. */
+function delayLog(backend) {
+  const page = Promise.withResolvers()
+  const reads = vi.spyOn(backend, 'readPage').mockReturnValue(page.promise)
+  return (index, bytes) => {
+    reads.mockRestore()
+    vi.spyOn(backend, 'readSnapshot').mockResolvedValueOnce({ bytes, isLast: true })
+    page.resolve({ lastIndex: index, snapshotIndex: index, entries: [] })
+  }
+}
+
+test.for([
+  { isCommitted: false, threads: 2, count: 100 },
+  { isCommitted: true, threads: 0, count: 1 },
+])('the owner learns it from a snapshot on PostgreSQL: %o', async ({ isCommitted, threads, count }) => {
+  using councils = vi.spyOn(PostgresCouncil, 'start')
+  await using cluster = new Bank('postgres')
+  const entity = await open(cluster, threads)
+  const third = entity.nodes.find((node) => node !== entity.owner && node !== entity.recipient)
+  const partsOf = (node) => councils.mock.calls.find(([name]) => name === node.name)[1]
+  const applied = vi.spyOn(partsOf(third).machine, 'apply')
+  const [arrived, resumed] = [Promise.withResolvers(), Promise.withResolvers()]
+  entity.keepBusy(100)
+  await cluster.advance(5)
+  entity.send([third], count)
+  entity.beforeCommit(() => (arrived.resolve(), resumed.promise))
+  await cluster.through(Promise.all([entity.handOff(), arrived.promise]))
+
+  const sendSnapshot = delayLog(partsOf(entity.owner).backend)
+  const shardOn = (node) => node.cluster.facts.shardOf('poster/k')
+  const handoff = shardOn(entity.owner)
+  const pinTo = (node) => {
+    const shards = [{ shard: handoff.shard, epoch: shardOn(third).epoch }]
+    const command = { type: 'pin', shards, to: node.cluster.member, pin: 'operator' }
+    return cluster.through(third.cluster.councilClient.proposals.propose(command))
+  }
+  await cluster.until(() => shardOn(third).epoch === handoff.epoch)
+  // Whatever the outcome is, the snapshot shows the first owner again.
+  await pinTo(entity.owner)
+  if (isCommitted) resumed.resolve()
+  else cluster.kill(entity.recipient.name)
+  await cluster.until(() => shardOn(third).owner === handoff.from && shardOn(third).from === 0)
+  expect(shardOn(entity.owner), 'it has missed the end').toEqual(handoff)
+  sendSnapshot(applied.mock.lastCall[0], partsOf(third).machine.snapshot())
+  resumed.resolve()
+  await cluster.advance(5_000)
+
+  expect(partsOf(entity.owner).backend.readSnapshot).toHaveBeenCalled()
   await entity.expectAllHandled()
 })
 
