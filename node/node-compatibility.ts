@@ -14,12 +14,22 @@ export class NodeCompatibility {
   readonly #host: Host
   #chosen: Compatibility | undefined
   readonly #ofJournal: Compatibility | undefined
+  readonly #opened: () => void
 
-  /** @throws {Fault} `argument-invalid` */
-  constructor(host: Host, option: Compatibility | undefined, ofJournal: Compatibility | undefined) {
+  /**
+   * @param opened called once the value is known, before the apps start
+   * @throws {Fault} `argument-invalid`
+   */
+  constructor(
+    host: Host,
+    option: Compatibility | undefined,
+    ofJournal: Compatibility | undefined,
+    opened: () => void,
+  ) {
     this.#host = host
     this.#chosen = chosenCompatibility(option)
     this.#ofJournal = ofJournal
+    this.#opened = opened
     // A cluster replaces `storedCompatibility` before it runs any actor.
     host.storedCompatibility = () => ofJournal ?? 'current'
     host.compatibility = () => this.#chosen ?? host.storedCompatibility()
@@ -38,6 +48,7 @@ export class NodeCompatibility {
   /** Stores the choice in the cluster, and reports a compatibility that only the data asks for. Call it before apps start. */
   async open(cluster: Cluster | undefined): Promise<void> {
     if (cluster !== undefined) await this.#storeIn(cluster)
+    this.#opened()
     const value = this.#host.compatibility()
     if (this.#chosen === undefined && (value === '0.2' || value === '0.3'))
       this.#warn(

@@ -57,8 +57,8 @@ export interface NodeOptions {
   readonly threadStallMs?: number
   /**
    * How long `stop()` may take, in milliseconds. Running handlers, workflow steps and streams get that time to finish,
-   * also when their shard moves. Without it, each stage of a stop has a fixed limit of 4 to 10 s. From one second to
-   * one hour.
+   * also when their shard moves. From one second to one hour. In a cluster with compatibility 0.6 the default is 25 s.
+   * Otherwise each stage of a stop has a fixed limit of 4 to 10 s.
    */
   readonly stopTimeoutMs?: number
   /**

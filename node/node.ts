@@ -10,7 +10,7 @@ import { BodyCodec } from './journal/commit-codec.ts'
 import { checkName, checkPath } from '../runtime/path.ts'
 import { compiled } from '../runtime/definition.ts'
 import { EntityManager } from './entities/entity-manager.ts'
-import { checkStopTimeout } from './shutdown/budgets.ts'
+import { checkStopTimeout, stopTimeoutMsDefault } from './shutdown/budgets.ts'
 import { Shutdown } from './shutdown/shutdown.ts'
 import { Fault } from '../runtime/fault.ts'
 import { ThreadCoordinator } from './threads/thread-coordinator.ts'
@@ -105,7 +105,7 @@ export class Node implements AsyncDisposable {
     database: this.#contracts.indexDatabase,
     cluster: () => this.#cluster,
   }))
-  /** `troupe serve` sets its default once the stored compatibility is known. @internal */
+  /** Gets its default once the stored compatibility is known. @internal */
   stopTimeoutMs: number | undefined
   #shutdown: Shutdown | undefined
   readonly #options: NodeOptions
@@ -142,6 +142,10 @@ export class Node implements AsyncDisposable {
       this.runtime.host,
       options.compatibility,
       contracts.journalCompatibility,
+      () => {
+        if (this.#cluster !== undefined && this.behaviour.hasStopTimeoutInCluster)
+          this.stopTimeoutMs ??= stopTimeoutMsDefault
+      },
     )
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services

@@ -105,6 +105,10 @@ const table = {
   awaitsCopiesForReadiness: { since: '0.6' },
   /** The shards of a node that stops or fails get no new copies for five minutes, and return to it. */
   holdsPlacement: { since: '0.6' },
+  /** A node that reports hearing nobody, as any does right after a partition, stays as long as a silent one. */
+  toleratesBriefPartitions: { since: '0.6' },
+  /** A cluster's node has the stop timeout of `troupe serve`, however it was started. */
+  hasStopTimeoutInCluster: { since: '0.6' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

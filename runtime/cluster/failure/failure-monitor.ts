@@ -24,6 +24,7 @@ export interface FailureMonitorOptions {
   readonly timing?: LeaseTiming | undefined
   /** See `RemovalFacts`. */
   readonly silenceMs?: () => number
+  readonly deafnessMs?: () => number
   /** Best-effort send on the signal lane; must not throw. */
   readonly send: (to: MemberNumber, message: FailureMessage) => void
   /** The lease expired. A node starts frozen. */
@@ -134,11 +135,11 @@ export class FailureMonitor {
 
   /** Call once per term, after this leader has applied an entry of its term and so knows all committed state. */
   leads(leadership: Leadership): void {
-    const { self, clock, send, silenceMs } = this.#options
+    const { self, clock, send, silenceMs, deafnessMs } = this.#options
     this.#leader = self
     const grant = (member: MemberNumber, sequence: number): void => send(member, { type: 'grant', sequence })
     this.#coordinator = new RemovalCoordinator(
-      { ...leadership, self, clock, timing: this.#timing, silenceMs, grant },
+      { ...leadership, self, clock, timing: this.#timing, silenceMs, deafnessMs, grant },
       this.#view,
     )
     this.#confirmAlone()

@@ -33,6 +33,7 @@ export interface RemovalCoordinatorOptions extends Leadership {
   readonly clock: Clock
   readonly timing: LeaseTiming
   readonly silenceMs?: (() => number) | undefined
+  readonly deafnessMs?: (() => number) | undefined
   readonly grant: (member: MemberNumber, sequence: number) => void
 }
 
@@ -153,6 +154,7 @@ export class RemovalCoordinator {
       grantsBeforeMs,
       lagMs: own.lagMs,
       silenceMs: this.#options.silenceMs?.(),
+      deafnessMs: this.#options.deafnessMs?.(),
       timing,
       members: this.#view.members.map((member) => ({
         ...member,

@@ -155,8 +155,9 @@ function cannotReceive(facts: RemovalFacts, subject: MemberNumber): boolean {
   const own = factsOf(facts, subject)
   if (own?.report === undefined || !isFresh(facts, own) || own.report.leaderHeardMs === undefined)
     return false
-  if (own.report.leaderHeardMs < silenceMsMin || own.report.lagMs > stallMsMax) return false
-  const unheard = own.report.opinions.filter(({ silentMs }) => silentMs >= silenceMsMin)
+  const { deafnessMs = silenceMsMin } = facts
+  if (own.report.leaderHeardMs < deafnessMs || own.report.lagMs > stallMsMax) return false
+  const unheard = own.report.opinions.filter(({ silentMs }) => silentMs >= deafnessMs)
   const heartbeatPeers = heartbeatPeersOf(facts.members, subject)
   return unheard.length > heartbeatPeers.size / 2 && unheard.some(({ member }) => member === facts.leader)
 }

@@ -1,7 +1,7 @@
 // The cluster setting that holds the compatibility of nodes that do not choose their own.
-import { expulsionSilenceMs } from '../failure/timing.ts'
+import { expulsionSilenceMs, silenceMsMin } from '../failure/timing.ts'
 import { behaviourOf, isCompatibility } from '../../compatibility.ts'
-import type { Compatibility } from '../../compatibility.ts'
+import type { Behaviour, Compatibility } from '../../compatibility.ts'
 import type { SetSetting } from '../commands/command.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 
@@ -25,8 +25,14 @@ export function setCompatibility(value: Compatibility): SetSetting {
 
 /** How long a member that may only be paused can be silent before it is removed. */
 export function toleratedSilenceMs(facts: ClusterFacts): number {
-  const { toleratesLongerSilence } = behaviourOf({
-    compatibility: () => clusterCompatibility(facts) ?? '0.4',
-  })
-  return toleratesLongerSilence ? expulsionSilenceMs.long : expulsionSilenceMs.brief
+  return clusterBehaviour(facts).toleratesLongerSilence ? expulsionSilenceMs.long : expulsionSilenceMs.brief
+}
+
+/** How long a member can hear nobody before it is removed. */
+export function toleratedDeafnessMs(facts: ClusterFacts): number {
+  return clusterBehaviour(facts).toleratesBriefPartitions ? toleratedSilenceMs(facts) : silenceMsMin
+}
+
+function clusterBehaviour(facts: ClusterFacts): Behaviour {
+  return behaviourOf({ compatibility: () => clusterCompatibility(facts) })
 }
