@@ -69,7 +69,7 @@ export function programs(threads: number): fc.Arbitrary<Program> {
   return fc.record({
     seed: fc.integer({ min: 1, max: 1_000_000 }),
     threads: fc.constant(threads),
-    steps: fc.array(step, { minLength: 1, maxLength: 40 }),
+    steps: fc.array(step, { minLength: 1, maxLength: 40, size: 'max' }),
   })
 }
 
