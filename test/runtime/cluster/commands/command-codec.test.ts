@@ -89,13 +89,19 @@ test('a mutated command, result or snapshot either decodes or is rejected cleanl
         const snapshot = spoil(snapshotState(state))
         faultOf(() => {
           const restored = restoreState(snapshot)
-          expect(Buffer.compare(snapshotState(restored), snapshot)).toBe(0)
+          const written = snapshotState(restored)
+          // A mutated level can call for another format. Then nothing but the level may have changed.
+          state.ledger.formatLevel = restored.formatLevel
+          expect(Buffer.compare(written, written[0] === snapshot[0] ? snapshot : snapshotState(state))).toBe(
+            0,
+          )
           for (const [index, step] of story.slice(20).entries())
             restored.apply(commandOf(restored, step, 100 + index))
         }, 'snapshot-malformed')
       },
     ),
-    { numRuns: 300 },
+    // The example mutates the snapshot's level.
+    { numRuns: 301, examples: [[[{ act: 'join', pick: [0, 0, 0, 0] }], 2, 2, false]] },
   )
 })
 
