@@ -89,7 +89,7 @@ export async function moveRoot(
     strategy.committed(captured)
   } else if (type === 'aborted') {
     asks.rollBack()
-    // Removal from the cluster discards captured roots.
+    // A node that is removed or leaves discards its captured roots.
     if (detachedRoots.delete(departure)) {
       departure.release()
       if (endpoint.runtime.cellAt(home.top) === root) endpoint.router.host(home)

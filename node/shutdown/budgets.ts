@@ -36,6 +36,8 @@ export interface Budgets {
   readonly overdueDrain?: DrainLimits
   readonly hooksMs: number
   readonly drainAfterHooks?: DrainLimits
+  /** For the council to decide the moves of captured roots. */
+  readonly movesMs: number
 }
 
 /** The fixed limits of release 0.4.0. */
@@ -47,6 +49,7 @@ export function budgetsWithoutTimeout({ hasSuccessor, hasSockets, hasSiblings }:
     requestsMs: 10_000,
     hooksMs: Infinity,
     drainAfterHooks: { ...drain, forceAfterMs: handoffGraceMsMax },
+    movesMs: 1_000,
   }
 }
 
@@ -66,6 +69,7 @@ export function budgetsWithin(timeoutMs: number, elapsedMs: number, around: Surr
     drain: { ...patientDrain, withinMs: workMs },
     ...(workMs === 0 && { overdueDrain: { ...patientDrain, withinMs: leftMs + partMs, forceAfterMs: 0 } }),
     hooksMs: timeoutMs - elapsedMs - partMs,
+    movesMs: Math.max(partMs / 2, Math.min(workMs, patientDrain.stuckMs)),
   }
 }
 

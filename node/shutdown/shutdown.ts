@@ -83,6 +83,7 @@ export class Shutdown {
       'stop apps': () => this.#stage('hooksMs', (ms) => stopApps(this.#clock.now() + ms)),
       'drain after the apps': () => this.#stage('drainAfterHooks', (limits) => this.#drain(limits)),
       'keep the names of roots': () => cluster?.beginLeave(),
+      'settle moves': () => this.#stage('movesMs', (ms) => this.#settleMoves(ms)),
       'kill overdue work': () => this.#stage('workMs', (ms) => this.#unfinished(ms === 0)),
       'stop actors': () => (coordinator ?? runtime).stop(),
       'leave the cluster': () => cluster?.leave(),
@@ -155,6 +156,22 @@ export class Shutdown {
       const message = `The stop timeout of ${stopTimeoutMs} ms interrupts ${names}`
       runtime.host.events.emit('log', { path: name }, { level: 'warn', message })
     }
+  }
+
+  /** A captured root moves away, or resumes in time to stop with the others. Later it could run beside its successor. */
+  #settleMoves(ms: number): Promise<void> | undefined {
+    const { cluster, coordinator } = this.#node
+    if (cluster === undefined || coordinator === undefined) return undefined
+    const { rootHost } = coordinator
+    const isSettled = (): boolean => rootHost.detachedRoots.size === 0
+    if (isSettled()) return undefined
+    return pollUntil(this.#clock, isSettled, ms).then(() => {
+      for (const { captured } of rootHost.detachedRoots)
+        cluster.warn(
+          `Stopping before the move of "${captured.path}" is decided. If it fails, the mailbox is lost.`,
+        )
+      rootHost.discardDetachedRoots()
+    })
   }
 
   get #owesReplies(): boolean {

@@ -167,10 +167,15 @@ export class RootHost {
     for (const root of this.endpoint.runtime.guardian.children()) killPermanently(root)
     // Make existing refs resolve remotely.
     for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= detached
-    for (const departure of this.detachedRoots) departure.discard()
-    this.detachedRoots.clear()
+    this.discardDetachedRoots()
     for (const entity of this.handoffMail.entities) this.handoffMail.fail(entity, 'node-lost')
     this.#disownedAt = this.endpoint.runtime.host.events.count
+  }
+
+  /** Ensures that no captured root resumes here, however its move ends. */
+  discardDetachedRoots(): void {
+    for (const departure of this.detachedRoots) departure.discard()
+    this.detachedRoots.clear()
   }
 
   #handOff(cell: Cell): void {

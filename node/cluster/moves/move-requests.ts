@@ -59,13 +59,13 @@ export interface MoveRequestsDeps extends OutboundMovesDeps, Pick<ClusterDeps, '
 
 export class MoveRequests {
   readonly #deps: MoveRequestsDeps
-  readonly #outbound: OutboundMoves
+  readonly outbound: OutboundMoves
   readonly #throttle: MoveThrottle
   readonly #trackers = new MoveTrackers()
 
   constructor(deps: MoveRequestsDeps) {
     this.#deps = deps
-    this.#outbound = new OutboundMoves(deps)
+    this.outbound = new OutboundMoves(deps)
     this.#throttle = new MoveThrottle(deps)
   }
 
@@ -123,7 +123,7 @@ export class MoveRequests {
     const problem = this.#validate(entry, target, survey)
     if (problem !== undefined) throw problem
     const move = { entry, target: target.number, thread, deadlineMs, survey, tracker }
-    const stats = await this.#outbound.send(move)
+    const stats = await this.outbound.send(move)
     return { ...ends, ...stats, stranded: await landed(target.number, path) }
   }
 

@@ -237,9 +237,10 @@ export class NodeMoves {
     this.#inbound.clear()
   }
 
-  /** Stops waiting for outgoing moves at shutdown. The council still decides their outcome. */
+  /** Ends the moves at shutdown. The council still decides those that it was asked to commit. */
   close(): void {
     this.#isClosed = true
+    this.#requests.outbound.cancelTransfers()
     this.forget()
   }
 

@@ -62,6 +62,8 @@ interface Transfer {
 
 export class OutboundMoves {
   readonly #deps: OutboundMovesDeps
+  /** The moves whose root is on the main thread, and may be captured. */
+  readonly #transfers = new Set<MoveTracker>()
   #last = 0
 
   constructor(deps: OutboundMovesDeps) {
@@ -90,6 +92,11 @@ export class OutboundMoves {
       if (!this.#deps.isClosed()) this.#call(target, 'move-cancel', id).catch(() => undefined)
       throw fault
     }
+  }
+
+  /** Cancels the moves that have not asked the council to commit. Their roots resume here. */
+  cancelTransfers(): void {
+    for (const tracker of this.#transfers) tracker.cancel()
   }
 
   /**
@@ -126,7 +133,8 @@ export class OutboundMoves {
     try {
       return await this.#transferAndCommit(id, move)
     } catch (fault) {
-      await goBack()
+      // At shutdown the workers stop first.
+      if (!this.#deps.isClosed()) await goBack()
       throw fault
     }
   }
@@ -138,6 +146,8 @@ export class OutboundMoves {
     if (coordinator.threadMoves.movable(entry.top) !== entry) throw rootEnded(entry.top)
     entry.state = 'moving'
     let bytes = 0
+    this.#transfers.add(tracker)
+    if (this.#deps.isClosed()) tracker.cancel()
     try {
       const epoch = await this.#epochOf(entry)
       const isLeaving = this.#deps.facts().member(this.#deps.member())?.status === 'draining'
@@ -168,6 +178,8 @@ export class OutboundMoves {
         entry.settle()
       }
       throw fault
+    } finally {
+      this.#transfers.delete(tracker)
     }
   }
 

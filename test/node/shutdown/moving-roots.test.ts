@@ -1,0 +1,73 @@
+// A node stops while one of its roots is captured for a move.
+import { describe, expect, test } from 'vitest'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import { Bank } from '../cluster/membership/bank.ts'
+import { clerk, desk } from './clerk.ts'
+
+const load = [new URL('clerk.ts', import.meta.url).pathname]
+
+/** Moves a clerk with a full mailbox from c to b, and stops c at `step`. Returns what the clerk did, and where. */
+async function stopDuringMove(cluster, { compatibility, thread, count }, step, disturb) {
+  let isReached = false
+  const failpoint = (at) => {
+    if (at !== step) return
+    isReached = true
+    disturb()
+  }
+  const [a, , c] = await cluster.startAll(['a', 'b', 'c'], {
+    load,
+    compatibility,
+    threads: thread,
+    failpoint,
+  })
+  await cluster.advance(3_000)
+  const done = []
+  desk.wait = (ms) => pause(cluster.clock, ms)
+  desk.record = (what, node) =>
+    void done.push(`${what} on ${a.cluster.facts.memberByName(node) ? node : 'a node that has left'}`)
+  // The drain leaves a root with this policy alone.
+  const ref = await cluster.through(
+    c.node.spawn(clerk, { name: 'clerk', onNodeLoss: 'stop', place: { node: 'c', thread } }),
+  )
+  ref.tell('wait', 500)
+  for (let number = 0; number < count; number++) ref.tell('file', number)
+  c.node.move(ref, { node: 'b' }).catch(() => undefined)
+  await cluster.until(() => isReached)
+  await cluster.through(cluster.stop('c'))
+  await cluster.advance(15_000)
+  return [...done]
+}
+
+describe.for([
+  { store: 'embedded', compatibility: undefined, thread: 0, count: 1 },
+  { store: 'embedded', compatibility: '0.6', thread: 1, count: 100 },
+  { store: 'postgres', compatibility: '0.6', thread: 0, count: 100 },
+])('%o', (setup) => {
+  const filedOn = (node) => Array.from({ length: setup.count }, (_, number) => `${number} on ${node}`)
+
+  test('a root in transfer handles its mailbox and stops before its node leaves', async () => {
+    await using cluster = new Bank(setup.store)
+    const slowTarget = () => cluster.network.clog(cluster.peerOf('b'), 300)
+    expect(await stopDuringMove(cluster, setup, 'sent', slowTarget)).toEqual([...filedOn('c'), 'stop on c'])
+    expect(cluster.node('b').cluster.moves.arriving).toBe(0)
+  })
+
+  test('a root whose move is being committed handles its mailbox on the target', async () => {
+    await using cluster = new Bank(setup.store)
+    const slowSource = () => cluster.network.clog(cluster.peerOf('c'), 100)
+    expect(await stopDuringMove(cluster, setup, 'loaded', slowSource)).toEqual(filedOn('b'))
+  })
+
+  test('a root whose move the council refuses stops before its node leaves', async () => {
+    await using cluster = new Bank(setup.store)
+    const drainTarget = () => {
+      const number = cluster.node('b').cluster.member
+      void cluster.node('c').cluster.councilClient.proposals.propose({ type: 'drain', number })
+      cluster.network.clog(cluster.peerOf('c'), 100)
+    }
+    expect(await stopDuringMove(cluster, setup, 'loaded', drainTarget)).toEqual([
+      ...filedOn('c'),
+      'stop on c',
+    ])
+  })
+})
