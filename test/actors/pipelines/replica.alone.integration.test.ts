@@ -106,6 +106,7 @@ describe.skipIf(postgresBin() === undefined)('a replica in a cluster', () => {
       stop.abort()
       await Promise.all(readers)
     }
+    const quietSinceMs = Date.now()
     expect([...seen]).toEqual(['10 0 5 30'])
     for (const { sql } of [copy, sink])
       expect(
@@ -121,7 +122,13 @@ describe.skipIf(postgresBin() === undefined)('a replica in a cluster', () => {
         eventually,
       )
       .toEqual([{ action: 'pipeline project create' }])
-    expect((await status()).tables).toContainEqual(expect.objectContaining({ verified: expect.anything() }))
+    // A verification is put off while a table is being altered, so only one after the changes is certain.
+    const verdicts = async () =>
+      (await status()).tables
+        .filter(({ state }) => state !== 'polling')
+        .map(({ verified }) => (verified?.atMs > quietSinceMs ? verified.isEqual : 'due'))
+    await expect.poll(verdicts, eventually).not.toContain('due')
+    expect(new Set(await verdicts())).toEqual(new Set([true]))
     expect(alerts).toEqual([])
   })
 })
