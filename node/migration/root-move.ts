@@ -7,6 +7,7 @@ import { busy, halting, starting } from '../../runtime/cell-flags.ts'
 import { capture } from '../../runtime/migration/capture.ts'
 import { captureContextOf } from './move-context.ts'
 import { findPinnedFault, findUnmovableFault } from '../../runtime/migration/capture-validation.ts'
+import { deadLetterFault } from '../../runtime/messaging/router.ts'
 import { isWithin } from '../../runtime/path.ts'
 import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
 import { unlessAborted, withTimeout } from '../../runtime/scheduling/timeout.ts'
@@ -34,6 +35,8 @@ export interface RootMoveRequest {
   readonly deadlineMs: number
   /** Whether this node is about to leave, so that replies should bypass it. */
   readonly isLeaving?: boolean
+  /** Whether the node is stopping its actors, and would miss a root that is captured now. */
+  readonly isStopping?: () => boolean
   /** Cancels the move until the root is captured. */
   readonly signal?: CancelSignal | undefined
   readonly failpoint?: ((step: 'quiesced' | 'captured', rootPath: string) => void) | undefined
@@ -55,7 +58,7 @@ export interface CommitStrategy {
 
 /**
  * Moves a root away. On any failure before the commit it resumes here.
- * @throws {Fault} `actor-unknown` `move-refused` `state-unmovable` `move-busy` `move-given-up`, and the strategy's
+ * @throws {Fault} `actor-unknown` `actor-stopped` `move-refused` `state-unmovable` `move-busy` `move-given-up`, and the strategy's
  */
 export async function moveRoot(
   rootHost: RootHost,
@@ -110,6 +113,7 @@ async function captureWhenFenced(
   const { host } = root
   const fence = new SenderFence(rootHost.endpoint.router, (sender) => isWithin(sender, home.top))
   const tryCapture = (): CapturedSubtree | undefined => {
+    if (request.isStopping?.() === true) throw deadLetterFault({ to: root, name: 'move' }, 'actor-stopped')
     if (!fence.isClear) return undefined
     request.failpoint?.('quiesced', home.top)
     const context = captureContextOf(rootHost, target, (origin) => asks.take(origin))

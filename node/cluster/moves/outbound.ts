@@ -62,7 +62,7 @@ interface Transfer {
 
 export class OutboundMoves {
   readonly #deps: OutboundMovesDeps
-  /** The moves whose root is on the main thread, and may be captured. */
+  /** The moves whose root is captured. */
   readonly #transfers = new Set<MoveTracker>()
   #last = 0
 
@@ -94,7 +94,7 @@ export class OutboundMoves {
     }
   }
 
-  /** Cancels the moves that have not asked the council to commit. Their roots resume here. */
+  /** Cancels the moves of captured roots, unless the council was asked to commit. The roots resume here. */
   cancelTransfers(): void {
     for (const tracker of this.#transfers) tracker.cancel()
   }
@@ -146,8 +146,6 @@ export class OutboundMoves {
     if (coordinator.threadMoves.movable(entry.top) !== entry) throw rootEnded(entry.top)
     entry.state = 'moving'
     let bytes = 0
-    this.#transfers.add(tracker)
-    if (this.#deps.isClosed()) tracker.cancel()
     try {
       const epoch = await this.#epochOf(entry)
       const isLeaving = this.#deps.facts().member(this.#deps.member())?.status === 'draining'
@@ -155,12 +153,15 @@ export class OutboundMoves {
         home: entry.home,
         target: -target,
         isLeaving,
+        isStopping: () => this.#deps.isClosed(),
         deadlineMs,
         signal: tracker.signal,
         failpoint,
       }
       const outcome = await moveRoot(rootHost, request, {
         transfer: async (captured) => {
+          this.#transfers.add(tracker)
+          if (this.#deps.isClosed()) tracker.cancel()
           const serialized = this.#downgrade(move, pack(captured))
           bytes = sizeOf(serialized)
           await this.#transfer(id, move, { serialized, epoch, bytes })

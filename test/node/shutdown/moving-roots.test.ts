@@ -1,5 +1,5 @@
-// A node stops while one of its roots is captured for a move.
-import { describe, expect, test } from 'vitest'
+// A node stops while one of its roots is being moved.
+import { describe, expect, test, vi } from 'vitest'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { Bank } from '../cluster/membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
@@ -7,12 +7,12 @@ import { clerk, desk } from './clerk.ts'
 const load = [new URL('clerk.ts', import.meta.url).pathname]
 
 /** Moves a clerk with a full mailbox from c to b, and stops c at `step`. Returns what the clerk did, and where. */
-async function stopDuringMove(cluster, { compatibility, thread, count }, step, disturb) {
+async function stopDuringMove(cluster, { compatibility, thread, count, busyMs = 500 }, step, disturb) {
   let isReached = false
   const failpoint = (at) => {
     if (at !== step) return
     isReached = true
-    disturb()
+    disturb(moving)
   }
   const [a, , c] = await cluster.startAll(['a', 'b', 'c'], {
     load,
@@ -29,9 +29,9 @@ async function stopDuringMove(cluster, { compatibility, thread, count }, step, d
   const ref = await cluster.through(
     c.node.spawn(clerk, { name: 'clerk', onNodeLoss: 'stop', place: { node: 'c', thread } }),
   )
-  ref.tell('wait', 500)
+  ref.tell('wait', busyMs)
   for (let number = 0; number < count; number++) ref.tell('file', number)
-  c.node.move(ref, { node: 'b' }).catch(() => undefined)
+  const moving = c.node.move(ref, { node: 'b' }).catch((fault) => fault)
   await cluster.until(() => isReached)
   await cluster.through(cluster.stop('c'))
   await cluster.advance(15_000)
@@ -70,4 +70,32 @@ describe.for([
       'stop on c',
     ])
   })
+
+  test('a root whose move stays undecided is named in a warning, and does not resume on its node', async () => {
+    await using cluster = new Bank(setup.store)
+    let warn
+    const withholdAnswer = () => {
+      const source = cluster.node('c').cluster
+      const { proposals } = source.councilClient
+      const propose = proposals.propose.bind(proposals)
+      warn = vi.spyOn(source, 'warn')
+      vi.spyOn(proposals, 'propose').mockImplementationOnce((command) =>
+        propose(command).then(() => new Promise(() => {})),
+      )
+    }
+    expect(await stopDuringMove(cluster, setup, 'loaded', withholdAnswer)).toEqual(filedOn('b'))
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('before the move of "clerk" is decided'))
+  })
+})
+
+// Releases 0.4.0 and 0.5.0 give these faults.
+test.for([
+  [0, 1_400, 'actor-stopped'],
+  [1, 1_400, 'actor-stopped'],
+  [0, 8_000, 'move-busy'],
+])('on thread %i, a move that waits for a handler of %i ms fails with %s', async ([thread, busyMs, code]) => {
+  await using cluster = new Bank()
+  let result
+  await stopDuringMove(cluster, { thread, busyMs, count: 0 }, 'booked', (moving) => (result = moving))
+  expect(await result).toMatchObject({ code, outcome: 'known' })
 })
