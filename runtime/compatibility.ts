@@ -109,6 +109,8 @@ const table = {
   toleratesBriefPartitions: { since: '0.6' },
   /** A cluster's node has the stop timeout of `troupe serve`, however it was started. */
   hasStopTimeoutInCluster: { since: '0.6' },
+  /** A stopping node waits for the moves to and from it, and for a brief partition to heal. */
+  drainsThoroughly: { since: '0.6' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

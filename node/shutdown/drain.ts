@@ -9,6 +9,7 @@ import { moveFailoverRoots, selectRoots } from '../cluster/moves/drain.ts'
 import { handoffRetryMs } from '../handoff/timings.ts'
 import { pollMs, pollUntil } from './poll.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Fault } from '../../runtime/fault.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 
 /** Attempts for rejected moves: a root may have just arrived, or its target may be shutting down too. */
@@ -16,6 +17,8 @@ export const shutdownDrainTriesMax = 3
 /** Minimum time to stay after the last move, for senders with stale routes. */
 const lingerMs = 100
 const informMs = 1_000
+/** The target of a move has begun to stop, or is gone. The next attempt chooses another. */
+const lostTargetCodes = new Set(['node-draining', 'member-draining', 'member-unknown', 'node-lost'])
 
 export interface DrainLimits {
   /** Afterwards, the remaining roots follow their node-loss policy. */
@@ -33,6 +36,10 @@ export interface DrainLimits {
 interface Drain extends DrainLimits {
   readonly cluster: Cluster
   readonly clock: Clock
+  /** Whether the drain waits for other moves to and from this node, and for a brief partition to heal. */
+  readonly isThorough: boolean
+  /** Whether a root here is arriving or leaving, and so refuses another move. */
+  hasRootInTransit(): boolean
   owesReplies(): boolean
 }
 
@@ -43,17 +50,24 @@ export async function drainBeforeShutdown(drain: Drain): Promise<void> {
   if (cluster.member === 0) return
   const over = new AbortController()
   // In-flight moves may be waiting for a response that never arrives.
-  if (hasConnectedTarget(cluster))
+  if (hasConnectedTarget(cluster) || (drain.isThorough && eligibleTargets(cluster).length > 0))
     await Promise.race([moveAll(drain, over.signal).catch(() => undefined), timeOut(drain, over.signal)])
   over.abort()
   warnOfLastReplicas(cluster)
 }
 
-async function moveAll({ cluster, clock, ...drain }: Drain, signal: AbortSignal): Promise<void> {
+async function moveAll(drain: Drain, signal: AbortSignal): Promise<void> {
+  const { cluster, clock, isThorough } = drain
   const until = (isSo: () => boolean): Promise<void> => pollUntil(clock, () => isSo() || signal.aborted)
   // Even a passivated entity may receive a message at any time.
   const hasEntities = [...cluster.facts.settings()].some(([key]) => entityNameIn(key) !== undefined)
-  if (!hasEntities && planDrain(cluster.facts, cluster.member, await selectRoots(cluster)).length === 0)
+  // A root can arrive until the council knows of the drain.
+  const mayGetRoots = isThorough && (hasConnectedTarget(cluster) || drain.hasRootInTransit())
+  if (
+    !hasEntities &&
+    !mayGetRoots &&
+    planDrain(cluster.facts, cluster.member, await selectRoots(cluster)).length === 0
+  )
     return
   // The leader may have just left; actors cannot run until a new one grants a lease.
   await until(() => cluster.mayAct)
@@ -63,18 +77,28 @@ async function moveAll({ cluster, clock, ...drain }: Drain, signal: AbortSignal)
   for (let tries = 0; tries < shutdownDrainTriesMax && !signal.aborted;) {
     const faults = await moveFailoverRoots(cluster, { signal, isUrgent: true })
     if (faults.length === 0) break
-    if (!drain.awaitsBusyRoots || faults.every(({ code }) => code !== 'move-busy')) tries++
+    if (!isWorthWaiting(drain, faults)) tries++
     await pause(clock, handoffRetryMs)
   }
   await until(() =>
     cluster.facts.shards().every(({ owner, from }) => ![owner, from].includes(cluster.member)),
   )
-  await within(clock, { ms: informMs }, makePeersReadCouncilLog(cluster))
+  await within(clock, { ms: isThorough ? drain.stuckMs : informMs }, makePeersReadCouncilLog(cluster))
   await pause(clock, lingerMs)
   await until(() => !drain.owesReplies())
 }
 
-/** On PostgreSQL, a peer would otherwise keep sending here until its next heartbeat. */
+function isWorthWaiting(drain: Drain, faults: readonly Fault[]): boolean {
+  if (drain.awaitsBusyRoots && faults.some(({ code }) => code === 'move-busy')) return true
+  return (
+    drain.isThorough && (faults.some(({ code }) => lostTargetCodes.has(code)) || drain.hasRootInTransit())
+  )
+}
+
+/**
+ * On PostgreSQL, a peer would otherwise keep sending here until its next heartbeat.
+ * A peer that was cut off answers once its delayed messages can arrive.
+ */
 function makePeersReadCouncilLog(cluster: Cluster): Promise<unknown> {
   return Promise.allSettled(
     eligibleTargets(cluster).map((one) => cluster.call(one.number, 'format-level', null)),

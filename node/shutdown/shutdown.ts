@@ -6,6 +6,7 @@ import { unfinishedWork } from '../threads/unfinished-work.ts'
 import { budgetsWithin, budgetsWithoutTimeout } from './budgets.ts'
 import { drainBeforeShutdown, hasConnectedTarget } from './drain.ts'
 import { pollUntil } from './poll.ts'
+import type { Behaviour } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -22,6 +23,7 @@ export const namesPerLogLine = 50
 export interface StoppingNode {
   readonly name: string
   readonly stopTimeoutMs: number | undefined
+  readonly behaviour: Behaviour
   readonly runtime: Runtime
   readonly cluster: Cluster | undefined
   readonly coordinator: ThreadCoordinator | undefined
@@ -136,8 +138,16 @@ export class Shutdown {
   }
 
   #drain(limits: DrainLimits): Promise<void> | undefined {
-    const [{ cluster }, owesReplies] = [this.#node, () => this.#owesReplies]
-    return cluster && drainBeforeShutdown({ ...limits, cluster, clock: this.#clock, owesReplies })
+    const { cluster, behaviour } = this.#node
+    if (cluster === undefined) return undefined
+    return drainBeforeShutdown({
+      ...limits,
+      cluster,
+      clock: this.#clock,
+      isThorough: behaviour.drainsThoroughly,
+      hasRootInTransit: () => this.#hasRootInTransit,
+      owesReplies: () => this.#owesReplies,
+    })
   }
 
   /** Resolves when the running work has ended, or else logs it at the deadline. */
@@ -172,6 +182,15 @@ export class Shutdown {
         )
       rootHost.discardDetachedRoots()
     })
+  }
+
+  get #hasRootInTransit(): boolean {
+    const { cluster, coordinator } = this.#node
+    if (cluster === undefined || coordinator === undefined) return false
+    if (cluster.moves.arriving > 0) return true
+    return [...coordinator.directory.homes.entries()].some(
+      ({ isEntity, state }) => !isEntity && (state === 'starting' || state === 'moving'),
+    )
   }
 
   get #owesReplies(): boolean {

@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { Bank } from '../cluster/membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
+import { delayTransfer } from './slow-transfer.ts'
 
 const load = [new URL('clerk.ts', import.meta.url).pathname]
 
@@ -47,7 +48,7 @@ describe.for([
 
   test('a root in transfer handles its mailbox and stops before its node leaves', async () => {
     await using cluster = new Bank(setup.store)
-    const slowTarget = () => cluster.network.clog(cluster.peerOf('b'), 300)
+    const slowTarget = () => delayTransfer(cluster, 'b', 3_000)
     expect(await stopDuringMove(cluster, setup, 'sent', slowTarget)).toEqual([...filedOn('c'), 'stop on c'])
     expect(cluster.node('b').cluster.moves.arriving).toBe(0)
   })
