@@ -35,16 +35,19 @@ async function expectResumed({ files = {}, observed }, ...args: string[]) {
   })
 }
 
-describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1'])('commit %s', (release) => {
-  const { disk, postgres } = loadFixture(`${release}-apps.json.br`)
+describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378'])(
+  'commit %s',
+  (release) => {
+    const { disk, postgres } = loadFixture(`${release}-apps.json.br`)
 
-  test('a data folder', () => expectResumed(disk))
+    test('a data folder', () => expectResumed(disk))
 
-  test.skipIf(bin === undefined)('a PostgreSQL dump, on a node with an empty disk', async () => {
-    await using server = await startPostgres()
-    execFileSync(join(bin!, 'psql'), ['--quiet', '--set=ON_ERROR_STOP=1', server.url], {
-      input: postgres.dump,
+    test.skipIf(bin === undefined)('a PostgreSQL dump, on a node with an empty disk', async () => {
+      await using server = await startPostgres()
+      execFileSync(join(bin!, 'psql'), ['--quiet', '--set=ON_ERROR_STOP=1', server.url], {
+        input: postgres.dump,
+      })
+      await expectResumed(postgres, server.url)
     })
-    await expectResumed(postgres, server.url)
-  })
-})
+  },
+)

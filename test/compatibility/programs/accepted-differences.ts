@@ -139,4 +139,8 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ]),
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
+  '0.6.0': [
+    ...ofOwnRelease.filter(([name]) => !/^test\/(transports|hostile)\//.test(name)),
+    ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
+  ],
 }

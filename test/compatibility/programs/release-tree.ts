@@ -21,6 +21,7 @@ export const releases: readonly Release[] = [
   { version: '0.3.0', commit: 'cea627fa', compatibility: '0.3' },
   { version: '0.4.0', commit: '5cc15380', compatibility: '' },
   { version: '0.5.0', commit: 'b5fe44e1', compatibility: '' },
+  { version: '0.6.0', commit: '70f0c378', compatibility: '' },
 ]
 
 export const hasHistory = releases.every(
