@@ -65,17 +65,17 @@ export type { CatchUp } from './runtime/contracts/commit.ts'
 export type { Account, Audit } from './runtime/diagnostics/accounting.ts'
 export type { Exit } from './runtime/lifecycle/exit.ts'
 export type { FaultRecord } from './runtime/faults/fault-class.ts'
-export type { EntityOptions } from './node/entities/entity-options.ts'
-export type { LogLevel, LogRecord } from './node/logging/log-record.ts'
-export type { LogOptions } from './node/logging/node-log.ts'
+export type { EntityOptions } from './node/hosting/entities/entity-options.ts'
+export type { LogLevel, LogRecord } from './node/platform/logging/log-record.ts'
+export type { LogOptions } from './node/platform/logging/node-log.ts'
 export type { NodeOptions, RootOptions } from './node/node-options.ts'
-export type { StoreOptions } from './node/postgres/store-options.ts'
-export type { EventFilter } from './node/projections/event-filter.ts'
-export type { EventOptions, EventStream } from './node/projections/event-stream.ts'
-export type { Projection, ProjectionStatus } from './node/projections/projection.ts'
-export type { ProjectionHandler, ProjectionSpec } from './node/projections/projection-spec.ts'
-export type { RecordedEvent } from './node/projections/recorded-event.ts'
-export type { Place } from './node/threads/placement/place.ts'
+export type { StoreOptions } from './node/store-options.ts'
+export type { EventFilter } from './node/features/projections/event-filter.ts'
+export type { EventOptions, EventStream } from './node/features/projections/event-stream.ts'
+export type { Projection, ProjectionStatus } from './node/features/projections/projection.ts'
+export type { ProjectionHandler, ProjectionSpec } from './node/features/projections/projection-spec.ts'
+export type { RecordedEvent } from './node/features/projections/recorded-event.ts'
+export type { Place } from './node/hosting/threads/placement/place.ts'
 export type { SupervisorState, SupervisorTable } from './supervisors/define-supervisor.ts'
 export type {
   AutoShutdown,
@@ -90,12 +90,12 @@ export type {
 } from './runtime/supervision.ts'
 export * from './node/apps/index.ts'
 export { startService } from './node/service/start-service.ts'
-export type { HttpOptions } from './node/http/http-options.ts'
-export type { Mount, MountOptions } from './node/http/mount/mount-options.ts'
+export type { HttpOptions } from './node/server/http/http-options.ts'
+export type { Mount, MountOptions } from './node/server/http/mount/mount-options.ts'
 export type { Service, ServiceOptions } from './node/service/service-options.ts'
-export * from './node/patterns/index.ts'
+export * from './node/features/patterns/index.ts'
 export type { DemoContext } from './node/inspector/demo-context.ts'
-export type { NodeAdmin } from './node/commands/api/node-admin.ts'
+export type { NodeAdmin } from './node/commands/node-admin.ts'
 export type {
   ActorPage,
   ActorQuery,
@@ -111,7 +111,7 @@ export type {
   OperationStatistics,
   ThreadStatistics,
   RouteLine,
-} from './node/commands/api/statistics.ts'
+} from './node/commands/admin/statistics/statistics.ts'
 export {
   addHistogram,
   emptyHistogram,
@@ -119,9 +119,9 @@ export {
   latencyQuantile,
 } from './runtime/diagnostics/handler-latency.ts'
 export { isRegression } from './runtime/diagnostics/regression.ts'
-export type { Guard } from './node/commands/repair/guards.ts'
-export type { ThreadProfile } from './node/commands/repair/profile.ts'
-export type { RunningMessage } from './node/commands/repair/running-message.ts'
+export type { Guard } from './node/commands/admin/repair/guards.ts'
+export type { ThreadProfile } from './node/commands/admin/repair/profile.ts'
+export type { RunningMessage } from './node/commands/admin/repair/running-message.ts'
 export type { LatencyHistogram } from './runtime/diagnostics/handler-latency.ts'
 export type { Indexed } from './runtime/actor.ts'
 export type {
@@ -137,4 +137,4 @@ export type {
 export { defineRead } from './node/apps/app-read.ts'
 export type { ReadContext, ReadSpec } from './node/apps/app-read.ts'
 export type { Enlisted, Transact, TransactOptions } from './runtime/actor.ts'
-export type { AppMove } from './node/modules/loadable-app.ts'
+export type { AppMove } from './node/platform/modules/loadable-app.ts'

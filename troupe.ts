@@ -11,7 +11,7 @@ const groups: readonly OfflineGroup[] = [
     tells: 'covers offline journal maintenance',
     operands: 'FOLDER …',
     nodeOption: 'journal',
-    load: async () => (await import('./node/commands/offline/journal-tasks.ts')).journalTasks,
+    load: async () => (await import('./node/commands/built-in/journal/journal-tasks.ts')).journalTasks,
   },
   {
     name: 'cluster',
@@ -19,22 +19,23 @@ const groups: readonly OfflineGroup[] = [
     operands: 'DIR …',
     nodeOption: 'cluster',
     nodeWords: ['finalize'],
-    load: async () => (await import('./node/commands/offline/cluster-tasks.ts')).clusterTasks,
+    load: async () =>
+      (await import('./node/commands/built-in/cluster/offline/cluster-tasks.ts')).clusterTasks,
   },
   {
     name: 'backup',
     tells: 'covers backing up a node or a cluster',
-    load: async () => [(await import('./node/commands/offline/backup-tasks.ts')).backupTask],
+    load: async () => [(await import('./node/commands/built-in/backup/backup-tasks.ts')).backupTask],
   },
   {
     name: 'restore',
     tells: 'covers restoring a node from a backup',
-    load: async () => [(await import('./node/commands/offline/backup-tasks.ts')).restoreTask],
+    load: async () => [(await import('./node/commands/built-in/backup/backup-tasks.ts')).restoreTask],
   },
   {
     name: 'store',
     tells: 'covers migrating to PostgreSQL',
-    load: async () => (await import('./node/commands/offline/store-tasks.ts')).storeTasks,
+    load: async () => (await import('./node/commands/built-in/store/store-tasks.ts')).storeTasks,
   },
   {
     name: 'scenario',

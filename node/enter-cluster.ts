@@ -2,21 +2,21 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { invariant } from '../runtime/invariant.ts'
-import { isStoreMember } from './trust/store-membership.ts'
-import { passphrasesFrom } from './trust/passphrase.ts'
+import { isStoreMember } from './cluster/trust/store-membership.ts'
+import { passphrasesFrom } from './cluster/trust/passphrase.ts'
 import { SystemDisk } from './platform/system/system-disk.ts'
 import { SystemDurableDisk } from './platform/system/system-durable-disk.ts'
-import { SystemPathGuard } from './trust/path-guard.ts'
+import { SystemPathGuard } from './cluster/trust/path-guard.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
-import { TrustFolder, trustMissing } from './trust/trust-folder.ts'
+import { TrustFolder, trustMissing } from './cluster/trust/trust-folder.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
-import type { ClusterNodeDeps } from './cluster/cluster-system.ts'
+import type { ClusterNodeDeps } from './cluster-system.ts'
 import type { Node } from './node.ts'
 
 /** The return type is inferred from the module. */
-const loadCluster = () => import('./cluster/cluster-system.ts')
+const loadCluster = () => import('./cluster-system.ts')
 
 /**
  * The node is a member, and up, when this resolves.
@@ -49,7 +49,7 @@ export async function attachCluster(
     syncTimes: node.journalUpkeep?.syncTimes,
     journalProblem: () => node.journalUpkeep?.checkWrites?.(),
     openUntrusted: async (deps) =>
-      await (await import('./postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(deps),
+      await (await import('./stores/postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(deps),
   }
   const cluster = await open(nodeDeps)
   node.enter(cluster)
@@ -83,7 +83,7 @@ function serveCommandsOnDemand(node: Node, cluster: Cluster): void {
   const { peerRpc } = cluster
   let serving: Promise<void> | undefined
   peerRpc.onCommand = async (order, member) => {
-    serving ??= import('./commands/dispatch/node-command-server.ts').then(({ serveAdminCommands }) =>
+    serving ??= import('./commands/node-command-server.ts').then(({ serveAdminCommands }) =>
       serveAdminCommands(node, cluster),
     )
     await serving

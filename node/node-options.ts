@@ -1,19 +1,19 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
 import type { Compatibility } from '../runtime/compatibility.ts'
-import type { IndexDatabase } from './queries/index-database.ts'
+import type { IndexDatabase } from './features/queries/indexes/index-database.ts'
 import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
-import type { LogOptions } from './logging/node-log.ts'
+import type { LogOptions } from './platform/logging/node-log.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Random } from '../runtime/contracts/random.ts'
 import type { Threads } from '../runtime/contracts/threads.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { LossPolicy } from '../runtime/cluster/state/home.ts'
-import type { QuarantinePolicy } from './threads/placement/quarantine-policy.ts'
-import type { MoveStep } from './migration/thread/mover.ts'
-import type { Place } from './threads/placement/place.ts'
-import type { StoreOptions } from './postgres/store-options.ts'
+import type { QuarantinePolicy } from './hosting/threads/placement/quarantine-policy.ts'
+import type { MoveStep } from './hosting/root-moves/thread/mover.ts'
+import type { Place } from './hosting/threads/placement/place.ts'
+import type { StoreOptions } from './store-options.ts'
 
 /** How to start a node. */
 export interface NodeOptions {

@@ -2,42 +2,46 @@
 import { behaviourOf } from '../runtime/compatibility.ts'
 import { transactOn } from '../runtime/durable/transaction/transact.ts'
 import { NodeCompatibility } from './node-compatibility.ts'
-import { anyInput, rpcMethod } from './rpc/rpc-table.ts'
+import { anyInput, rpcMethod } from './hosting/thread-rpc/rpc-table.ts'
 import { Apps } from './apps/apps.ts'
-import { Definitions } from './modules/definitions.ts'
-import { countersOf, mergeCounters } from './threads/message-counters.ts'
+import { Definitions } from './platform/modules/definitions.ts'
+import { countersOf, mergeCounters } from './hosting/threads/message-counters.ts'
 import { BodyCodec } from './journal/commit-codec.ts'
 import { checkName, checkPath } from '../runtime/path.ts'
 import { compiled } from '../runtime/definition.ts'
-import { EntityManager } from './entities/entity-manager.ts'
-import { checkStopTimeout, stopTimeoutMsDefault } from './shutdown/budgets.ts'
-import { Shutdown } from './shutdown/shutdown.ts'
+import { EntityManager } from './hosting/entities/entity-manager.ts'
+import { checkStopTimeout, stopTimeoutMsDefault } from './cluster/shutdown/budgets.ts'
+import { Shutdown } from './cluster/shutdown/shutdown.ts'
 import { Fault } from '../runtime/fault.ts'
-import { ThreadCoordinator } from './threads/thread-coordinator.ts'
-import { LazyQueries } from './queries/lazy-queries.ts'
-import { MirroredJournal } from './mirrors/mirrored-journal.ts'
-import { NodeLog } from './logging/node-log.ts'
-import { Operator } from './operator.ts'
-import { noMoveTarget } from './migration/thread/move-faults.ts'
-import { place } from './threads/placement/place.ts'
-import { Projections } from './projections/projections.ts'
-import { QuarantineMonitor } from './threads/placement/quarantine-monitor.ts'
-import { readQuarantine } from './threads/placement/quarantine-policy.ts'
+import { ThreadCoordinator } from './hosting/threads/thread-coordinator.ts'
+import { LazyQueries } from './features/queries/lazy-queries.ts'
+import { MirroredJournal } from './cluster/mirrors/mirrored-journal.ts'
+import { NodeLog } from './platform/logging/node-log.ts'
+import { Operator } from './features/operator.ts'
+import { noMoveTarget } from './hosting/root-moves/thread/move-faults.ts'
+import { place } from './hosting/threads/placement/place.ts'
+import { Projections } from './features/projections/projections.ts'
+import { QuarantineMonitor } from './hosting/threads/placement/quarantine-monitor.ts'
+import { readQuarantine } from './hosting/threads/placement/quarantine-policy.ts'
 import { lookupRef, refAt } from '../runtime/messaging/ref.ts'
-import { noThreads } from './threads/no-threads.ts'
-import { ReminderPoller } from './entities/reminder-poller.ts'
+import { noThreads } from './hosting/threads/no-threads.ts'
+import { ReminderPoller } from './hosting/entities/reminder-poller.ts'
 import { Runtime } from '../runtime/runtime.ts'
-import { checkThreadOptions, threadCount } from './threads/thread-options.ts'
+import { checkThreadOptions, threadCount } from './hosting/threads/thread-options.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
-import { lazyAdmin } from './commands/api/node-admin.ts'
-import { MainServices } from './handler-api/main-services.ts'
-import { readStandalonePlace, StandaloneChildren, StandaloneSingletons } from './handler-api/standalone.ts'
+import { lazyAdmin } from './commands/node-admin.ts'
+import { MainServices } from './features/handler-api/main-services.ts'
+import {
+  readStandalonePlace,
+  StandaloneChildren,
+  StandaloneSingletons,
+} from './features/handler-api/standalone.ts'
 import { nodeAccessOf } from '../runtime/work/node-access.ts'
-import { ownerOf } from './projections/committed-records.ts'
-import { brokenRetryMs } from './patterns/code-id.ts'
+import { ownerOf } from './cluster/commit-feed/committed-records.ts'
+import { brokenRetryMs } from './features/patterns/code-id.ts'
 import type { Behaviour } from '../runtime/compatibility.ts'
-import type { liveServerOf } from './live/live-server.ts'
-import type { NodeAdmin } from './commands/api/node-admin.ts'
+import type { liveServerOf } from './features/live-views/live-server.ts'
+import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
   AnyProtocol,
   Definition,
@@ -55,14 +59,14 @@ import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
 import type { LocalRef } from '../runtime/messaging/ref.ts'
 import type { Cluster } from './cluster/cluster.ts'
-import type { EntityOptions } from './entities/entity-options.ts'
-import type { NodeAudit } from './threads/message-counters.ts'
-import type { EventOptions, EventStream } from './projections/event-stream.ts'
-import type { MoveTarget } from './migration/thread/thread-moves.ts'
-import type { Placement, PlaceRequest } from './threads/placement/place.ts'
+import type { EntityOptions } from './hosting/entities/entity-options.ts'
+import type { NodeAudit } from './hosting/threads/message-counters.ts'
+import type { EventOptions, EventStream } from './features/projections/event-stream.ts'
+import type { MoveTarget } from './hosting/root-moves/thread/thread-moves.ts'
+import type { Placement, PlaceRequest } from './hosting/threads/placement/place.ts'
 import type { Query, QueryResult } from '../runtime/contracts/query.ts'
-import type { Projection } from './projections/projection.ts'
-import type { ProjectionSpec } from './projections/projection-spec.ts'
+import type { Projection } from './features/projections/projection.ts'
+import type { ProjectionSpec } from './features/projections/projection-spec.ts'
 
 declare module '../runtime/actor.ts' {
   interface NodeAccess {
@@ -89,7 +93,7 @@ export class Node implements AsyncDisposable {
   readonly operator: Operator = new Operator()
   /** Statistics and operator actions for the whole cluster. */
   readonly admin: NodeAdmin = lazyAdmin(async () =>
-    (await import('./commands/api/create-admin.ts')).createAdmin(this),
+    (await import('./commands/create-admin.ts')).createAdmin(this),
   )
   /** The node's apps and their commands. */
   readonly apps: Apps
@@ -400,7 +404,9 @@ export class Node implements AsyncDisposable {
     this.entityManager.stuck.isElsewhere = (path) =>
       ![undefined, 0, cluster.member].includes(ownerOf(cluster, path))
     const serveLive = async (request: unknown): Promise<unknown> =>
-      (live ?? (await import('./live/live-server.ts')).liveServerOf)(this).serve(request as never)
+      (live ?? (await import('./features/live-views/live-server.ts')).liveServerOf)(this).serve(
+        request as never,
+      )
     cluster.peerRpc.extraMethods.set('live', rpcMethod('trusted', anyInput, serveLive))
     cluster.peerRpc.isStarting = false
     this.reminderPoller?.start()

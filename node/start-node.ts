@@ -1,17 +1,17 @@
 // Starts a production node: validates options and opens the journal, definitions, threads and cluster.
 import { outsideOfActors } from '../runtime/context.ts'
 import { Fault } from '../runtime/fault.ts'
-import { journalOfData } from './backup/data-journal.ts'
+import { journalOfData } from './stores/backup/data-journal.ts'
 import { Node } from './node.ts'
 import { chosenCompatibility } from './platform/compatibility-option.ts'
 import { requireNodeJs } from './platform/require-node.ts'
 import { SystemClock } from './platform/system/system-clock.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
-import { monitorMainHeap, systemHeapMonitor } from './threads/system-heap.ts'
+import { monitorMainHeap, systemHeapMonitor } from './hosting/threads/system-heap.ts'
 import { compiled } from '../runtime/definition.ts'
 import { loadedApps } from './apps/app.ts'
 import type { Compatibility } from '../runtime/compatibility.ts'
-import type { HeapMonitor } from './threads/heap-monitor.ts'
+import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
 import type { Threads } from '../runtime/contracts/threads.ts'
@@ -50,7 +50,7 @@ export async function startObservedNode(options: NodeOptions, loaded: (node: Nod
   const store =
     options.store === undefined
       ? undefined
-      : await (await import('./postgres/store.ts')).openStore(options.store, options)
+      : await (await import('./stores/postgres/store.ts')).openStore(options.store, options)
   const name = options.name ?? store?.defaultName ?? 'local'
   let upgradeFolder: Upgrade | undefined
   const deferUpgrade = (upgrade: Upgrade): void => void (upgradeFolder = upgrade)
@@ -121,7 +121,7 @@ async function openJournal(
     throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
       hint: 'Remove the journal option. Durable actors on this node write to the store through the trusted nodes.',
     })
-  return (await import('./postgres/untrusted/remote-journal.ts')).remoteJournalContracts(node.clock)
+  return (await import('./stores/postgres/untrusted/remote-journal.ts')).remoteJournalContracts(node.clock)
 }
 
 async function createNode(options: NodeOptions, contracts: NodeContracts): Promise<Node> {
@@ -135,7 +135,7 @@ async function createNode(options: NodeOptions, contracts: NodeContracts): Promi
 
 /** Imports worker support lazily. */
 async function systemThreads(clock: Clock, monitor: HeapMonitor): Promise<Threads> {
-  const { SystemThreads } = await import('./threads/system-threads.ts')
+  const { SystemThreads } = await import('./hosting/threads/system-threads.ts')
   return new SystemThreads({ clock, monitor })
 }
 
@@ -156,7 +156,7 @@ export async function systemJournal(
 ): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
   const chosen = chosenCompatibility(node.compatibility)
   const { openNodeJournal } = await import('./journal/system-journal.ts')
-  const { openingProgress } = await import('./commands/format/opening-progress.ts')
+  const { openingProgress } = await import('./commands/framework/format/opening-progress.ts')
   const progress = openingProgress(node.name, node.clock, node.log ?? {})
   const opening = openNodeJournal(folder, { ...node, compatibility: chosen, progress: progress?.report })
   const { journal, compatibility } = await opening.finally(() => progress?.end())

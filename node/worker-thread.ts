@@ -1,32 +1,32 @@
 // The main function of a worker: creates its runtime, loads definitions and opens links.
-import { settingsTable } from './threads/app-settings.ts'
+import { settingsTable } from './hosting/threads/app-settings.ts'
 import { BodyCodec } from './journal/commit-codec.ts'
-import { CommitFlags } from './migration/thread/commit-flags.ts'
-import { Definitions } from './modules/definitions.ts'
-import { IndexUpdates } from './handler-api/index-updates.ts'
-import { JournalClient } from './rpc/journal/journal-client.ts'
+import { CommitFlags } from './hosting/root-moves/thread/commit-flags.ts'
+import { Definitions } from './platform/modules/definitions.ts'
+import { IndexUpdates } from './features/handler-api/index-updates.ts'
+import { JournalClient } from './hosting/thread-rpc/journal/journal-client.ts'
 import { Fault } from '../runtime/fault.ts'
-import { SharedLease, enforceLease } from './threads/shared-lease.ts'
-import { followLog } from './logging/log-record.ts'
-import { Mover } from './migration/thread/mover.ts'
-import { RootHost } from './threads/root-host.ts'
-import { ThreadRpcHandler } from './rpc/thread-handler.ts'
-import { Operator } from './operator.ts'
+import { SharedLease, enforceLease } from './hosting/threads/shared-lease.ts'
+import { followLog } from './platform/logging/log-record.ts'
+import { Mover } from './hosting/root-moves/thread/mover.ts'
+import { RootHost } from './hosting/threads/root-host.ts'
+import { ThreadRpcHandler } from './hosting/thread-rpc/thread-handler.ts'
+import { Operator } from './features/operator.ts'
 import { refAt } from '../runtime/messaging/ref.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
-import { WorkerDirectory } from './threads/directory/worker-directory.ts'
-import { WorkerServices } from './handler-api/worker-services.ts'
+import { WorkerDirectory } from './hosting/threads/directory/worker-directory.ts'
+import { WorkerServices } from './features/handler-api/worker-services.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
 import type { Random } from '../runtime/contracts/random.ts'
 import type { ThreadInside } from '../runtime/contracts/threads.ts'
-import type { ThreadContext } from './commands/context.ts'
-import type { CommandServer } from './commands/dispatch/command-server.ts'
-import type { CommandRequest } from './rpc/command-protocol.ts'
-import type { Endpoint } from './threads/endpoint.ts'
-import type { ThreadCalls } from './rpc/thread-protocol.ts'
-import type { MoveStep } from './migration/thread/mover.ts'
+import type { ThreadContext } from './commands/framework/context.ts'
+import type { CommandServer } from './commands/command-server.ts'
+import type { CommandRequest } from './hosting/thread-rpc/command-protocol.ts'
+import type { Endpoint } from './hosting/threads/endpoint.ts'
+import type { ThreadCalls } from './hosting/thread-rpc/thread-protocol.ts'
+import type { MoveStep } from './hosting/root-moves/thread/mover.ts'
 
 /** Platform dependencies, replaced by tests and the simulator. */
 export interface ThreadContracts {
@@ -135,7 +135,7 @@ async function loadAll(definitions: Definitions, files: readonly string[]): Prom
 function commandRunner(context: ThreadContext): (order: CommandRequest) => Promise<unknown> {
   let server: Promise<CommandServer> | undefined
   const open = async (): Promise<CommandServer> =>
-    new (await import('./commands/dispatch/command-server.ts')).CommandServer(context)
+    new (await import('./commands/command-server.ts')).CommandServer(context)
   return async (order) => {
     server ??= open()
     return await (await server).handle(order)

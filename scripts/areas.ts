@@ -2,18 +2,27 @@
 
 /** The first match counts. */
 const areas: readonly (readonly [title: string, paths: RegExp])[] = [
-  ['Workflows and patterns', /^node\/(workflows|patterns)\//],
-  ['Queries and projections', /^node\/(queries|projections)\/|^runtime\/durable\/index-/],
-  ['PostgreSQL', /^node\/postgres\//],
-  ['Durability and backups', /^runtime\/durable\/|^node\/(journal|mirrors|backup|entities)\//],
-  ['Threads and migration', /^(runtime|node)\/migration\/|^node\/threads\/|^node\/cluster\/moves\//],
-  ['Certificates and joining', /^node\/trust\/|^node\/cluster\/security\//],
-  ['Cluster', /^(runtime|node)\/cluster\//],
-  ['Network and payloads', /^transports\/|^node\/rpc\//],
-  ['HTTP, client and live views', /^node\/(http|client|live|mcp|front-end)\//],
+  ['Workflows and patterns', /^node\/features\/(workflows|patterns)\//],
+  [
+    'Queries and projections',
+    /^node\/(features\/(queries|projections)|cluster\/commit-feed)\/|^runtime\/durable\/index-/,
+  ],
+  ['PostgreSQL', /^node\/(stores\/postgres\/|store-options)/],
+  [
+    'Durability and backups',
+    /^runtime\/durable\/|^node\/(journal|cluster\/mirrors|stores\/backup|hosting\/entities)\//,
+  ],
+  [
+    'Threads and migration',
+    /^runtime\/migration\/|^node\/hosting\/(root-moves|threads)\/|^node\/cluster\/moves\//,
+  ],
+  ['Certificates and joining', /^node\/cluster\/(trust|security)\//],
+  ['Cluster', /^(runtime|node)\/cluster[/-]/],
+  ['Network and payloads', /^transports\/|^node\/hosting\/thread-rpc\//],
+  ['HTTP, client and live views', /^node\/(server\/(http|mcp|front-end)|client|features\/live-views)\//],
   [
     'Apps and the service',
-    /^node\/(apps|service|dev|modules|logging|telemetry|inspector)\/|^actors\/shared\//,
+    /^node\/(apps|service|cli\/dev|platform\/(modules|logging)|server\/telemetry|inspector)\/|^actors\/shared\//,
   ],
   ['Commands and the console', /^node\/(cli|commands|console)\/|^troupe\.ts$/],
   ['Testing, scenarios and chaos', /^scenarios\//],

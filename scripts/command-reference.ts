@@ -1,8 +1,8 @@
 // Generates the reference of the `troupe` program's own commands and those of the built-in apps.
-import { reference } from '../node/commands/format/help-page.ts'
-import { restBindings } from '../node/http/command-paths.ts'
+import { reference } from '../node/commands/framework/format/help-page.ts'
+import { restBindings } from '../node/server/http/command-paths.ts'
 import { allCommands } from './command-listing.ts'
-import type { AnySignature } from '../node/commands/signature.ts'
+import type { AnySignature } from '../node/commands/framework/signature.ts'
 import type { SourceFile } from './source-tree.ts'
 
 export async function commandReference(files: readonly SourceFile[]): Promise<string> {

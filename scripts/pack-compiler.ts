@@ -11,7 +11,7 @@ module._compile(require('node:zlib').brotliDecompressSync(require('node:fs').rea
 
 export function packCompiler(root: string): void {
   const from = join(root, 'node_modules/typescript-api')
-  const to = join(root, 'dist/node/modules/typescript/compiler')
+  const to = join(root, 'dist/node/platform/modules/typescript/compiler')
   const { code, errors } = minifySync('typescript.cjs', readFileSync(join(from, 'lib/typescript.js'), 'utf8'))
   if (errors.length > 0) throw new Error(`Cannot minify TypeScript: ${errors[0]?.message}`)
   mkdirSync(to, { recursive: true })

@@ -2,7 +2,7 @@
 // if one is out of date.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { reference } from '../node/commands/format/help-page.ts'
+import { reference } from '../node/commands/framework/format/help-page.ts'
 import { consoleCommands } from '../node/console/console-commands.ts'
 import { apiReference } from './api-reference.ts'
 import { commandReference } from './command-reference.ts'

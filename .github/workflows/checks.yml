@@ -48,7 +48,7 @@ jobs:
           node-version: 24
       - run: npm ci
       - run: npm test -- test/runtime test/supervisors test/node/journal/log
-      - run: npm run test:integration -- test/node/modules
+      - run: npm run test:integration -- test/node/platform/modules
       - name: Install the package and run the smoke test
         shell: bash
         run: |

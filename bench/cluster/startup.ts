@@ -1,11 +1,11 @@
 // The `start` and `hundred` workloads. Each repetition measures itself in a fresh process.
 import { execFileSync } from 'node:child_process'
-import { foundCluster } from '../../node/trust/trust-commands.ts'
+import { foundCluster } from '../../node/cluster/trust/trust-commands.ts'
 import { join } from 'node:path'
 import { Subprocess } from './subprocess.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
-import { SystemPathGuard } from '../../node/trust/path-guard.ts'
+import { SystemPathGuard } from '../../node/cluster/trust/path-guard.ts'
 import { temporaryFolder } from '../journal/folder.ts'
 import type { SubprocessOptions } from './subprocess.ts'
 import type { BenchNodeOptions } from './bench-node.ts'

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { connectToJoinServer } from '../../node/cluster/security/join-client.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
-import { scryptPowerBounds } from '../../node/trust/file-cipher.ts'
-import { SystemPathGuard } from '../../node/trust/path-guard.ts'
-import { foundCluster, joinCluster, makeToken } from '../../node/trust/trust-commands.ts'
+import { scryptPowerBounds } from '../../node/cluster/trust/file-cipher.ts'
+import { SystemPathGuard } from '../../node/cluster/trust/path-guard.ts'
+import { foundCluster, joinCluster, makeToken } from '../../node/cluster/trust/trust-commands.ts'
 
 export const passphrase = 'a passphrase of the benchmarks'
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defineActor, startNode, startService } from 'troupe'
 import { connect } from 'troupe/client'
-import { SpanRecorder } from '../../node/commands/api/span-recorder.ts'
+import { SpanRecorder } from '../../node/commands/admin/tracing/span-recorder.ts'
 import { entityList, writeCost } from './entities.ts'
 import type { Node, Service } from 'troupe'
 import type { Report, Workloads } from '../standalone.ts'

@@ -1,7 +1,7 @@
 // Durable asks against bare inserts through `pg`, each with 64 requests in flight, in alternating rounds.
 import { Pool } from 'pg'
 import { defineActor, startNode } from 'troupe'
-import { secret } from '../../test/node/postgres/servers.ts'
+import { secret } from '../../test/node/stores/postgres/servers.ts'
 import { startPostgres } from '../../test/support/postgres.ts'
 import type { Report } from '../standalone.ts'
 

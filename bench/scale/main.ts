@@ -3,7 +3,7 @@
 import { defineApp, workflowResult } from 'troupe'
 import { app as shop, checkout } from '../../examples/tickets/app.ts'
 import { wallet } from '../../examples/tickets/entities.ts'
-import { queueLimits } from '../../node/patterns/queue.ts'
+import { queueLimits } from '../../node/features/patterns/queue.ts'
 import { keyCount, operations } from './app.ts'
 import { measureBaseline, measureNodes } from './processes.ts'
 import { measureSharedPort } from './shared-port.ts'

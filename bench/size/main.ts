@@ -13,8 +13,8 @@ import { cloneCustomers, keyOf, readTemplate, templatePath } from './customers.t
 import { Rig, until } from './rig.ts'
 import { timers } from './timers.ts'
 import { ask, measureUnderTraffic, untilQueriesAnswer, writeHeavily } from './traffic.ts'
-import { inSyncNodes, readClusterState } from '../../node/postgres/migration/cluster-state.ts'
-import { renewalMs } from '../../node/mirrors/in-sync/baseline-renewal.ts'
+import { inSyncNodes, readClusterState } from '../../node/stores/postgres/store-transfer/cluster-state.ts'
+import { renewalMs } from '../../node/cluster/mirrors/in-sync/baseline-renewal.ts'
 import type { Workloads } from '../standalone.ts'
 import type { RigNode } from './rig.ts'
 

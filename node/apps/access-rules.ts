@@ -1,11 +1,11 @@
 // The rules in which an app says who may do what, and their translation into one form.
 import { decodeKey } from '../../runtime/entity-key.ts'
-import { appInvalid } from '../modules/loadable-app.ts'
+import { appInvalid } from '../platform/modules/loadable-app.ts'
 import { isThenable } from '../../runtime/thenable.ts'
 import type { Self } from '../../runtime/actor.ts'
 import type { Where } from '../../runtime/contracts/query.ts'
-import type { Caller } from '../commands/access.ts'
-import type { Role } from '../commands/signature.ts'
+import type { Caller } from '../commands/framework/access.ts'
+import type { Role } from '../commands/framework/signature.ts'
 
 export interface AccessContext {
   /** With the roles and attributes that it has now. */

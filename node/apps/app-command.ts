@@ -1,14 +1,14 @@
 // The public form of `defineCommand`, which infers a command's input from its parameters and gives it its app.
-import { defineCommand as define } from '../commands/define.ts'
+import { defineCommand as define } from '../commands/framework/define.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { Command, Declaration } from '../commands/define.ts'
-import type { HttpBinding, Risk, Role } from '../commands/signature.ts'
-import type { InputOf, ParameterTable } from '../commands/parameters.ts'
+import type { Command, Declaration } from '../commands/framework/define.ts'
+import type { HttpBinding, Risk, Role } from '../commands/framework/signature.ts'
+import type { InputOf, ParameterTable } from '../commands/framework/parameters.ts'
 import type { AppNode } from './app-node.ts'
-import type { Caller } from '../commands/access.ts'
+import type { Caller } from '../commands/framework/access.ts'
 import type { AppContext } from './app-context.ts'
-import type { CliContext } from '../commands/offline/context.ts'
+import type { CliContext } from '../commands/framework/offline-context.ts'
 
 export interface AppCommandContext<C = unknown, S = unknown> {
   readonly app: AppContext<C, S>

@@ -1,11 +1,11 @@
 // Validates an app's configuration. An error names the key and where it was set.
 import { Fault } from '../../runtime/fault.ts'
 import { suggestName } from '../../runtime/suggest-name.ts'
-import { familyModule } from '../modules/families.ts'
-import { fromText, issuePath, validateInput } from '../commands/validate-input.ts'
+import { familyModule } from '../platform/modules/families.ts'
+import { fromText, issuePath, validateInput } from '../commands/framework/validate-input.ts'
 import { WrittenNumber, asText, withNumbers } from './written-number.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { ParameterTable } from '../commands/parameters.ts'
+import type { ParameterTable } from '../commands/framework/parameters.ts'
 import type { App } from './app.ts'
 
 /** Where each dotted key was set, such as a file, a variable or a flag. */

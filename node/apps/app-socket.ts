@@ -3,8 +3,8 @@ import { compiled } from '../../runtime/definition.ts'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { WebSocket } from 'ws'
 import type { Definition } from '../../runtime/actor.ts'
-import type { Caller } from '../commands/access.ts'
-import type { Role } from '../commands/signature.ts'
+import type { Caller } from '../commands/framework/access.ts'
+import type { Role } from '../commands/framework/signature.ts'
 import type { AppContext } from './app-context.ts'
 
 export type SocketParams = Readonly<Record<string, string>>

@@ -8,29 +8,29 @@ import { Fault } from '../../runtime/fault.ts'
 import { timeoutOf } from '../../runtime/messaging/ask.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { expired, within } from '../../runtime/scheduling/timeout.ts'
-import { Access, rolesOf } from '../commands/access.ts'
+import { Access, rolesOf } from '../commands/framework/access.ts'
 import { misspelledApps, validateConfig } from './app-config.ts'
 import { appRef } from './app-ref.ts'
 import { respawnMissing, startRoots } from './app-roots.ts'
-import { appNotLoaded, settingsTable } from '../threads/app-settings.ts'
+import { appNotLoaded, settingsTable } from '../hosting/threads/app-settings.ts'
 import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
 import { App, loadedApps, pinnedCompatibility } from './app.ts'
 import { CommandRunner } from '../commands/runner.ts'
-import { familyModule, familyNames } from '../modules/families.ts'
-import { appInvalid } from '../modules/loadable-app.ts'
+import { familyModule, familyNames } from '../platform/modules/families.ts'
+import { appInvalid } from '../platform/modules/loadable-app.ts'
 import { ClusterView } from './toolkit/cluster-view.ts'
 import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
 import { openDoors } from './room-doors.ts'
-import type { AppMove, NameResolver } from '../modules/loadable-app.ts'
+import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { Log } from '../../runtime/actor.ts'
 import type { AppNode } from './app-node.ts'
 import type { NodeOptions } from '../node-options.ts'
-import type { AccessRequest, AuditEvent, Caller, Roles } from '../commands/access.ts'
+import type { AccessRequest, AuditEvent, Caller, Roles } from '../commands/framework/access.ts'
 import type { BoundCommand, CallOptions } from '../commands/runner.ts'
 import type { AppContext } from './app-context.ts'
-import type { SettingsTable } from '../threads/app-settings.ts'
+import type { SettingsTable } from '../hosting/threads/app-settings.ts'
 import type { AppMetric, AppPage, AppSpec } from './app.ts'
 
 // A simulation blocks the functions of `fs` while it runs, but its apps still get their folders.
@@ -299,7 +299,7 @@ export class Apps {
     const upkeep = node.journalUpkeep
     const settings = this.#settings[name]
     if (spec.folders === undefined || settings === undefined || upkeep?.folder === undefined) return
-    const { declareFolder } = await import('../backup/app-folders.ts')
+    const { declareFolder } = await import('../stores/backup/app-folders.ts')
     for (const folder of spec.folders(settings))
       await declareFolder(resolve(upkeep.folder, 'files', name), folder, node)
   }

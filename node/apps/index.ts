@@ -1,7 +1,7 @@
 // The public API for apps.
 export { defineApp } from './app.ts'
 export { defineCliCommand, defineCommand } from './app-command.ts'
-export { appSettings } from '../threads/app-settings.ts'
+export { appSettings } from '../hosting/threads/app-settings.ts'
 export { withRetry, withTimeout } from './toolkit/timing.ts'
 export { Mutex } from '../../runtime/scheduling/mutex.ts'
 export { RateLimiter } from '../platform/rate-limiter.ts'
@@ -9,9 +9,9 @@ export { replaceFile } from '../platform/replace-file.ts'
 export { S3Client } from '../platform/s3-client.ts'
 export type { S3Options } from '../platform/s3-client.ts'
 export type { RateLimit } from '../platform/rate-limiter.ts'
-export * as param from '../commands/param.ts'
-export type { HttpBinding, Role } from '../commands/signature.ts'
-export type { FileContent, InputOf, Parameter } from '../commands/parameters.ts'
+export * as param from '../commands/framework/param.ts'
+export type { HttpBinding, Role } from '../commands/framework/signature.ts'
+export type { FileContent, InputOf, Parameter } from '../commands/framework/parameters.ts'
 export type {
   AccessRequest,
   AuditEntry,
@@ -20,15 +20,15 @@ export type {
   Caller,
   Roles,
   RoleSpec,
-} from '../commands/access.ts'
+} from '../commands/framework/access.ts'
 export type { App, AppMetric, AppPage, AppSpec, AppWeb, ConfigOf } from './app.ts'
 export type { AppCommand, AppCommandContext, CliCommand } from './app-command.ts'
-export type { CliContext } from '../commands/offline/context.ts'
+export type { CliContext } from '../commands/framework/offline-context.ts'
 export type { AppContext, AppJournal } from './app-context.ts'
 export type { CallOptions } from '../commands/runner.ts'
 export type { ClusterMember, ClusterView, Enrolment, RootHome } from './toolkit/cluster-view.ts'
 export type { PeerHandler, Peers } from './toolkit/peers.ts'
-export type { AppSettings } from '../threads/app-settings.ts'
+export type { AppSettings } from '../hosting/threads/app-settings.ts'
 export type { AppClock } from '../platform/app-clock.ts'
 export type {
   AccessContext,

@@ -1,8 +1,8 @@
 // Makes the messages that an app's command sends carry the command's caller.
 import { withErrand } from '../../runtime/context.ts'
-import { system } from '../commands/access.ts'
+import { system } from '../commands/framework/access.ts'
 import type { Errand } from '../../runtime/context.ts'
-import type { Caller } from '../commands/access.ts'
+import type { Caller } from '../commands/framework/access.ts'
 
 export async function runAsCaller(
   { caller, idempotencyKey }: { readonly caller: Caller; readonly idempotencyKey?: string | undefined },

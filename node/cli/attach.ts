@@ -1,15 +1,15 @@
 // `troupe attach`: opens the console on a running service.
 import { Fault } from '../../runtime/fault.ts'
-import { optional, text } from '../commands/parameters.ts'
+import { optional, text } from '../commands/framework/parameters.ts'
 import { program } from '../service/program.ts'
-import { helpPage } from '../commands/format/help-page.ts'
+import { helpPage } from '../commands/framework/format/help-page.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { styleOf } from './session.ts'
 import { runningService } from '../service/service-file.ts'
 import { defaultDataFolder } from '../service/settings.ts'
 import { runRemote } from './remote.ts'
 import { endpointAt } from '../service/endpoint.ts'
-import type { AnySignature } from '../commands/signature.ts'
+import type { AnySignature } from '../commands/framework/signature.ts'
 import type { SessionOptions } from './target.ts'
 
 const { url, token, data, exec, color, noColor } = program.parameters

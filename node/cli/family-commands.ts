@@ -1,8 +1,8 @@
 // Imports the commands of the built-in families.
 import { installHint } from '../../runtime/thrown.ts'
 import { App } from '../apps/app.ts'
-import { familyModule, familyNames } from '../modules/families.ts'
-import { registerModuleHooks } from '../modules/module-hooks.ts'
+import { familyModule, familyNames } from '../platform/modules/families.ts'
+import { registerModuleHooks } from '../platform/modules/module-hooks.ts'
 import type { AppCommand, CliCommand } from '../apps/app-command.ts'
 
 /** The commands that need no node. */

@@ -1,12 +1,12 @@
 // The `local` commands, which control the processes started by `troupe up`.
-import { table } from '../commands/format/view.ts'
-import { tableLines } from '../commands/format/columns.ts'
-import { text } from '../commands/parameters.ts'
-import { defineCommand } from '../commands/define.ts'
-import type { Command } from '../commands/define.ts'
-import type { Column } from '../commands/format/columns.ts'
+import { table } from '../commands/framework/format/view.ts'
+import { tableLines } from '../commands/framework/format/columns.ts'
+import { text } from '../commands/framework/parameters.ts'
+import { defineCommand } from '../commands/framework/define.ts'
+import type { Command } from '../commands/framework/define.ts'
+import type { Column } from '../commands/framework/format/columns.ts'
 import type { LocalNode, LocalNodes } from '../cluster/local/local-nodes.ts'
-import type { Signature } from '../commands/signature.ts'
+import type { Signature } from '../commands/framework/signature.ts'
 
 interface NameInput {
   readonly name: string

@@ -2,26 +2,26 @@
 import { existsSync, statSync } from 'node:fs'
 import { Fault } from '../../runtime/fault.ts'
 import { readArguments } from '../console/parser/arguments.ts'
-import { envelope, envelopeSchema } from '../commands/format/envelope.ts'
-import { faultText } from '../commands/format/fault-text.ts'
+import { envelope, envelopeSchema } from '../commands/framework/format/envelope.ts'
+import { faultText } from '../commands/framework/format/fault-text.ts'
 import { optionsHelp, program, programCommands, programHelp } from '../service/program.ts'
-import { Style } from '../commands/format/style.ts'
+import { Style } from '../commands/framework/format/style.ts'
 import { tokensFrom } from '../console/parser/tokens.ts'
-import { inputOf } from '../commands/input.ts'
-import { matchCommand, matchSynonym } from '../commands/names.ts'
-import { familyNames } from '../modules/families.ts'
+import { inputOf } from '../commands/framework/input.ts'
+import { matchCommand, matchSynonym } from '../commands/framework/names.ts'
+import { familyNames } from '../platform/modules/families.ts'
 import { targetOf } from './target.ts'
 import { nodesOnMachine } from '../platform/system/machine-share.ts'
 import { preventExitDeadlock } from '../platform/system/garbage-collector.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
-import type { Command } from '../commands/define.ts'
+import type { Command } from '../commands/framework/define.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
 import type { Node } from '../node.ts'
 import type { NodeContracts } from '../node-options.ts'
 import type { SystemClock } from '../platform/system/system-clock.ts'
-import type { SystemThreads } from '../threads/system-threads.ts'
+import type { SystemThreads } from '../hosting/threads/system-threads.ts'
 
 /** Conventional exit codes for termination by a signal. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const
@@ -292,7 +292,7 @@ async function threadsOf(
   clock: SystemClock,
 ): Promise<{ readonly threads?: SystemThreads }> {
   if (input.threads === undefined || input.threads === '0') return {}
-  const { SystemThreads: Threads } = await import('../threads/system-threads.ts')
+  const { SystemThreads: Threads } = await import('../hosting/threads/system-threads.ts')
   return { threads: new Threads({ clock }) }
 }
 
@@ -307,7 +307,7 @@ async function journalOf(
 }
 
 async function printVersion(isJson: boolean): Promise<void> {
-  const { packageVersion } = await import('../version.ts')
+  const { packageVersion } = await import('../platform/version.ts')
   const { SystemClock } = await import('../platform/system/system-clock.ts')
   const version = packageVersion()
   const data = { version, node: process.versions.node, envelope: envelopeSchema }

@@ -1,18 +1,18 @@
 // Runs a group of commands that need no node, such as `troupe journal ls ./data`.
 import { Fault } from '../../runtime/fault.ts'
-import { envelope } from '../commands/format/envelope.ts'
-import { faultText } from '../commands/format/fault-text.ts'
-import { commandLines, helpPage } from '../commands/format/help-page.ts'
-import { Style } from '../commands/format/style.ts'
-import { inputOf } from '../commands/input.ts'
-import { matchCommand, subcommandsOf, resolveCommand } from '../commands/names.ts'
+import { envelope } from '../commands/framework/format/envelope.ts'
+import { faultText } from '../commands/framework/format/fault-text.ts'
+import { commandLines, helpPage } from '../commands/framework/format/help-page.ts'
+import { Style } from '../commands/framework/format/style.ts'
+import { inputOf } from '../commands/framework/input.ts'
+import { matchCommand, subcommandsOf, resolveCommand } from '../commands/framework/names.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { plainOutput } from '../console/shell/pipe.ts'
 import { redrawnLine } from '../console/shell/redrawn-line.ts'
 import { renderResult, StreamRenderer, viewOf } from '../console/shell/renderer.ts'
-import type { CommandContext } from '../commands/context.ts'
-import type { Command } from '../commands/define.ts'
-import type { OfflineContext } from '../commands/offline/context.ts'
+import type { CommandContext } from '../commands/framework/context.ts'
+import type { Command } from '../commands/framework/define.ts'
+import type { OfflineContext } from '../commands/framework/offline-context.ts'
 import type { ExitCode } from '../console/shell/outcome.ts'
 import type { OfflineGroup, SessionOptions } from './target.ts'
 
@@ -74,7 +74,7 @@ export async function runOffline(
     if (isJson) output.write(envelope(name, clock.wall(), { error: fault }))
     else output.notice(isCancelled ? style.paint('faint', 'cancelled') : faultText(fault, style))
     if (!isJson && fault.code === 'command-unknown') {
-      const { builtInCommands } = await import('../commands/registry.ts')
+      const { builtInCommands } = await import('../commands/built-in/registry.ts')
       const onNode = matchCommand(builtInCommands, words)
       if (onNode !== undefined && onNode.name !== group.name)
         output.notice(`"${onNode.name}" needs a running service; name it with --url or --data.`)
@@ -85,7 +85,7 @@ export async function runOffline(
 
 async function nodeCommandsOf({ name, nodeWords }: OfflineGroup): Promise<Command[]> {
   if (nodeWords === undefined) return []
-  const { builtInCommands } = await import('../commands/registry.ts')
+  const { builtInCommands } = await import('../commands/built-in/registry.ts')
   return builtInCommands.filter((command) => nodeWords.some((word) => command.name === `${name} ${word}`))
 }
 

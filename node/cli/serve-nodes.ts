@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
-import { optionName } from '../commands/usage.ts'
+import { optionName } from '../commands/framework/usage.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { defaultDataFolder, settingTable } from '../service/settings.ts'
-import type { AnyParameter } from '../commands/parameters.ts'
+import type { AnyParameter } from '../commands/framework/parameters.ts'
 import type { Settings } from '../service/settings.ts'
 
 /** The settings that the nodes cannot share. */

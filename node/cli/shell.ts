@@ -9,7 +9,7 @@ import { SystemClock } from '../platform/system/system-clock.ts'
 import { SystemDisk } from '../platform/system/system-disk.ts'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import { shellCommands } from '../console/console-commands.ts'
-import type { Command } from '../commands/define.ts'
+import type { Command } from '../commands/framework/define.ts'
 import type { SessionOptions } from './target.ts'
 import type { RemoteTarget } from '../console/shell/console.ts'
 

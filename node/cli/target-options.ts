@@ -1,9 +1,9 @@
 // Separates the options that select a service from those of the command that they follow.
 import { Fault } from '../../runtime/fault.ts'
-import { matchCommand, matchSynonym } from '../commands/names.ts'
+import { matchCommand, matchSynonym } from '../commands/framework/names.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { program } from '../service/program.ts'
-import type { Command } from '../commands/define.ts'
+import type { Command } from '../commands/framework/define.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { ProgramInput } from '../service/program.ts'
 

@@ -1,10 +1,10 @@
 // Decides where a command line runs. It has no effects, and learns about its surroundings only through `Lookups`.
 import { Fault } from '../../runtime/fault.ts'
-import { firstWords, matchCommand, matchSynonym } from '../commands/names.ts'
+import { firstWords, matchCommand, matchSynonym } from '../commands/framework/names.ts'
 import { programCommands } from '../service/program.ts'
 import { withTargetOptions } from './target-options.ts'
 import type { CliCommand } from '../apps/app-command.ts'
-import type { Command } from '../commands/define.ts'
+import type { Command } from '../commands/framework/define.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { SessionOptions } from './target-options.ts'
 

@@ -1,11 +1,11 @@
 // `troupe/client`: the WebSocket client for browsers and Node.js.
 export { Fault } from '../../runtime/faults/fault-class.ts'
-export { chatTransport } from './chat-transport.ts'
+export { chatTransport } from './chat/chat-transport.ts'
 export { connect } from './connect.ts'
 export { fetchClient } from './user-client.ts'
 export type { FetchClientOptions, UserClient } from './user-client.ts'
 export type { TypedClient } from './app-types.ts'
-export type { AgentChatTransport } from './chat-transport.ts'
+export type { AgentChatTransport } from './chat/chat-transport.ts'
 export type {
   Client,
   CommandOptions,

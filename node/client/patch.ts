@@ -1,6 +1,6 @@
 // Applies the patches of a watched value. What a patch leaves alone keeps its identity, so that views can skip it.
 import { setOwn } from '../../runtime/own-property.ts'
-import type { Patch } from '../live/json-diff.ts'
+import type { Patch } from '../features/live-views/json-diff.ts'
 
 /** Does not change `json`. */
 export function applyPatch(json: unknown, patch: Patch): unknown {

@@ -1,6 +1,6 @@
 // The JSON frames of the WebSocket API. The version is part of its path.
 import type { FaultRecord } from '../../runtime/fault.ts'
-import type { Patch } from '../live/json-diff.ts'
+import type { Patch } from '../features/live-views/json-diff.ts'
 
 export const socketPath = '/api/v1/ws'
 /** Marks the socket of a client that is leaving another node. A node that is stopping or unhealthy refuses it. */

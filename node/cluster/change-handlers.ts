@@ -15,7 +15,7 @@ import type { Home } from '../../runtime/cluster/state/home.ts'
 import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { Peers } from './peers/peers.ts'
 import type { PeerId } from '../../runtime/contracts/transport.ts'
-import type { ShardHandoff } from '../handoff/shard-handoff.ts'
+import type { ShardHandoff } from '../hosting/shard-handoff/shard-handoff.ts'
 import type { Takeovers } from './roots/takeovers.ts'
 
 export interface ChangeHandlersDeps {

@@ -1,6 +1,6 @@
 // Validates, authorizes and dispatches RPCs and control messages from other nodes.
-import { anyInput, rpcMethod, rpcTable, textInput } from '../rpc/rpc-table.ts'
-import type { RpcMethod, RpcTable } from '../rpc/rpc-table.ts'
+import { anyInput, rpcMethod, rpcTable, textInput } from '../hosting/thread-rpc/rpc-table.ts'
+import type { RpcMethod, RpcTable } from '../hosting/thread-rpc/rpc-table.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isTrusted } from '../../runtime/cluster/state/member.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
@@ -10,8 +10,8 @@ import type { Link } from '../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
 import type { OnLoss } from '../../runtime/cluster/state/home.ts'
 import type { Member } from '../../runtime/cluster/state/member.ts'
-import type { NodeDirectory } from '../threads/directory/node-directory.ts'
-import type { CommandRequest } from '../rpc/command-protocol.ts'
+import type { NodeDirectory } from '../hosting/threads/directory/node-directory.ts'
+import type { CommandRequest } from '../hosting/thread-rpc/command-protocol.ts'
 
 export interface RemoteSpawnRequest {
   readonly definition: string

@@ -5,8 +5,8 @@ import { PeerRpcHandler } from './peer-rpc-handler.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { SenderAuthorizationDeps } from './security/sender-authorization.ts'
 import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './peer-rpc-handler.ts'
-import type { CommandRequest } from '../rpc/command-protocol.ts'
-import type { RpcMethod } from '../rpc/rpc-table.ts'
+import type { CommandRequest } from '../hosting/thread-rpc/command-protocol.ts'
+import type { RpcMethod } from '../hosting/thread-rpc/rpc-table.ts'
 
 export interface PeerRpcDeps
   extends

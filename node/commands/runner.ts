@@ -1,14 +1,14 @@
 // Runs commands for a caller: authorizes, validates, executes and audits. Every transport goes through it.
 import { digestOf } from '../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { commandNamed } from './names.ts'
-import { system } from './access.ts'
-import { validateInput } from './validate-input.ts'
-import { withSender } from './actors/sender.ts'
-import { withEncodedKey } from './actors/plain-key.ts'
-import type { CommandNode } from './context.ts'
-import type { Access, AccessRequest, Caller } from './access.ts'
-import type { Command } from './define.ts'
+import { commandNamed } from './framework/names.ts'
+import { system } from './framework/access.ts'
+import { validateInput } from './framework/validate-input.ts'
+import { withSender } from './built-in/actors/sender.ts'
+import { withEncodedKey } from './built-in/actors/plain-key.ts'
+import type { CommandNode } from './framework/context.ts'
+import type { Access, AccessRequest, Caller } from './framework/access.ts'
+import type { Command } from './framework/define.ts'
 
 /** Characters of an argument that are kept in an audit event. */
 const auditedTextMax = 200
@@ -162,9 +162,9 @@ export class CommandRunner {
 }
 
 async function bindBuiltIns(node: CommandNode, access: Access): Promise<BoundCommand[]> {
-  const { builtInCommands } = await import('./registry.ts')
-  const { runOnNode } = await import('./dispatch/execute.ts')
-  const { resolvesName, withResolvedName } = await import('./actors/resolve-name.ts')
+  const { builtInCommands } = await import('./built-in/registry.ts')
+  const { runOnNode } = await import('./framework/dispatch/execute.ts')
+  const { resolvesName, withResolvedName } = await import('./built-in/actors/resolve-name.ts')
   const bind = (command: Command): BoundCommand => ({
     ...command,
     resolveName: (given, signal) =>

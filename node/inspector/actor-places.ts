@@ -1,8 +1,8 @@
 // Where the actors run, for the map: each thread's newest supervision trees, and its entities as a count.
-import { nodeOutline } from '../commands/api/actor-outline.ts'
-import { queryNodes } from '../commands/api/node-query.ts'
-import { builtInDefinitions } from './built-in-definitions.ts'
-import type { ActorStatistics } from '../commands/api/statistics.ts'
+import { nodeOutline } from '../commands/admin/statistics/actor-outline.ts'
+import { queryNodes } from '../commands/admin/statistics/node-query.ts'
+import { builtInDefinitions } from '../server/telemetry/built-in-definitions.ts'
+import type { ActorStatistics } from '../commands/admin/statistics/statistics.ts'
 import type { Node } from '../node.ts'
 
 /** Divided by the number of nodes, this gives the actors that one thread reports. */

@@ -1,5 +1,5 @@
 // The rows of the actor tree that one viewer can see, with rates since the previous reading.
-import type { ActorPage, ActorQuery, ActorStatistics } from '../commands/api/statistics.ts'
+import type { ActorPage, ActorQuery, ActorStatistics } from '../commands/admin/statistics/statistics.ts'
 import type { Node } from '../node.ts'
 
 export interface ActorRow extends ActorStatistics {

@@ -1,11 +1,11 @@
 // What the overview says about the apps: which operations fail now, and who causes the load.
-import { nodeLoad, sumLoads } from '../commands/api/load.ts'
-import { queryNodes } from '../commands/api/node-query.ts'
-import { increaseOf, tallyOfRows } from '../commands/cluster/canary-policy.ts'
-import { builtInDefinitions } from './built-in-definitions.ts'
-import { familyNames } from '../modules/families.ts'
+import { nodeLoad, sumLoads } from '../commands/admin/statistics/load.ts'
+import { queryNodes } from '../commands/admin/statistics/node-query.ts'
+import { increaseOf, tallyOfRows } from '../commands/built-in/cluster/releases/canary-policy.ts'
+import { builtInDefinitions } from '../server/telemetry/built-in-definitions.ts'
+import { familyNames } from '../platform/modules/families.ts'
 import type { Load } from '../../runtime/diagnostics/load-meter.ts'
-import type { NodeLatencies, OperationStatistics } from '../commands/api/statistics.ts'
+import type { NodeLatencies, OperationStatistics } from '../commands/admin/statistics/statistics.ts'
 import type { Node } from '../node.ts'
 
 const windowMs = 30_000

@@ -1,12 +1,12 @@
 // Samples the cluster while a client is subscribed, and keeps a short history for the charts.
-import { cluster as clusterStatus } from '../commands/cluster/status.ts'
+import { cluster as clusterStatus } from '../commands/built-in/cluster/status.ts'
 import { ClusterTotals } from './cluster-totals.ts'
 import { shared } from './feed.ts'
-import { execute } from '../commands/dispatch/execute.ts'
+import { execute } from '../commands/framework/dispatch/execute.ts'
 import type { Totals } from './cluster-totals.ts'
 import type { Marker, Timeline } from './timeline.ts'
 import type { Node } from '../node.ts'
-import type { NodeReport, NodeStatistics } from '../commands/api/statistics.ts'
+import type { NodeReport, NodeStatistics } from '../commands/admin/statistics/statistics.ts'
 
 /** How far back the inspector's charts go. */
 const chartHistoryMsMax = 300_000

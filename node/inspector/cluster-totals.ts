@@ -1,5 +1,5 @@
 // Sums the counters of all nodes so that they do not fall when a node or a thread is lost or does not respond.
-import type { NodeStatistics } from '../commands/api/statistics.ts'
+import type { NodeStatistics } from '../commands/admin/statistics/statistics.ts'
 
 export type Totals = Record<'handled' | 'restarts' | 'deadLetters', number>
 

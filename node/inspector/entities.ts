@@ -1,13 +1,13 @@
 // The reads behind the entity pages. None of them activates an entity.
 import { unwrapped } from '../../runtime/messaging/call-message.ts'
 import { entityPath } from '../../runtime/entity-key.ts'
-import { readStored } from '../commands/dispatch/stored-entity.ts'
-import { convertSchema } from '../http/openapi/parts.ts'
-import { workflowTypes } from '../commands/workflows/run-filter.ts'
-import { plain } from '../plain.ts'
-import { hasEnded, memberOf } from '../rooms/members.ts'
+import { readStored } from '../commands/framework/dispatch/stored-entity.ts'
+import { convertSchema } from '../server/http/openapi/parts.ts'
+import { workflowTypes } from '../commands/built-in/workflows/run-filter.ts'
+import { plain } from '../platform/plain.ts'
+import { hasEnded, memberOf } from '../features/rooms/members.ts'
 import type { Node } from '../node.ts'
-import type { Plain } from '../plain.ts'
+import type { Plain } from '../platform/plain.ts'
 
 const pageRows = 50
 

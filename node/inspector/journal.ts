@@ -1,10 +1,10 @@
 // The cluster-wide reads behind the journal page.
-import { nodeJournalActors, nodeReplay, ownerOf } from '../commands/api/journal-actors.ts'
-import { queryNodes } from '../commands/api/node-query.ts'
-import { runRemote } from '../commands/dispatch/command-client.ts'
-import type { JournalActor } from '../commands/journal/ls.ts'
+import { nodeJournalActors, nodeReplay, ownerOf } from '../commands/built-in/journal/journal-actors.ts'
+import { queryNodes } from '../commands/admin/statistics/node-query.ts'
+import { runRemote } from '../commands/framework/dispatch/command-client.ts'
+import type { JournalActor } from '../commands/built-in/journal/ls.ts'
 import type { Node } from '../node.ts'
-import type { ReplayStep } from '../commands/journal/replay.ts'
+import type { ReplayStep } from '../commands/built-in/journal/replay.ts'
 
 /** Durable actors that the inspector lists at once. */
 const journalRowsMax = 200

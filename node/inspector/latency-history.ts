@@ -1,7 +1,7 @@
 // Turns the nodes' cumulative latency histograms into a history of the whole cluster.
 import { addHistogram, emptyHistogram, latencyQuantile } from '../../runtime/diagnostics/handler-latency.ts'
 import type { LatencyHistogram } from '../../runtime/diagnostics/handler-latency.ts'
-import type { NodeLatencies } from '../commands/api/statistics.ts'
+import type { NodeLatencies } from '../commands/admin/statistics/statistics.ts'
 
 /** How far back the inspector's latency charts go. */
 export const latencyHistoryMsMax = 86_400_000

@@ -1,10 +1,10 @@
 // Merges the threads' failure events with the council's membership and placement changes.
-import { nodeRecentEvents } from '../commands/api/recent-events.ts'
-import { queryNodes } from '../commands/api/node-query.ts'
+import { nodeRecentEvents } from '../commands/admin/statistics/recent-events.ts'
+import { queryNodes } from '../commands/admin/statistics/node-query.ts'
 import { shared } from './feed.ts'
 import type { ClusterChange } from '../../runtime/cluster/state/change.ts'
 import type { Node } from '../node.ts'
-import type { RecentEvent } from '../commands/api/statistics.ts'
+import type { RecentEvent } from '../commands/admin/statistics/statistics.ts'
 
 /** Entries of one kind in the inspector's timeline. */
 const timelineEntriesMax = 100

@@ -2,9 +2,9 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
-import { nodeSpans } from '../commands/api/spans.ts'
-import { queryNodes } from '../commands/api/node-query.ts'
-import type { MessageSpan } from '../commands/api/span-recorder.ts'
+import { nodeSpans } from '../commands/admin/tracing/spans.ts'
+import { queryNodes } from '../commands/admin/statistics/node-query.ts'
+import type { MessageSpan } from '../commands/admin/tracing/span-recorder.ts'
 import type { Node } from '../node.ts'
 
 /** Traces that one inspector recording starts. */

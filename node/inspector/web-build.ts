@@ -13,7 +13,7 @@ const sources = [
   'node/{inspector,client}/**/*.*',
   'actors/**/*.{ts,tsx,css,svg}',
   'runtime/*.ts',
-  'node/commands/api/*.ts',
+  'node/commands/**/*.ts',
   'package-lock.json',
 ]
 

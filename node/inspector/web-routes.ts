@@ -2,11 +2,11 @@
 import { join } from 'node:path'
 import { readdir, readFile } from 'node:fs/promises'
 import { Fault } from '../../runtime/fault.ts'
-import { memoryFile, sendFile } from '../front-end/static-files.ts'
+import { memoryFile, sendFile } from '../server/front-end/static-files.ts'
 import { webFolder } from './web-build.ts'
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { AppContext } from '../apps/app-context.ts'
-import type { StaticFile } from '../front-end/static-files.ts'
+import type { StaticFile } from '../server/front-end/static-files.ts'
 
 /** The UI's files hold no data, and the sign-in page needs them. */
 const open = { config: { role: 'public', rateLimit: false } } as const

@@ -2,7 +2,7 @@
 import { openJournal } from './open-journal.ts'
 import { openLevelTable } from './index/level-table.ts'
 import { raiseFormat, readCompatibility } from './log/identity-file.ts'
-import { requireFinishedImport } from './backup/unfinished-import.ts'
+import { requireFinishedImport } from './import-export/unfinished-import.ts'
 import { resolve } from 'node:path'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'

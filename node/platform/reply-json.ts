@@ -6,7 +6,7 @@ import { describeUnsupported } from '../../runtime/messaging/payload-kind.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
 import { setOwn } from '../../runtime/own-property.ts'
 import { exactLevelsMax, unencodable } from '../../transports/codec/exact-json.ts'
-import type { Plain } from '../plain.ts'
+import type { Plain } from './plain.ts'
 
 /**
  * JSON values stay as they are, and others become `$date` `$map` `$set` `$bytes` `$bigint` `$number` `$ref` `$fault`

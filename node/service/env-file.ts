@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { parseEnv } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
-import { decodeFile } from '../commands/validate-input.ts'
+import { decodeFile } from '../commands/framework/validate-input.ts'
 import type { Environment } from './settings.ts'
 
 /** Matches each line, or several for a quoted value. Captures the name, the quoted value, its quote and the rest. */

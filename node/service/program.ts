@@ -1,10 +1,10 @@
 // The options and help text of `troupe`.
-import { flag, option, repeated, text, file } from '../commands/parameters.ts'
-import { familyNames } from '../modules/families.ts'
-import { parameterLines, wrap } from '../commands/format/help-page.ts'
+import { flag, option, repeated, text, file } from '../commands/framework/parameters.ts'
+import { familyNames } from '../platform/modules/families.ts'
+import { parameterLines, wrap } from '../commands/framework/format/help-page.ts'
 import { exitCodes } from '../console/shell/outcome.ts'
-import type { Signature } from '../commands/signature.ts'
-import type { Style } from '../commands/format/style.ts'
+import type { Signature } from '../commands/framework/signature.ts'
+import type { Style } from '../commands/framework/format/style.ts'
 
 export interface ProgramInput {
   readonly load: readonly string[]

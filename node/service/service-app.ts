@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { defineCommand } from '../apps/app-command.ts'
 import { defineApp } from '../apps/app.ts'
-import { healthOf } from '../http/routes/health-routes.ts'
+import { healthOf } from '../server/http/routes/health-routes.ts'
 import { completeLine, runLine } from './remote-console.ts'
 import { serviceCheck } from './doctor/cluster-checks.ts'
 import { acknowledgeLoss } from './doctor/lost-writes.ts'
@@ -13,8 +13,8 @@ import { takeBackup } from './recovery/take-backup.ts'
 import type { ServiceOptions } from './service-options.ts'
 import type { Node } from '../node.ts'
 import type { App, AppMetric } from '../apps/app.ts'
-import type { Listener } from '../http/listener.ts'
-import type { SocketServer } from '../http/socket-server.ts'
+import type { Listener } from '../server/http/listener.ts'
+import type { SocketServer } from '../server/http/sockets/socket-server.ts'
 
 export interface ServiceAppDeps {
   readonly node: Node

@@ -1,8 +1,8 @@
 // The options and the handle of a service.
 import type { Server } from 'node:net'
 import type { AppTypes } from '../client/app-types.ts'
-import type { HttpOptions } from '../http/http-options.ts'
-import type { Mount, MountOptions } from '../http/mount/mount-options.ts'
+import type { HttpOptions } from '../server/http/http-options.ts'
+import type { Mount, MountOptions } from '../server/http/mount/mount-options.ts'
 import type { NodeOptions } from '../node-options.ts'
 import type { Node } from '../node.ts'
 

@@ -1,10 +1,10 @@
 // Validates the merged settings with a schema derived from their table.
 import * as Schema from 'effect/Schema'
 import { configInvalid } from '../apps/app-config.ts'
-import { issuePath } from '../commands/validate-input.ts'
-import { proxyHopsMax } from '../http/http-options.ts'
+import { issuePath } from '../commands/framework/validate-input.ts'
+import { proxyHopsMax } from '../server/http/http-options.ts'
 import { settingTable } from './settings.ts'
-import type { AnyParameter } from '../commands/parameters.ts'
+import type { AnyParameter } from '../commands/framework/parameters.ts'
 import type { ConfigSources } from '../apps/app-config.ts'
 
 const formats: Readonly<Record<string, Schema.Codec<unknown>>> = {

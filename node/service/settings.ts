@@ -1,15 +1,15 @@
 // The settings of `troupe serve`. One table defines the flags, the variables and the keys of the file.
 import { compatibilities } from '../../runtime/compatibility.ts'
-import * as param from '../commands/param.ts'
-import { hostOf, proxyHopsMax } from '../http/http-options.ts'
+import * as param from '../commands/framework/param.ts'
+import { hostOf, proxyHopsMax } from '../server/http/http-options.ts'
 import { clusterFrom, nodeNameFrom } from './cluster-input.ts'
 import { program } from './program.ts'
 import { storeFrom } from './store-flags.ts'
 import { leaseMsDefault, leaseMsMax } from '../../runtime/cluster/failure/timing.ts'
-import { stopTimeoutMsMax, stopTimeoutMsMin } from '../shutdown/budgets.ts'
+import { stopTimeoutMsMax, stopTimeoutMsMin } from '../cluster/shutdown/budgets.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
-import type { Defaulted, InputOf } from '../commands/parameters.ts'
+import type { Defaulted, InputOf } from '../commands/framework/parameters.ts'
 import type { ServiceOptions } from './service-options.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>

@@ -1,7 +1,7 @@
 // Builds the `store` option from the settings of `troupe serve`.
-import { optionName } from '../commands/usage.ts'
-import { conflictsWithStore } from '../postgres/store-options.ts'
-import type { StoreOptions } from '../postgres/store-options.ts'
+import { optionName } from '../commands/framework/usage.ts'
+import { conflictsWithStore } from '../store-options.ts'
+import type { StoreOptions } from '../store-options.ts'
 
 const embeddedOnly = [
   'cluster',

@@ -1,4 +1,4 @@
-// The kernel's interface to an entity's connections and transient state, which node/rooms implements.
+// The kernel's interface to an entity's connections and transient state, which node/features/rooms implements.
 import type { Fault } from '../fault.ts'
 import type { SharedObjects } from '../contracts/commit.ts'
 import type { RoomSelf } from '../connections.ts'

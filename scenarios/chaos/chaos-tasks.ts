@@ -4,11 +4,11 @@ import { chaosAttach } from './attach/attach-task.ts'
 import { chaosNodesMax } from './plan/chaos-plan.ts'
 import { chaosRun } from './run-task.ts'
 import { RunRecord } from './hosts/run-record.ts'
-import { tableLines } from '../../node/commands/format/columns.ts'
+import { tableLines } from '../../node/commands/framework/format/columns.ts'
 import { unavailableOf } from './run-config.ts'
-import { defineCommand } from '../../node/commands/define.ts'
-import type { Column } from '../../node/commands/format/columns.ts'
-import type { Command } from '../../node/commands/define.ts'
+import { defineCommand } from '../../node/commands/framework/define.ts'
+import type { Column } from '../../node/commands/framework/format/columns.ts'
+import type { Command } from '../../node/commands/framework/define.ts'
 
 interface FaultLine {
   readonly fault: string

@@ -13,7 +13,7 @@ import {
   optionOr,
   repeated,
   text,
-} from '../../node/commands/parameters.ts'
+} from '../../node/commands/framework/parameters.ts'
 import { Loopback } from './hosts/loopback.ts'
 import { machineMs } from './members/machine-clock.ts'
 import { Namespaces } from './hosts/namespaces.ts'
@@ -24,11 +24,11 @@ import { RunDatabase } from './hosts/run-database.ts'
 import { runText } from './run-text.ts'
 import { SystemDisk } from '../../node/platform/system/system-disk.ts'
 import { SystemRandom } from '../../node/platform/system/system-random.ts'
-import { defineCommand } from '../../node/commands/define.ts'
+import { defineCommand } from '../../node/commands/framework/define.ts'
 import type { ChaosInput } from './run-config.ts'
 import type { RunSummary } from './report/chaos-report.ts'
-import type { Command } from '../../node/commands/define.ts'
-import type { CommandContext } from '../../node/commands/context.ts'
+import type { Command } from '../../node/commands/framework/define.ts'
+import type { CommandContext } from '../../node/commands/framework/context.ts'
 
 interface RunInput extends ChaosInput {
   readonly out: string

@@ -1,10 +1,10 @@
 // Formats the console summary of a chaos run.
 import { availabilityText } from './report/availability.ts'
 import { countsOf } from './report/chaos-report.ts'
-import { tableLines } from '../../node/commands/format/columns.ts'
-import type { Column } from '../../node/commands/format/columns.ts'
+import { tableLines } from '../../node/commands/framework/format/columns.ts'
+import type { Column } from '../../node/commands/framework/format/columns.ts'
 import type { RunSummary } from './report/chaos-report.ts'
-import type { Style } from '../../node/commands/format/style.ts'
+import type { Style } from '../../node/commands/framework/format/style.ts'
 
 interface Line {
   readonly verdict: string

@@ -1,5 +1,5 @@
 // Collects message counters and dead letters at the end of a simulation.
-import { sumsOf } from '../../node/threads/message-counters.ts'
+import { sumsOf } from '../../node/hosting/threads/message-counters.ts'
 import type { RunRecorder } from './run-recorder.ts'
 import type { TestCluster } from '../testing/test-cluster.ts'
 

@@ -9,21 +9,21 @@ import {
   optionOr,
   repeated,
   text,
-} from '../../node/commands/parameters.ts'
+} from '../../node/commands/framework/parameters.ts'
 import { unsupportedActs, modes } from './environment.ts'
 import { localNodesMax } from '../../node/cluster/local/local-nodes.ts'
 import { nodesMax } from './scenario.ts'
 import { runScenario } from './runner.ts'
-import { table } from '../../node/commands/format/view.ts'
-import { tableLines } from '../../node/commands/format/columns.ts'
-import { defineCommand } from '../../node/commands/define.ts'
-import type { Column } from '../../node/commands/format/columns.ts'
-import type { Command } from '../../node/commands/define.ts'
+import { table } from '../../node/commands/framework/format/view.ts'
+import { tableLines } from '../../node/commands/framework/format/columns.ts'
+import { defineCommand } from '../../node/commands/framework/define.ts'
+import type { Column } from '../../node/commands/framework/format/columns.ts'
+import type { Command } from '../../node/commands/framework/define.ts'
 import type { Mode } from './environment.ts'
 import type { Played } from './runner.ts'
 import type { SaidLine } from './stage.ts'
-import type { Style } from '../../node/commands/format/style.ts'
-import type { OfflineContext } from '../../node/commands/offline/context.ts'
+import type { Style } from '../../node/commands/framework/format/style.ts'
+import type { OfflineContext } from '../../node/commands/framework/offline-context.ts'
 
 interface Listed {
   readonly name: string

@@ -5,11 +5,15 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LocalProcess } from '../../node/cluster/local/local-process.ts'
 import { LocalTrust, passphraseFileIn } from '../../node/cluster/local/local-trust.ts'
-import { openClusterKeys } from '../../node/postgres/cluster-keys.ts'
-import { Database } from '../../node/postgres/database.ts'
-import { parseStoreUrl } from '../../node/postgres/store-options.ts'
-import { readFacts, storeJoinTokens, trustedAddresses } from '../../node/postgres/untrusted/admission.ts'
-import type { JoinKind } from '../../node/trust/join/token-store.ts'
+import { openClusterKeys } from '../../node/stores/postgres/cluster-keys.ts'
+import { Database } from '../../node/stores/postgres/database.ts'
+import { parseStoreUrl } from '../../node/store-options.ts'
+import {
+  readFacts,
+  storeJoinTokens,
+  trustedAddresses,
+} from '../../node/stores/postgres/untrusted/admission.ts'
+import type { JoinKind } from '../../node/cluster/trust/join/token-store.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 
 export interface StoreNodesOptions {

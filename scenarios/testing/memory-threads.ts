@@ -1,9 +1,9 @@
 // Simulated worker threads for tests and the simulator.
-import { crashedFault, terminatedFault } from '../../node/threads/recovery/thread-faults.ts'
+import { crashedFault, terminatedFault } from '../../node/hosting/threads/recovery/thread-faults.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { ThreadClock } from './thread-clock.ts'
-import { runningCulprit } from '../../node/threads/recovery/culprit.ts'
+import { runningCulprit } from '../../node/hosting/threads/recovery/culprit.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'

@@ -2,15 +2,15 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { bodyOfWorkflow } from '../../node/workflows/workflow.ts'
+import { bodyOfWorkflow } from '../../node/features/workflows/workflow.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../node/journal/walk.ts'
-import { replayFault } from '../../node/workflows/check-replay.ts'
+import { replayFault } from '../../node/features/workflows/check-replay.ts'
 import { startNode } from '../../node/start-node.ts'
-import { workflowInvalid } from '../../node/workflows/faults.ts'
+import { workflowInvalid } from '../../node/features/workflows/faults.ts'
 import type { Definition } from '../../runtime/actor.ts'
-import type { History } from '../../node/workflows/history.ts'
+import type { History } from '../../node/features/workflows/history.ts'
 
 export interface ReplayedRuns {
   readonly replayed: number

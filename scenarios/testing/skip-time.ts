@@ -3,7 +3,7 @@ import { setTimeout as realSleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import type { ManualClock } from './manual-clock.ts'
 import type { Ref } from '../../runtime/actor.ts'
-import type { WorkflowStatus } from '../../node/workflows/types.ts'
+import type { WorkflowStatus } from '../../node/features/workflows/types.ts'
 
 /** Real time that a running step gets for real I/O before time is skipped. */
 const stepGraceMs = 1_000

@@ -1,9 +1,9 @@
 // Contract tests for the guarantees between two actors, run for each placement.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Fault } from 'troupe'
-import { narrow, traveller } from '../node/threads/fixtures/movable-actors.ts'
+import { narrow, traveller } from '../node/hosting/threads/fixtures/movable-actors.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
-import type { kid } from '../node/threads/fixtures/movable-actors.ts'
+import type { kid } from '../node/hosting/threads/fixtures/movable-actors.ts'
 import type { ClusterPlace } from '../../runtime/actor.ts'
 import type { Exit, Node, Place, Ref, RefOf, RestartType } from 'troupe'
 

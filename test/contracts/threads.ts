@@ -1,7 +1,7 @@
 // Contract tests for every `Threads` implementation. Each thread runs the frame forwarder in courier.ts.
 import { expect, test } from 'vitest'
-import { letter, throwWord } from '../node/threads/courier.ts'
-import { Inbox } from '../node/threads/inbox.ts'
+import { letter, throwWord } from '../node/hosting/threads/courier.ts'
+import { Inbox } from '../node/hosting/threads/inbox.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Thread, ThreadRequest, Threads } from '../../runtime/contracts/threads.ts'
 

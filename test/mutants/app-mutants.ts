@@ -36,18 +36,22 @@ export const appMutants = [
   },
   {
     name: 'a queued run acts as the one before it',
-    file: 'node/workflows/steps/step-runner.ts',
+    file: 'node/features/workflows/steps/step-runner.ts',
     find: 'withMetadata(history.metadata && metadata, () => task(signal))',
     plant: 'task(signal)',
     seenAs: /deep-equal/,
   },
   {
     name: 'a removed member goes on watching',
-    file: 'node/http/socket-session.ts',
+    file: 'node/server/http/sockets/socket-session.ts',
     find: 'operation.recheck?.(now)',
     plant: 'undefined',
     // Access is checked periodically and before each delivery, and either check would end the watch.
-    also: { file: 'node/http/socket-session.ts', find: "recheck(caller, 'delivery')", plant: 'undefined' },
+    also: {
+      file: 'node/server/http/sockets/socket-session.ts',
+      find: "recheck(caller, 'delivery')",
+      plant: 'undefined',
+    },
     seenAs: /fay's watch/,
   },
   {

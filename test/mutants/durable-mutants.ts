@@ -17,10 +17,10 @@ const tests = {
   timer: ['test/runtime/durable/durable-timer.test.ts'],
   reliable: ['test/runtime/durable/reliable.test.ts'],
   once: ['test/runtime/durable/idempotent-ask.test.ts'],
-  far: ['test/node/rpc/journal/journal-client.test.ts'],
-  threads: ['test/node/threads/durable-threads.test.ts'],
-  bound: ['test/node/entities/eviction.test.ts'],
-  sleeping: ['test/node/entities/passivation.test.ts'],
+  far: ['test/node/hosting/thread-rpc/journal/journal-client.test.ts'],
+  threads: ['test/node/hosting/threads/durable-threads.test.ts'],
+  bound: ['test/node/hosting/entities/eviction.test.ts'],
+  sleeping: ['test/node/hosting/entities/passivation.test.ts'],
 } as const satisfies Record<string, readonly string[]>
 
 const log: readonly Mutant[] = [
@@ -335,21 +335,21 @@ const letters: readonly Mutant[] = [
 const threads: readonly Mutant[] = [
   {
     name: 'a journal proxy acknowledges on send',
-    file: 'node/rpc/journal/journal-client.ts',
+    file: 'node/hosting/thread-rpc/journal/journal-client.ts',
     find: 'const answered = (): void => {',
     plant: 'batch.answer(null)\n    this.#schedule()\n    const answered = (): void => {',
     tests: tests.far,
   },
   {
     name: 'a claim from a thread overtakes what was appended before it',
-    file: 'node/rpc/journal/journal-client.ts',
+    file: 'node/hosting/thread-rpc/journal/journal-client.ts',
     find: 'this.#enqueue(() => void this.#deps.call(method, input).then(resolve, reject))',
     plant: 'void this.#deps.call(method, input).then(resolve, reject)',
     tests: tests.far,
   },
   {
     name: 'a lost thread keeps its claims',
-    file: 'node/rpc/journal/journal-server.ts',
+    file: 'node/hosting/thread-rpc/journal/journal-server.ts',
     find: 'if (this.#isAlive(thread)) this.#own(',
     plant: 'if (thread >= 0) this.#own(',
     tests: tests.far,
@@ -363,21 +363,21 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'a moved actor loses its claim when its old thread dies',
-    file: 'node/rpc/journal/journal-server.ts',
+    file: 'node/hosting/thread-rpc/journal/journal-server.ts',
     find: 'owner.thread = homeOf(id) ?? thread',
     plant: 'void homeOf',
     tests: tests.threads,
   },
   {
     name: 'an entity passivates with queued messages',
-    file: 'node/entities/passivation-policy.ts',
+    file: 'node/hosting/entities/passivation-policy.ts',
     find: 'hasMail: !mailbox.isEmpty ||',
     plant: 'hasMail:',
     tests: tests.bound,
   },
   {
     name: 'an entity passivates despite a message arriving during its final write',
-    file: 'node/entities/passivation.ts',
+    file: 'node/hosting/entities/passivation.ts',
     find: "if (activation.isChanged || mark !== activation.mark) return 'mail'",
     plant: '',
     tests: tests.sleeping,

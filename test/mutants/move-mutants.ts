@@ -57,14 +57,14 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: 'remote watchers are dropped on a move',
-    file: 'node/threads/directory/node-directory.ts',
+    file: 'node/hosting/threads/directory/node-directory.ts',
     find: 'if (cell?.isWatched === true) this.watches.movedTo(path, node)',
     plant: 'void cell',
     tests: tests.whole,
   },
   {
     name: 'the reply to a queued ask is lost on a move',
-    file: 'node/migration/carried-asks.ts',
+    file: 'node/hosting/root-moves/carried-asks.ts',
     find: 'const proxy = replies.open(new ProxiedAsk(origin), responder)',
     plant: 'const proxy = id',
     tests: tests.whole,

@@ -8,9 +8,9 @@ import type { Mutant } from './mutant.ts'
 
 /** The slower, multi-threaded tests. */
 export const threadTests: readonly string[] = [
-  'test/node/migration/thread/thread-loss.test.ts',
+  'test/node/hosting/root-moves/thread/thread-loss.test.ts',
 
-  'test/node/threads/actor-guarantees.test.ts',
+  'test/node/hosting/threads/actor-guarantees.test.ts',
   'test/properties/threads',
   'test/transports/link',
   'test/transports/routing',
@@ -302,19 +302,19 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'one move changes a home twice',
-    file: 'node/threads/directory/home-table.ts',
+    file: 'node/hosting/threads/directory/home-table.ts',
     find: 'if (this.#entries.get(entry.top) !== entry || entry.epoch !== from) return false',
     plant: 'if (this.#entries.get(entry.top) !== entry || from < 0) return false',
   },
   {
     name: 'an abort does not look whether it was too late',
-    file: 'node/migration/thread/commit-flags.ts',
+    file: 'node/hosting/root-moves/thread/commit-flags.ts',
     find: "return Atomics.load(this.words, slot) === wordOf(number, committed) ? 'committed' : 'aborted'",
     plant: "return 'aborted'",
   },
   {
     name: 'a move is decided without comparing',
-    file: 'node/migration/thread/commit-flags.ts',
+    file: 'node/hosting/root-moves/thread/commit-flags.ts',
     find: 'return Atomics.compareExchange(this.words, slot, before, wordOf(number, committed)) === before',
     plant: 'Atomics.store(this.words, slot, wordOf(number, committed)); return before > 0',
   },
@@ -356,7 +356,7 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'an end in the new home is not believed before the move is known',
-    file: 'node/threads/directory/node-directory.ts',
+    file: 'node/hosting/threads/directory/node-directory.ts',
     find: 'if (thread === entry.move?.target && epoch === entry.epoch + 1)',
     plant: 'if (thread === -1)',
   },
@@ -374,7 +374,7 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'asks of a lost thread wait for their deadline',
-    file: 'node/threads/endpoint.ts',
+    file: 'node/hosting/threads/endpoint.ts',
     find: '      this.failPendingCalls(thread)\n',
     plant: '',
   },
@@ -404,13 +404,13 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'a sender moves before its messages are accepted',
-    file: 'node/migration/root-move.ts',
+    file: 'node/hosting/root-moves/root-move.ts',
     find: 'if (!fence.isClear) return undefined',
     plant: '',
   },
   {
     name: 'a spawn that was lost with its thread is restarted',
-    file: 'node/threads/recovery/loss-handler.ts',
+    file: 'node/hosting/threads/recovery/loss-handler.ts',
     find: 'return hasStarted || isInherited || move !== undefined',
     plant: 'return hasStarted || isInherited || move !== null',
   },

@@ -92,7 +92,7 @@ const standing: readonly Mutant[] = [
   },
   {
     name: 'a shard is given away while its entities are awake',
-    file: 'node/handoff/shard-handoff.ts',
+    file: 'node/hosting/shard-handoff/shard-handoff.ts',
     find: 'const empty = closing.filter(({ shard }) => !active.has(shard))',
     plant: 'const empty = closing',
   },
@@ -137,7 +137,7 @@ const books: readonly Mutant[] = [
 const moves: readonly Mutant[] = [
   {
     name: 'a refused move leaves the root paused',
-    file: 'node/migration/root-move.ts',
+    file: 'node/hosting/root-moves/root-move.ts',
     find: 'if (detachedRoots.delete(departure)) {',
     plant: 'if (!detachedRoots.delete(departure)) {',
   },

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { definitionsMax } from '../../node/modules/definitions.ts'
+import { definitionsMax } from '../../node/platform/modules/definitions.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'troupe-load-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineEntity, defineWorkflow, Fault, isOutage } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { statusOf } from '../../node/http/fault-status.ts'
+import { statusOf } from '../../node/server/http/fault-status.ts'
 import { Fault as TroupeFault } from '../../runtime/fault.ts'
 import { declaredKindOf } from '../../runtime/faults/declaration.ts'
 import { faultTable } from '../../runtime/faults/fault-table.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { BodyCodec } from '../../node/journal/commit-codec.ts'
 import { openSystemJournal } from '../../node/journal/system-journal.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
-import { openDatabase } from '../../node/postgres/schema.ts'
+import { openDatabase } from '../../node/stores/postgres/schema.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { appendTo } from '../../runtime/durable/stream-writes.ts'
 

@@ -1,7 +1,7 @@
 // In-memory keys, certificates and TLS contexts for the baselines, equivalent to those of real nodes.
-import { Authority } from '../../../node/trust/authority.ts'
+import { Authority } from '../../../node/cluster/trust/authority.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
-import { issueOwnLeaf } from '../../../node/trust/leaf.ts'
+import { issueOwnLeaf } from '../../../node/cluster/trust/leaf.ts'
 import { pemOf } from '../../../transports/libp2p/identity/certificate-reader.ts'
 import { SecureContexts } from '../../../transports/libp2p/tls/secure-contexts.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'

@@ -6,7 +6,7 @@ import type { Exposure } from './exposures.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Settings } from '../../cluster/consensus/coordination.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
-import type { Definitions } from '../../modules/definitions.ts'
+import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { JoinTokens } from '../../cluster/security/join-tokens.ts'
 import type { MessageFilters } from '../../cluster/security/message-filters.ts'
 

@@ -2,7 +2,7 @@
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
-import type { Definitions } from '../../modules/definitions.ts'
+import type { Definitions } from '../../platform/modules/definitions.ts'
 
 export interface Exposure {
   readonly node: string

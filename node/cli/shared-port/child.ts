@@ -1,6 +1,6 @@
 // A node of `troupe serve --store --nodes`: takes connections from its parent, and reports whether it can serve them.
-import { Listener } from '../../http/listener.ts'
-import { healthReport } from '../../http/routes/health-routes.ts'
+import { Listener } from '../../server/http/listener.ts'
+import { healthReport } from '../../server/http/routes/health-routes.ts'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Service, ServiceOptions } from '../../service/service-options.ts'
 

@@ -6,7 +6,7 @@ import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { tmpdir } from 'node:os'
 import { toHex } from '../../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
-import type { JoinKind } from '../../trust/join/token-store.ts'
+import type { JoinKind } from '../trust/join/token-store.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 

@@ -1,17 +1,17 @@
 // Creates keys and certificates for a local cluster, in one subfolder per node.
 import { connectToJoinServer } from '../security/join-client.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { foundCluster, joinCluster, makeToken } from '../../trust/trust-commands.ts'
+import { foundCluster, joinCluster, makeToken } from '../trust/trust-commands.ts'
 import { AdvertisedAddresses } from '../discovery/advertised-addresses.ts'
-import { passphraseFrom } from '../../trust/passphrase.ts'
-import { scryptPowerBounds } from '../../trust/file-cipher.ts'
+import { passphraseFrom } from '../trust/passphrase.ts'
+import { scryptPowerBounds } from '../trust/file-cipher.ts'
 import { SystemDisk } from '../../platform/system/system-disk.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
-import { SystemPathGuard } from '../../trust/path-guard.ts'
-import { writePassphrase } from '../../trust/passphrase-file.ts'
+import { SystemPathGuard } from '../trust/path-guard.ts'
+import { writePassphrase } from '../trust/passphrase-file.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { JoinKind } from '../../trust/join/token-store.ts'
-import type { TrustCommandOptions } from '../../trust/trust-commands.ts'
+import type { JoinKind } from '../trust/join/token-store.ts'
+import type { TrustCommandOptions } from '../trust/trust-commands.ts'
 
 export class LocalTrust {
   readonly #folder: string

@@ -1,7 +1,7 @@
 // Checks that a root can move to older code: each definition that is older on the target needs a `downgrade`.
 import { definitionName, hosting, versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import type { Definitions } from '../../modules/definitions.ts'
+import type { Definitions } from '../../platform/modules/definitions.ts'
 
 /** The target's older versions, by definition name. */
 export type LowerVersions = ReadonlyMap<string, number>

@@ -1,19 +1,19 @@
 // Handles the `move-*` RPCs from other nodes.
-import { anyInput, numberInput, rpcMethod, rpcTable, textInput } from '../../rpc/rpc-table.ts'
-import type { RpcTable } from '../../rpc/rpc-table.ts'
+import { anyInput, numberInput, rpcMethod, rpcTable, textInput } from '../../hosting/thread-rpc/rpc-table.ts'
+import type { RpcTable } from '../../hosting/thread-rpc/rpc-table.ts'
 import {
   parseReserveRequest,
   parseTransferRequest,
   isStringArray,
   parseMoveRequest,
 } from './move-protocol.ts'
-import { expectReplies, parseIntroduction } from '../../migration/direct-replies.ts'
-import { parseHandoffMessage } from '../../handoff/handoff-message.ts'
+import { expectReplies, parseIntroduction } from '../../hosting/root-moves/direct-replies.ts'
+import { parseHandoffMessage } from '../../hosting/shard-handoff/handoff-message.ts'
 import { isBoundToNode } from './node-bound.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
-import { notOwnerFault } from '../../mirrors/ownership.ts'
+import { notOwnerFault } from '../mirrors/ownership.ts'
 import { trafficSampleMsMax, sampleTraffic } from './traffic-sample.ts'
-import type { MailTransfer } from '../../handoff/mail-transfer.ts'
+import type { MailTransfer } from '../../hosting/shard-handoff/mail-transfer.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { MoveRequests } from './move-requests.ts'

@@ -2,7 +2,7 @@
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import { isPath } from '../../../runtime/path.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
-import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
+import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
 
 /** Maximum distinct definitions in a subtree. */
 export const treeDefinitionsMax: number = batchMax * 8

@@ -13,11 +13,11 @@ import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { JournalTransfer } from './journal-transfer.ts'
-import type { HomeEntry } from '../../threads/directory/home-table.ts'
+import type { HomeEntry } from '../../hosting/threads/directory/home-table.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { MoveRequest } from './move-protocol.ts'
 import type { OutboundMovesDeps } from './outbound.ts'
-import type { PreflightReport } from '../../migration/preflight.ts'
+import type { PreflightReport } from '../../hosting/root-moves/preflight.ts'
 
 /** The result of a move. */
 export interface NodeMoveResult {

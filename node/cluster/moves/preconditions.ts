@@ -8,9 +8,9 @@ import {
   journalMissing,
   keepsJournal,
 } from '../../../runtime/cluster/state/member.ts'
-import type { Definitions } from '../../modules/definitions.ts'
+import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
-import type { PreflightReport } from '../../migration/preflight.ts'
+import type { PreflightReport } from '../../hosting/root-moves/preflight.ts'
 
 export interface NodeMoveInput {
   readonly path: string

@@ -1,5 +1,5 @@
 // Tracks a move's progress and lets the requester cancel it until it commits.
-import { moveCancelled } from '../../migration/root-move.ts'
+import { moveCancelled } from '../../hosting/root-moves/root-move.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 
 /** Bytes transferred and total bytes. */

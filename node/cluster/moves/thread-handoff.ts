@@ -3,7 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { pauseSubtree, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
-import type { HomeEntry } from '../../threads/directory/home-table.ts'
+import type { HomeEntry } from '../../hosting/threads/directory/home-table.ts'
 
 /** Handoff faults retained until the source fetches them, which a live source does immediately. */
 export const strandedKeptMax = 256

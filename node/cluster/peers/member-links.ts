@@ -3,8 +3,8 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { NodeDirectory } from '../../threads/directory/node-directory.ts'
-import type { Endpoint } from '../../threads/endpoint.ts'
+import type { NodeDirectory } from '../../hosting/threads/directory/node-directory.ts'
+import type { Endpoint } from '../../hosting/threads/endpoint.ts'
 import type { PeerConnection } from './peer-connection.ts'
 
 /** Delay before replacing a session, to avoid a tight loop against a peer that rejects them all. */

@@ -1,13 +1,13 @@
 // Lets a command line tool send control requests, with a temporary identity issued by the authority's key.
 import { ControlClient } from './control-protocol.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
-import { issueOwnLeaf } from '../../trust/leaf.ts'
-import { NodeCredentials } from '../../trust/node-credentials.ts'
-import { noAuthority, readAuthority } from '../../trust/trust.ts'
-import { readRevocations } from '../../trust/revocations.ts'
+import { issueOwnLeaf } from '../trust/leaf.ts'
+import { NodeCredentials } from '../trust/node-credentials.ts'
+import { noAuthority, readAuthority } from '../trust/trust.ts'
+import { readRevocations } from '../trust/revocations.ts'
 import { SystemRandom } from '../../platform/system/system-random.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { TrustFolder } from '../../trust/trust-folder.ts'
+import type { TrustFolder } from '../trust/trust-folder.ts'
 
 /** @throws {Fault} `authority-missing`, and what `run` throws */
 export async function withOperatorClient<T>(

@@ -5,7 +5,7 @@ import { voterIdOf } from '../consensus/voter-id.ts'
 import type { AddressBook } from '../discovery/address-book.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ControlClient } from './control-protocol.ts'
-import type { Trust } from '../../trust/trust.ts'
+import type { Trust } from '../trust/trust.ts'
 
 const firstReportMs = 3_000
 const reportEveryMs = 10_000

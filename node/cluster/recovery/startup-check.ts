@@ -1,6 +1,6 @@
 // Checks a starting node's council log, so that a restored folder neither starts a second cluster nor votes.
 import { Fault } from '../../../runtime/fault.ts'
-import { mayFound } from '../../trust/founding.ts'
+import { mayFound } from '../trust/founding.ts'
 import { RaftLog } from '../../../runtime/cluster/raft/raft-log.ts'
 import { readCouncil } from '../../../runtime/cluster/council/council-store.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
@@ -8,7 +8,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ControlClient } from './control-protocol.ts'
 import type { CouncilStorage } from '../../../runtime/cluster/council/council.ts'
 import type { DialTarget } from '../../../runtime/contracts/transport.ts'
-import type { Trust } from '../../trust/trust.ts'
+import type { Trust } from '../trust/trust.ts'
 
 /** Seeds and known peers that a sole voter asks for their log position before it starts. */
 export const startupProbesMax = 16

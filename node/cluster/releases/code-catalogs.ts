@@ -2,10 +2,10 @@
 import { isOpen, isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { anyInput, rpcMethod } from '../../rpc/rpc-table.ts'
+import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
-import type { RpcMethod } from '../../rpc/rpc-table.ts'
+import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 
 const fetchTimeoutMs = 1_000

@@ -6,8 +6,8 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
-import type { Definitions } from '../../modules/definitions.ts'
-import type { EntityManager } from '../../entities/entity-manager.ts'
+import type { Definitions } from '../../platform/modules/definitions.ts'
+import type { EntityManager } from '../../hosting/entities/entity-manager.ts'
 
 const retryMs = 250
 

@@ -1,6 +1,6 @@
 // Chooses a node for a new root, including singletons, and starts the root there.
 import { Fault } from '../../../runtime/fault.ts'
-import { readPlace } from '../../threads/placement/place.ts'
+import { readPlace } from '../../hosting/threads/placement/place.ts'
 import { checkPath } from '../../../runtime/path.ts'
 import { isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { placeOn, placeOnFacts } from '../../../runtime/cluster/placement/place-on.ts'
@@ -13,7 +13,7 @@ import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.
 import type { ClusterPlacement } from '../../../runtime/cluster/placement/place-on.ts'
 import type { LossPolicy, OnLoss } from '../../../runtime/cluster/state/home.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
-import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
 import type { RemoteSpawnRequest } from '../peer-rpc-handler.ts'
 import type { Visit } from '../membership/visit.ts'
 import type { Host } from '../../../runtime/cell.ts'

@@ -1,6 +1,6 @@
 // Claims and releases root names in the council, in batches.
 import { Fault } from '../../../runtime/fault.ts'
-import { nameTaken } from '../../threads/directory/home-table.ts'
+import { nameTaken } from '../../hosting/threads/directory/home-table.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { claimsThatFit } from '../../../runtime/cluster/commands/command-codec.ts'
 import { notMember, refusalFault } from '../consensus/refusal-fault.ts'

@@ -8,7 +8,7 @@ import type { RemoteSpawner, RemoteChild } from '../../../runtime/contracts/remo
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { ClusterSpawnRequest } from './cluster-spawn.ts'
-import type { Definitions } from '../../modules/definitions.ts'
+import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { Host } from '../../../runtime/cell.ts'
 
 /**

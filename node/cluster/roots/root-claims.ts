@@ -6,12 +6,12 @@ import { decodeSpawnSpec, encodeSpawnSpec } from './spawn-spec.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Registrar } from './registrar.ts'
 import { Takeovers } from './takeovers.ts'
-import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
+import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { Claim } from '../../../runtime/cluster/commands/command.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
-import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
+import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
 
 /** Maximum abandoned claims tracked. They commit within seconds or never. */
 export const claimsGivenUpMax = 10_000

@@ -3,7 +3,7 @@ import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { specBytesMax } from '../../../runtime/cluster/state/home.ts'
-import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
+import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
 
 /** @throws {Fault} `payload-unencodable` `payload-too-large` */
 export function encodeSpawnSpec(request: Omit<RootSpawnRequest, 'epoch'>): Uint8Array {

@@ -1,10 +1,10 @@
 // Lets the apps of a running node issue join tokens and find out which peer used one.
-import { writeToken } from '../../trust/join/join-token.ts'
-import { TokenStore } from '../../trust/join/token-store.ts'
-import { noAuthority, readAuthority } from '../../trust/trust.ts'
+import { writeToken } from '../trust/join/join-token.ts'
+import { TokenStore } from '../trust/join/token-store.ts'
+import { noAuthority, readAuthority } from '../trust/trust.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { JoinKind, TokenRequest } from '../../trust/join/token-store.ts'
-import type { TrustFolder } from '../../trust/trust-folder.ts'
+import type { JoinKind, TokenRequest } from '../trust/join/token-store.ts'
+import type { TrustFolder } from '../trust/trust-folder.ts'
 
 export interface IssuedJoinToken {
   readonly id: string

@@ -6,7 +6,7 @@ import { sendJoinRequest } from './join-framing.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ControlClient } from '../recovery/control-protocol.ts'
 import type { DialTarget, PeerStream } from '../../../runtime/contracts/transport.ts'
-import type { Trust } from '../../trust/trust.ts'
+import type { Trust } from '../trust/trust.ts'
 
 export interface RenewCertificateDeps {
   readonly trust: Trust

@@ -1,6 +1,6 @@
 // Keeps a running node's certificate, trusted roots, revocations and copy of the authority up to date.
 import { AuthoritySync, isKeyHolder } from './authority-sync.ts'
-import { Renewal } from '../../trust/renewal.ts'
+import { Renewal } from '../trust/renewal.ts'
 import { renewCertificate } from './renew-certificate.ts'
 import { RevocationWatch } from './revocation-watch.ts'
 import { SharedTrust } from './shared-trust.ts'
@@ -12,7 +12,7 @@ import type { Cluster } from '../cluster.ts'
 import type { ControlClient } from '../recovery/control-protocol.ts'
 import type { DialTarget } from '../../../runtime/contracts/transport.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
-import type { Trust } from '../../trust/trust.ts'
+import type { Trust } from '../trust/trust.ts'
 
 /** Short, because a certificate can expire while the machine sleeps. */
 const expiryPollMs = 1_000

@@ -1,7 +1,7 @@
 // Parses tokens into the values of a command's parameters.
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { argumentInvalid, optionUnknown } from '../../commands/input.ts'
+import { argumentInvalid, optionUnknown } from '../../commands/framework/input.ts'
 import {
   isNegatable,
   optionName,
@@ -9,12 +9,12 @@ import {
   parametersOf,
   parseDuration,
   usageOf,
-} from '../../commands/usage.ts'
+} from '../../commands/framework/usage.ts'
 import { isRounded } from '../../platform/exact-numbers.ts'
 import { literal } from './literal.ts'
-import { LocalFile } from '../../commands/parameters.ts'
-import type { AnyParameter } from '../../commands/parameters.ts'
-import type { AnySignature } from '../../commands/signature.ts'
+import { LocalFile } from '../../commands/framework/parameters.ts'
+import type { AnyParameter } from '../../commands/framework/parameters.ts'
+import type { AnySignature } from '../../commands/framework/signature.ts'
 import type { Token } from './tokens.ts'
 
 /** Parsed values, not yet checked against their bounds. */

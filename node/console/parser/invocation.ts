@@ -1,9 +1,9 @@
 // Parses a line into a command and its validated input.
 import { Fault } from '../../../runtime/fault.ts'
-import { inputOf } from '../../commands/input.ts'
+import { inputOf } from '../../commands/framework/input.ts'
 import { readArguments } from './arguments.ts'
-import { subcommandsOf, resolveCommand, commandNamed } from '../../commands/names.ts'
-import type { Command } from '../../commands/define.ts'
+import { subcommandsOf, resolveCommand, commandNamed } from '../../commands/framework/names.ts'
+import type { Command } from '../../commands/framework/define.ts'
 import type { Token } from './tokens.ts'
 
 /** A line that can be run. */

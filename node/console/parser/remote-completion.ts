@@ -1,7 +1,7 @@
 // Tab completion for node names and for actors on other nodes.
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { paths } from '../../commands/probes/paths.ts'
-import { runRemote } from '../../commands/dispatch/command-client.ts'
+import { paths } from '../../commands/framework/dispatch/paths.ts'
+import { runRemote } from '../../commands/framework/dispatch/command-client.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Node } from '../../node.ts'
 

@@ -1,6 +1,6 @@
 // The startup banner, with three example commands for the loaded definitions.
 import type { Node } from '../../node.ts'
-import type { Style } from '../../commands/format/style.ts'
+import type { Style } from '../../commands/framework/format/style.ts'
 
 export function banner(node: Node, version: string, style: Style): string {
   const definitions = node.definitions.list().map(({ definition }) => definition)

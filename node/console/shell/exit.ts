@@ -1,6 +1,6 @@
 // The `exit` built-in.
-import { defineCommand } from '../../commands/define.ts'
-import type { Command } from '../../commands/define.ts'
+import { defineCommand } from '../../commands/framework/define.ts'
+import type { Command } from '../../commands/framework/define.ts'
 
 type ExitInput = Readonly<Record<string, never>>
 

@@ -1,12 +1,12 @@
 // The `help` built-in.
-import { optional, text } from '../../commands/parameters.ts'
-import { parametersOf, usageOf } from '../../commands/usage.ts'
-import { subcommandsOf, commandNamed, matchSynonym } from '../../commands/names.ts'
-import { commandLines, helpPage } from '../../commands/format/help-page.ts'
-import { defineCommand } from '../../commands/define.ts'
-import type { AnyParameter } from '../../commands/parameters.ts'
-import type { AnySignature, CommandMetadata } from '../../commands/signature.ts'
-import type { Command } from '../../commands/define.ts'
+import { optional, text } from '../../commands/framework/parameters.ts'
+import { parametersOf, usageOf } from '../../commands/framework/usage.ts'
+import { subcommandsOf, commandNamed, matchSynonym } from '../../commands/framework/names.ts'
+import { commandLines, helpPage } from '../../commands/framework/format/help-page.ts'
+import { defineCommand } from '../../commands/framework/define.ts'
+import type { AnyParameter } from '../../commands/framework/parameters.ts'
+import type { AnySignature, CommandMetadata } from '../../commands/framework/signature.ts'
+import type { Command } from '../../commands/framework/define.ts'
 
 interface HelpInput {
   readonly command: string | undefined

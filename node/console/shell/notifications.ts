@@ -1,10 +1,10 @@
 // Rate-limited notifications of failures and recoveries, shown at the prompt.
 import { Fault } from '../../../runtime/fault.ts'
-import { clusterEvents } from '../../commands/inspect/event-streams.ts'
+import { clusterEvents } from '../../commands/built-in/actors/inspect/event-streams.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
 import type { Node } from '../../node.ts'
-import type { EventView } from '../../commands/inspect/event-view.ts'
-import type { Style } from '../../commands/format/style.ts'
+import type { EventView } from '../../commands/framework/format/event-view.ts'
+import type { Style } from '../../commands/framework/format/style.ts'
 
 /** Maximum lines per flush; the rest are counted. */
 const linesMax = 4

@@ -1,7 +1,7 @@
 // Non-interactive mode: runs lines from a file or pipe.
 import type { Console } from './console.ts'
 import type { ExitCode } from './outcome.ts'
-import type { Output } from '../../commands/format/output.ts'
+import type { Output } from '../../commands/framework/format/output.ts'
 import type { Token } from '../parser/tokens.ts'
 
 export interface Sink {

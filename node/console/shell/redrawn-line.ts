@@ -1,6 +1,6 @@
 // A terminal status line that is redrawn in place.
 import type { Writable } from 'node:stream'
-import type { RedrawnLine } from '../../commands/format/output.ts'
+import type { RedrawnLine } from '../../commands/framework/format/output.ts'
 
 /** Carriage return, then erase the line. */
 const erase = '\r\u001B[2K'

@@ -1,18 +1,18 @@
 // Runs a command and renders its result or stream.
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
-import { envelope } from '../../commands/format/envelope.ts'
+import { envelope } from '../../commands/framework/format/envelope.ts'
 import { OK } from './outcome.ts'
-import { Progress } from '../../commands/format/progress.ts'
-import { resultText } from '../../commands/format/default-view.ts'
+import { Progress } from '../../commands/framework/format/progress.ts'
+import { resultText } from '../../commands/framework/format/default-view.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { Command } from '../../commands/define.ts'
-import type { CommandContext } from '../../commands/context.ts'
-import type { Content } from '../../commands/format/envelope.ts'
+import type { Command } from '../../commands/framework/define.ts'
+import type { CommandContext } from '../../commands/framework/context.ts'
+import type { Content } from '../../commands/framework/format/envelope.ts'
 import type { Outcome } from './outcome.ts'
-import type { Output, Screen } from '../../commands/format/output.ts'
-import type { Style } from '../../commands/format/style.ts'
-import type { View } from '../../commands/format/view.ts'
-import type { Incomplete } from '../../commands/dispatch/execute-on-node.ts'
+import type { Output, Screen } from '../../commands/framework/format/output.ts'
+import type { Style } from '../../commands/framework/format/style.ts'
+import type { View } from '../../commands/framework/format/view.ts'
+import type { Incomplete } from '../../commands/framework/dispatch/execute-on-node.ts'
 
 export interface RenderContext {
   /** The node's own time. */

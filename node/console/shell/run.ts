@@ -1,8 +1,8 @@
 // The `run` built-in.
-import { file } from '../../commands/parameters.ts'
+import { file } from '../../commands/framework/parameters.ts'
 import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
-import { defineCommand } from '../../commands/define.ts'
-import type { Command } from '../../commands/define.ts'
+import { defineCommand } from '../../commands/framework/define.ts'
+import type { Command } from '../../commands/framework/define.ts'
 
 /** Bytes of one script. */
 export const scriptBytesMax = 10_000_000

@@ -1,5 +1,5 @@
 // Full-screen rendering on the terminal's alternate screen.
-import type { Screen } from '../../commands/format/output.ts'
+import type { Screen } from '../../commands/framework/format/output.ts'
 
 interface Terminal {
   readonly rows?: number

@@ -12,8 +12,8 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Console } from './console.ts'
 import type { History } from './history.ts'
 import type { ExitCode } from './outcome.ts'
-import type { Output, RedrawnLine, Screen } from '../../commands/format/output.ts'
-import type { Style } from '../../commands/format/style.ts'
+import type { Output, RedrawnLine, Screen } from '../../commands/framework/format/output.ts'
+import type { Style } from '../../commands/framework/format/style.ts'
 
 /** A second Ctrl-C within this time exits. */
 export const leaveMsMax = 2_000

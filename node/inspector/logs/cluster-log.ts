@@ -5,11 +5,11 @@
 import { readFileSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { packageVersion } from '../../version.ts'
+import { packageVersion } from '../../platform/version.ts'
 import { lostNodes } from '../cluster-monitor.ts'
 import { groupKey, listedEntries, LogStore } from './log-store.ts'
 import type { AppContext } from '../../apps/app-context.ts'
-import type { LogRecord } from '../../logging/log-record.ts'
+import type { LogRecord } from '../../platform/logging/log-record.ts'
 import type { ErrorGroup, LogErasure, LogFilter, LogPage, SavedLog } from './log-store.ts'
 
 const saveEveryMs = 5_000

@@ -1,8 +1,8 @@
 // A node's recent log entries, and its errors grouped by the line that threw, within a fixed size.
 import { pathToFileURL } from 'node:url'
 import { lineInStack, shortStack } from '../../../runtime/diagnostics/stack-head.ts'
-import { logLevels } from '../../logging/log-record.ts'
-import type { LogRecord } from '../../logging/log-record.ts'
+import { logLevels } from '../../platform/logging/log-record.ts'
+import type { LogRecord } from '../../platform/logging/log-record.ts'
 
 /** Bytes of log entries that a node keeps of each level for the inspector. The oldest are dropped. */
 export const keptLogBytesMax = 524_288

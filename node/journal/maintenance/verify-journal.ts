@@ -5,7 +5,7 @@ import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
 import { findingsMax } from './maintenance.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { JournalAdminContext } from './admin-context.ts'
-import type { ProgressOptions } from '../backup/journal-export.ts'
+import type { ProgressOptions } from '../import-export/journal-export.ts'
 import type { JournalFinding, VerifyReport } from './maintenance.ts'
 
 /** Heads that are read at once. */

@@ -1,7 +1,7 @@
 // Compares the connections that a cluster can open to PostgreSQL with the server's limit, and finds sessions that block them.
 import type { Node } from '../../node.ts'
-import type { ConnectionBudget } from '../../postgres/connection-checks.ts'
-import type { StoreOptions } from '../../postgres/store-options.ts'
+import type { ConnectionBudget } from '../../stores/postgres/connection-checks.ts'
+import type { StoreOptions } from '../../store-options.ts'
 import type { Finding } from './finding.ts'
 
 const check = 'connections'
@@ -15,7 +15,7 @@ export async function connectionFindings(
 ): Promise<Finding[]> {
   const journal = runtime.host.durability?.journal
   if (journal?.isShared !== true) return []
-  const { PostgresJournal } = await import('../../postgres/journal/postgres-journal.ts')
+  const { PostgresJournal } = await import('../../stores/postgres/journal/postgres-journal.ts')
   if (!(journal instanceof PostgresJournal)) return []
   const budget = await journal.connectionBudget().catch((error: unknown) => error as Error)
   if (budget instanceof Error) return [{ check, level: 'warning', message: budget.message }]
@@ -24,7 +24,7 @@ export async function connectionFindings(
 
 /** Without a running service, counts the nodes that are connected. The check `store` reports a database that cannot be used. */
 export async function storeConnectionFindings(store: string | StoreOptions): Promise<Finding[]> {
-  const { inspectConnections } = await import('../../postgres/check-store.ts')
+  const { inspectConnections } = await import('../../stores/postgres/check-store.ts')
   return await inspectConnections(typeof store === 'string' ? store : store.url).then(
     ({ nodes, ...budget }) => budgetFindings(budget, Math.max(1, nodes)),
     () => [],
@@ -34,7 +34,7 @@ export async function storeConnectionFindings(store: string | StoreOptions): Pro
 /** Other checks report a database that cannot be used. */
 export async function lockFindings(store: string | StoreOptions | undefined): Promise<Finding[]> {
   if (store === undefined) return []
-  const { inspectLocks } = await import('../../postgres/check-store.ts')
+  const { inspectLocks } = await import('../../stores/postgres/check-store.ts')
   const sessions = await inspectLocks(typeof store === 'string' ? store : store.url).catch(() => [])
   return sessions.map(({ pid, user, application, waiting }) => ({
     check: 'locks',

@@ -8,16 +8,16 @@ import { Fault } from '../../../runtime/fault.ts'
 import { validateConfig } from '../../apps/app-config.ts'
 import { loadedApps } from '../../apps/app.ts'
 import { appModule } from '../../apps/apps.ts'
-import { Definitions } from '../../modules/definitions.ts'
-import { Listener } from '../../http/listener.ts'
+import { Definitions } from '../../platform/modules/definitions.ts'
+import { Listener } from '../../server/http/listener.ts'
 import { SystemDisk } from '../../platform/system/system-disk.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
-import { passphraseFrom } from '../../trust/passphrase.ts'
-import { SystemPathGuard } from '../../trust/path-guard.ts'
-import { TrustFolder } from '../../trust/trust-folder.ts'
+import { passphraseFrom } from '../../cluster/trust/passphrase.ts'
+import { SystemPathGuard } from '../../cluster/trust/path-guard.ts'
+import { TrustFolder } from '../../cluster/trust/trust-folder.ts'
 import { libraryChecks } from './library-checks.ts'
 import type { ClusterOptions } from '../../cluster/cluster-options.ts'
-import type { HttpOptions } from '../../http/http-options.ts'
+import type { HttpOptions } from '../../server/http/http-options.ts'
 import type { ServiceOptions } from '../service-options.ts'
 import type { Finding } from './finding.ts'
 
@@ -52,7 +52,7 @@ export async function startupChecks(
   if (tlsCert !== undefined) checks.push(runCheck('certificate', () => checkCertificate(tlsCert)))
   if (store !== undefined)
     checks.push(
-      runCheck('store', async () => (await import('../../postgres/check-store.ts')).checkStore(store)),
+      runCheck('store', async () => (await import('../../stores/postgres/check-store.ts')).checkStore(store)),
     )
   if (!isRunning) {
     checks.push(

@@ -1,7 +1,7 @@
 // What a node knows about the state of the continuous backup, for its log, its metrics and `doctor`.
 import { Fault } from '../../../runtime/fault.ts'
 import type { AppContext } from '../../apps/app-context.ts'
-import type { Damage } from '../../backup/continuous/archive-check.ts'
+import type { Damage } from '../../stores/backup/continuous/archive-check.ts'
 
 /** How long a cut may wait for one node before that node is reported. */
 const slowNodeMs = 30_000

@@ -4,7 +4,7 @@ import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
-import { backupNewer, pendingErasuresName } from '../../backup/manifest.ts'
+import { backupNewer, pendingErasuresName } from '../../stores/backup/manifest.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import type { Node } from '../../node.ts'
 

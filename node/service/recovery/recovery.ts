@@ -40,7 +40,7 @@ export async function linkToBackup(
   { to, passphraseFile = clusterFiles?.passphraseFile }: NonNullable<ServiceOptions['backup']>,
 ): Promise<void> {
   if (journalUpkeep?.folder === undefined || passphraseFile === undefined) return
-  const { BackupLink } = await import('../../backup/continuous/backup-link.ts')
+  const { BackupLink } = await import('../../stores/backup/continuous/backup-link.ts')
   await new BackupLink(journalUpkeep.folder).saveLocation({ to, passphraseFile })
 }
 

@@ -2,7 +2,7 @@
 import type { AppContext } from '../../apps/app-context.ts'
 import type { AppMetric } from '../../apps/app.ts'
 import type { Scrubbing } from '../../journal/maintenance/maintenance.ts'
-import type { Mirrors } from '../../mirrors/mirrors.ts'
+import type { Mirrors } from '../../cluster/mirrors/mirrors.ts'
 
 /** Bytes of the log that the background scrub reads in a second. */
 export const scrubBytesPerSecondMax = 1_048_576

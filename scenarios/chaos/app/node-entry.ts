@@ -12,7 +12,7 @@ import { openTestServer } from '../../testing/app/test-server.ts'
 import { controlMethods } from './remote-node.ts'
 import { callListener, TestSockets } from './test-sockets.ts'
 import type { App } from '../../../node/apps/app.ts'
-import type { Caller } from '../../../node/commands/access.ts'
+import type { Caller } from '../../../node/commands/framework/access.ts'
 import type { Node } from '../../../node/node.ts'
 
 /** Runs once in each thread. Returns the app of the module, and the app that stands for its login. */

@@ -1,6 +1,6 @@
 // Counts how the operations of an attached cluster's own apps end during each fault, from the nodes' counters.
 import { broken, kept } from '../../testing/checkers/verdict.ts'
-import type { NodeLatencies } from '../../../node/commands/api/statistics.ts'
+import type { NodeLatencies } from '../../../node/commands/admin/statistics/statistics.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
 
 /** These come from the app's code, whereas an outage is to be expected during a fault. */

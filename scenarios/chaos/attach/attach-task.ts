@@ -9,7 +9,7 @@ import {
   optionOr,
   repeated,
   text,
-} from '../../../node/commands/parameters.ts'
+} from '../../../node/commands/framework/parameters.ts'
 import { writeReports } from '../report/run-files.ts'
 import { machineMs } from '../members/machine-clock.ts'
 import { runText } from '../run-text.ts'
@@ -18,8 +18,8 @@ import { visitorLabel } from '../../../runtime/cluster/state/member.ts'
 import { startNode } from '../../../node/start-node.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemRandom } from '../../../node/platform/system/system-random.ts'
-import { defineCommand } from '../../../node/commands/define.ts'
-import type { Command } from '../../../node/commands/define.ts'
+import { defineCommand } from '../../../node/commands/framework/define.ts'
+import type { Command } from '../../../node/commands/framework/define.ts'
 import type { RunSummary } from '../report/chaos-report.ts'
 
 interface AttachInput {

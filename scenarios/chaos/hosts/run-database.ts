@@ -1,9 +1,9 @@
 // A temporary schema for the nodes of a chaos run, which can be returned to an earlier state.
 import { randomBytes } from 'node:crypto'
 import { Client } from 'pg'
-import { Database } from '../../../node/postgres/database.ts'
-import { parseStoreUrl } from '../../../node/postgres/store-options.ts'
-import type { Query } from '../../../node/postgres/database.ts'
+import { Database } from '../../../node/stores/postgres/database.ts'
+import { parseStoreUrl } from '../../../node/store-options.ts'
+import type { Query } from '../../../node/stores/postgres/database.ts'
 import type { DatabaseEndpoint } from './database-relay.ts'
 
 export class RunDatabase implements AsyncDisposable {

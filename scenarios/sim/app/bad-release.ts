@@ -1,6 +1,6 @@
 // The fault `bad-release`: one handler of an entity, or one step, throws a TypeError on every node until it is fixed.
-import { stepFailpoints } from '../../../node/workflows/steps/step-failpoint.ts'
-import { hasCompensation } from '../../../node/workflows/steps/step-request.ts'
+import { stepFailpoints } from '../../../node/features/workflows/steps/step-failpoint.ts'
+import { hasCompensation } from '../../../node/features/workflows/steps/step-request.ts'
 import { note } from './timeline.ts'
 import type { Node } from '../../../node/node.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'

@@ -1,5 +1,5 @@
 // Checks that the connections which a simulated app's entities have stored are exactly the open sockets.
-import { hasEnded, memberOf } from '../../../node/rooms/members.ts'
+import { hasEnded, memberOf } from '../../../node/features/rooms/members.ts'
 import { opened } from './simulated-wire.ts'
 import { readLive, readStored, storedEntities } from './stored-entities.ts'
 import type { Arena } from '../workloads/story.ts'

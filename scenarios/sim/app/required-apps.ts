@@ -1,6 +1,6 @@
 // Loads the built-in apps that an app requires before a simulation starts, because a simulated node cannot read files.
 import { App, defineApp } from '../../../node/apps/app.ts'
-import { familyModule } from '../../../node/modules/families.ts'
+import { familyModule } from '../../../node/platform/modules/families.ts'
 import { identityStub } from '../../testing/app/app-test.ts'
 
 /** The real app generates pipelines, which need files. An app's own agents need only the gateway. */

@@ -1,16 +1,20 @@
 // The tables and functions of the PostgreSQL schema, in memory. Each method is one transaction. Nothing is pruned.
-import { headOf } from '../../../node/postgres/journal/rows.ts'
-import type { Continuity } from '../../../node/postgres/continuity.ts'
-import type { HeartbeatResult, LogEntry, LogPage } from '../../../node/postgres/council/council-backend.ts'
-import type { ObservedLease } from '../../../node/postgres/council/lease-observer.ts'
+import { headOf } from '../../../node/stores/postgres/journal/rows.ts'
+import type { Continuity } from '../../../node/stores/postgres/continuity.ts'
+import type {
+  HeartbeatResult,
+  LogEntry,
+  LogPage,
+} from '../../../node/stores/postgres/council/council-backend.ts'
+import type { ObservedLease } from '../../../node/stores/postgres/council/lease-observer.ts'
 import type {
   BatchRows,
   ClaimRequest,
   ReplayRange,
   StoredBatch,
   UnusedClaim,
-} from '../../../node/postgres/journal/journal-backend.ts'
-import type { HeadRow } from '../../../node/postgres/journal/rows.ts'
+} from '../../../node/stores/postgres/journal/journal-backend.ts'
+import type { HeadRow } from '../../../node/stores/postgres/journal/rows.ts'
 import type { JournalHead, JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 interface Lease extends ObservedLease {

@@ -1,10 +1,10 @@
 // The test of an app, as its author writes it once for the simulator, the chaos harness and scenarios.
 import { App, defineApp } from '../../../node/apps/app.ts'
-import { importUserModule } from '../../../node/modules/module-hooks.ts'
+import { importUserModule } from '../../../node/platform/modules/module-hooks.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { mayRetry } from '../../../runtime/messaging/outage.ts'
 import type { TypedClient } from '../../../node/client/app-types.ts'
-import type { Caller } from '../../../node/commands/access.ts'
+import type { Caller } from '../../../node/commands/framework/access.ts'
 import type { Node } from '../../../node/node.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 

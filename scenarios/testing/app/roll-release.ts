@@ -1,5 +1,5 @@
 // The steps that roll a second release of an app out and back, in a simulation and on real processes.
-import type { RolledBack } from '../../../node/commands/cluster/cluster-rollback.ts'
+import type { RolledBack } from '../../../node/commands/built-in/cluster/releases/cluster-rollback.ts'
 import type { Node } from '../../../node/node.ts'
 
 /** Set for a real process that runs the second release. */

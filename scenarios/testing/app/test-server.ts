@@ -1,9 +1,9 @@
 // A node's real HTTP API and routes, without a port and with the test in place of the login.
-import { Authenticator } from '../../../node/http/authenticator.ts'
-import { openHttpServer } from '../../../node/http/http-server.ts'
+import { Authenticator } from '../../../node/server/http/login/authenticator.ts'
+import { openHttpServer } from '../../../node/server/http/http-server.ts'
 import type { RequestListener } from 'node:http'
-import type { Caller } from '../../../node/commands/access.ts'
-import type { Listener } from '../../../node/http/listener.ts'
+import type { Caller } from '../../../node/commands/framework/access.ts'
+import type { Listener } from '../../../node/server/http/listener.ts'
 import type { Node } from '../../../node/node.ts'
 
 export interface TestServer {

@@ -1,7 +1,7 @@
 // The users of an app's test, and their clients. A user's token is the percent-encoded id.
 import { Client } from '../../../node/client/client.ts'
 import type { Platform } from '../../../node/client/platform.ts'
-import type { Caller } from '../../../node/commands/access.ts'
+import type { Caller } from '../../../node/commands/framework/access.ts'
 import type { AppSimulation, SocketOpener, TestSocket } from './app-test.ts'
 
 type User = Parameters<AppSimulation['as']>[0]

@@ -1,8 +1,8 @@
 // The academy on PostgreSQL, where a trusted node has new keys at each start.
 import { startNode } from 'troupe'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { eventually, secret } from '../../node/postgres/servers.ts'
-import { scratchFolder } from '../../node/postgres/untrusted-nodes.ts'
+import { eventually, secret } from '../../node/stores/postgres/servers.ts'
+import { scratchFolder } from '../../node/stores/postgres/untrusted-nodes.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 
 test.skipIf(postgresBin() === undefined)(

@@ -3,8 +3,8 @@ import { defineActor, defineApp, defineEntity, defineQueue, defineWorkflow } fro
 import { expect, test } from 'vitest'
 import { simulateNode } from '../../../bench/healing/simulated-node.ts'
 import { decide } from '../../../node/apps/access-decision.ts'
-import { spansProbe } from '../../../node/commands/api/spans.ts'
-import { countedView } from '../../../node/live/counted-view.ts'
+import { spansProbe } from '../../../node/commands/admin/tracing/spans.ts'
+import { countedView } from '../../../node/features/live-views/counted-view.ts'
 import { serveInProcess } from '../../support/serve.ts'
 
 type Setup = (node: any, isBad: () => boolean) => Promise<(key: string) => unknown>

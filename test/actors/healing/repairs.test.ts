@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault, defineActor } from 'troupe'
 import { expect, test } from 'vitest'
-import { ConcurrencyLimiter } from '../../../node/commands/repair/concurrency-limiter.ts'
+import { ConcurrencyLimiter } from '../../../node/commands/admin/repair/concurrency-limiter.ts'
 import { eventually, scratch, startHealing } from './support.ts'
 
 test('a breaker refuses only the asks of the failing handler, and closes when that works again', async () => {

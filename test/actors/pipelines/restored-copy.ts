@@ -1,7 +1,7 @@
 // Backs up the data folder of a service, and restores it into a new one.
 import { cpSync } from 'node:fs'
-import { restoreNode } from '../../../node/backup/restore.ts'
-import { backUpNode } from '../../../node/backup/write-backup.ts'
+import { restoreNode } from '../../../node/stores/backup/restore.ts'
+import { backUpNode } from '../../../node/stores/backup/write-backup.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { project } from './fixtures.ts'
 

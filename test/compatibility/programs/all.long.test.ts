@@ -8,7 +8,8 @@ import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
 const timeout = 3_600_000
 /** These check the repository and its tools, or run on the package below. */
 const notOnSource = /^test\/(bench|compatibility|deploy|docs|examples|mutants|old-nodejs|tidy)/
-const stemOf = (path: string) => path.split('.')[0]
+/** The last folder and the name, which stay when a subsystem moves. */
+const stemOf = (path: string) => path.split('.')[0]!.split('/').slice(-2).join('/')
 /** The long tier has slow variations of what the other tests cover. 0.2.0 had them among its integration tests. */
 const longStems = new Set(globSync('test/**/*.long.test.ts', { cwd: root }).map(stemOf))
 

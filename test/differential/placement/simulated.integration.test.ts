@@ -1,6 +1,6 @@
 import { describe, test } from 'vitest'
 import { loadScript } from 'troupe/sandbox'
-import { Venue } from '../../node/rooms/venue.ts'
+import { Venue } from '../../node/features/rooms/venue.ts'
 import { expectConformance, load, reload } from './run.ts'
 
 // Compiling the sandbox takes real time, which a simulated clock would not wait for.

@@ -1,14 +1,14 @@
 // Subcommand groups injected by the entry point.
 import { expect, test } from 'vitest'
-import { count } from '../../../node/commands/parameters.ts'
+import { count } from '../../../node/commands/framework/parameters.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { runOffline } from '../../../node/cli/offline.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { programHelp } from '../../../node/service/program.ts'
-import { Style } from '../../../node/commands/format/style.ts'
+import { Style } from '../../../node/commands/framework/format/style.ts'
 import { tokensFrom } from '../../../node/console/parser/tokens.ts'
 import { plainInput, Sheet } from '../console/fixtures/tty.ts'
-import { defineCommand } from '../../../node/commands/define.ts'
+import { defineCommand } from '../../../node/commands/framework/define.ts'
 import type { OfflineGroup } from '../../../node/cli/target.ts'
 
 const halve = defineCommand<{ readonly number: number }, { readonly half: number }>({

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { linkMessagesWaitingMax } from '../../../transports/link/link.ts'
-import { clerk } from '../shutdown/clerk.ts'
+import { clerk } from './shutdown/clerk.ts'
 
-const load = [new URL('../shutdown/clerk.ts', import.meta.url).pathname]
+const load = [new URL('./shutdown/clerk.ts', import.meta.url).pathname]
 
 test('a full queue to a node makes a dead letter of each further tell, and an offer waits', async () => {
   await using cluster = new TestCluster({ seed: 1 })

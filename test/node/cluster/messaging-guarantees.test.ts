@@ -5,7 +5,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterPlace } from '../../../runtime/actor.ts'
 import type { World } from '../../contracts/actor-guarantees.ts'
 
-const load = [new URL('../threads/fixtures/movable-actors.ts', import.meta.url).pathname]
+const load = [new URL('../hosting/threads/fixtures/movable-actors.ts', import.meta.url).pathname]
 
 /** Zero network latency, so that only the test advances time. */
 async function clusterWorld(

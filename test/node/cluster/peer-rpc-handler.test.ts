@@ -1,7 +1,7 @@
 // Tests validation and authorization of peer RPCs.
 import { expect, test } from 'vitest'
 import { PeerRpcHandler } from '../../../node/cluster/peer-rpc-handler.ts'
-import type { NodeDirectory } from '../../../node/threads/directory/node-directory.ts'
+import type { NodeDirectory } from '../../../node/hosting/threads/directory/node-directory.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 

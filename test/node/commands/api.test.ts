@@ -1,10 +1,10 @@
 // `node.admin`: statistics and actions across threads and nodes.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/stories/hello/counter.ts'
-import { nodes } from '../../../node/commands/cluster/nodes.ts'
+import { nodes } from '../../../node/commands/built-in/cluster/nodes.ts'
 import { startNode } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
-import { execute } from '../../../node/commands/dispatch/execute.ts'
+import { execute } from '../../../node/commands/framework/dispatch/execute.ts'
 
 const load = ['scenarios/stories/hello/counter.ts']
 

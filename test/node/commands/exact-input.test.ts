@@ -1,10 +1,10 @@
 // A command gets the values that its caller wrote, or the call is refused.
 import { expect, test } from 'vitest'
 import { Fault, defineCliCommand, param } from 'troupe'
-import { fromText, validateInput } from '../../../node/commands/validate-input.ts'
+import { fromText, validateInput } from '../../../node/commands/framework/validate-input.ts'
 import { readArguments } from '../../../node/console/parser/arguments.ts'
 import { tokensFrom } from '../../../node/console/parser/tokens.ts'
-import { parseObject } from '../../../node/http/json.ts'
+import { parseObject } from '../../../node/server/http/json.ts'
 
 const parameters = {
   n: param.option(param.number('n')),

@@ -1,8 +1,8 @@
 // Help states what an option accepts, and a flag that is on by default can be turned off.
 import { defineCommand, param } from 'troupe'
 import { expect, test } from 'vitest'
-import { helpPage } from '../../../node/commands/format/help-page.ts'
-import { Style } from '../../../node/commands/format/style.ts'
+import { helpPage } from '../../../node/commands/framework/format/help-page.ts'
+import { Style } from '../../../node/commands/framework/format/style.ts'
 import { parseInvocation } from '../../../node/console/parser/invocation.ts'
 import { tokensOf } from '../../../node/console/parser/tokens.ts'
 

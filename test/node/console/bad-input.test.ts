@@ -6,7 +6,7 @@ import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
 import { followersMax } from '../../../runtime/diagnostics/event-log.ts'
 import { jobsMax } from '../../../node/console/shell/jobs.ts'
 import { lineCharactersMax } from '../../../node/platform/lines.ts'
-import { scannedActorsMax } from '../../../node/commands/inspect/scan.ts'
+import { scannedActorsMax } from '../../../node/commands/framework/scan.ts'
 
 /** Lines on a node with a counter "clicks", an account "bank/ada" and a keeper "box", and the fault that each ends in. */
 const misunderstood: readonly (readonly [line: string, code: string, hint: string | RegExp])[] = [

@@ -1,14 +1,14 @@
 // Every command's JSON output includes the data in its text output.
 import { expect, test } from 'vitest'
 import { defineCron, defineWorkflow } from '../../../index.ts'
-import { item } from '../queries/item.ts'
+import { item } from '../features/queries/item.ts'
 import { consoleCommands as commands } from '../../../node/console/console-commands.ts'
 import { openConsole } from './fixtures/test-console.ts'
 import { giveUpkeep, ledgerFile, write } from './fixtures/ledger.ts'
-import { depositOn, sums } from '../projections/journal-fixture.ts'
+import { depositOn, sums } from '../features/projections/journal-fixture.ts'
 import { viewOf } from '../../../node/console/shell/renderer.ts'
 import type { TestConsole } from './fixtures/test-console.ts'
-import type { Answer } from '../../../node/commands/format/envelope.ts'
+import type { Answer } from '../../../node/commands/framework/format/envelope.ts'
 
 /** One line for each command on a node where all have something to show, and what its data must hold. */
 const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {

@@ -1,7 +1,7 @@
 // Commands that target actors on other nodes.
 import { expect, test } from 'vitest'
 import { openDesks } from './fixtures/cluster-console.ts'
-import type { Answer } from '../../../node/commands/format/envelope.ts'
+import type { Answer } from '../../../node/commands/framework/format/envelope.ts'
 import type { EventLog } from '../../../runtime/diagnostics/event-log.ts'
 import type { ClusterDesks } from './fixtures/cluster-console.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { Style } from '../../../node/commands/format/style.ts'
-import { workflowShow } from '../../../node/commands/views/workflows/run.ts'
+import { Style } from '../../../node/commands/framework/format/style.ts'
+import { workflowShow } from '../../../node/commands/built-in/workflows/run.view.ts'
 
 test('a run that a bug has paused shows the line that threw', () => {
   const fault = {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { defineActor, startNode } from '../../../index.ts'
-import { fill, profile } from '../mirrors/profile.ts'
+import { fill, profile } from '../cluster/mirrors/profile.ts'
 
 const secret = 'Zq7Xv9Kw3Jp5'
 

@@ -1,7 +1,7 @@
 // An import gives the same journal however few of its actors fit in memory, and however late their snapshots come.
 import { expect, test } from 'vitest'
-import { parseLine, recordText } from '../../../node/journal/backup/export-line.ts'
-import { Importer } from '../../../node/journal/backup/importer.ts'
+import { parseLine, recordText } from '../../../node/journal/import-export/export-line.ts'
+import { Importer } from '../../../node/journal/import-export/importer.ts'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
 import { JournalPlace } from './journal-environment.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
-import { scryptPowerBounds } from '../../../node/trust/file-cipher.ts'
-import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
-import { foundCluster, makeToken } from '../../../node/trust/trust-commands.ts'
+import { scryptPowerBounds } from '../../../node/cluster/trust/file-cipher.ts'
+import { SystemPathGuard } from '../../../node/cluster/trust/path-guard.ts'
+import { foundCluster, makeToken } from '../../../node/cluster/trust/trust-commands.ts'
 
 test.skipIf(process.getuid?.() !== 0)('what root creates there belongs to the service user', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-owner-'))

@@ -6,9 +6,9 @@ import { afterAll, expect, test } from 'vitest'
 import { serviceConfiguration } from '../../../node/cli/deploy-template.ts'
 import { serve } from '../../../node/cli/serve.ts'
 import { readArguments } from '../../../node/console/parser/arguments.ts'
-import { addressOf } from '../../../node/http/request-guard.ts'
-import { databaseFault } from '../../../node/postgres/database-faults.ts'
-import { peerListenAddresses } from '../../../node/postgres/peer-address.ts'
+import { addressOf } from '../../../node/server/http/limits/request-guard.ts'
+import { databaseFault } from '../../../node/stores/postgres/database-faults.ts'
+import { peerListenAddresses } from '../../../node/stores/postgres/peer-address.ts'
 import { loadConfiguration } from '../../../node/service/configuration.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'troupe-hosting-'))

@@ -8,9 +8,9 @@ import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { adminToken, runCli, serveProcesses } from '../../support/serve.ts'
-import { secret } from '../postgres/servers.ts'
+import { secret } from '../stores/postgres/servers.ts'
 
-const app = join(import.meta.dirname, '../queries/freshness/cards-app.ts')
+const app = join(import.meta.dirname, '../features/queries/freshness/cards-app.ts')
 
 /** An orphan that has ended can remain as a zombie. */
 function isRunning(pid) {

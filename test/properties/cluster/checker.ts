@@ -1,5 +1,5 @@
 // Checks a cluster simulation's history against the guarantees.
-import { isUnder } from '../../../node/commands/dispatch/actor-lookup.ts'
+import { isUnder } from '../../../node/commands/framework/dispatch/actor-lookup.ts'
 import type { ClusterSimulation } from './simulation.ts'
 
 /** How late the end of an ask may be by its node's clock, in milliseconds. */

@@ -1,7 +1,7 @@
 // Runs generated messages through crashes and releases, and compares every reader with a plain model.
 import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
-import { LiveHub } from '../../../node/live/live-hub.ts'
+import { LiveHub } from '../../../node/features/live-views/live-hub.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { downgradeStored } from '../../../runtime/durable/state/downgrade-stored.ts'
 import { Fault } from '../../../runtime/fault.ts'

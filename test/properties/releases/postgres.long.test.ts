@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { defineApp, defineEntity, startNode } from 'troupe'
-import { secret } from '../../node/postgres/servers.ts'
+import { secret } from '../../node/stores/postgres/servers.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { playBadRelease } from './bad-release.ts'
 import { playReleases } from './release-chain.ts'

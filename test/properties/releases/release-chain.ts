@@ -1,10 +1,10 @@
 // Chains of releases that add, remove and convert fields, compared with a plain model.
-import { LiveHub } from '../../../node/live/live-hub.ts'
+import { LiveHub } from '../../../node/features/live-views/live-hub.ts'
 import { expect } from 'vitest'
 import { defineApp, defineEntity, defineWorkflow } from 'troupe'
-import { ownerOf } from '../../../node/commands/api/journal-actors.ts'
-import { Definitions } from '../../../node/modules/definitions.ts'
-import { checkRelease } from '../../../node/release/check-release.ts'
+import { ownerOf } from '../../../node/commands/built-in/journal/journal-actors.ts'
+import { Definitions } from '../../../node/platform/modules/definitions.ts'
+import { checkRelease } from '../../../node/apps/release-check/check-release.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 
 interface Release {

@@ -1,7 +1,7 @@
 // Guarantees under random moves between threads and thread crashes.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { moveSteps } from '../../../node/migration/thread/mover.ts'
+import { moveSteps } from '../../../node/hosting/root-moves/thread/mover.ts'
 import { checkHistory } from './checker.ts'
 import { losing, moving } from './program.ts'
 import { ThreadSimulation } from './simulation.ts'

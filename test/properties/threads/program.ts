@@ -1,8 +1,8 @@
 // Generates random programs for roots on several threads.
 import fc from 'fast-check'
-import { moveSteps } from '../../../node/migration/thread/mover.ts'
+import { moveSteps } from '../../../node/hosting/root-moves/thread/mover.ts'
 import type { Job, Send } from './mobile.ts'
-import type { MoveStep } from '../../../node/migration/thread/mover.ts'
+import type { MoveStep } from '../../../node/hosting/root-moves/thread/mover.ts'
 
 /** Roots, and the children that they may have. */
 export const roots: readonly string[] = ['a', 'b', 'c', 'd']

@@ -9,8 +9,8 @@ import type { TestNode } from 'troupe/testing'
 import type { Send } from './mobile.ts'
 import type { CrashPoint, Program, Step } from './program.ts'
 import type { Sending, Recorder } from './recorder.ts'
-import { moveSteps } from '../../../node/migration/thread/mover.ts'
-import type { MoveStep } from '../../../node/migration/thread/mover.ts'
+import { moveSteps } from '../../../node/hosting/root-moves/thread/mover.ts'
+import type { MoveStep } from '../../../node/hosting/root-moves/thread/mover.ts'
 
 /** Long enough for every deadline of a program. */
 const restMs = 20_000

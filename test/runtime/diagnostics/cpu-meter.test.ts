@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { notQueued, Scheduler } from '../../../runtime/scheduling/scheduler.ts'
-import { Sampler } from '../../../node/sampler.ts'
+import { Sampler } from '../../../node/features/sampler.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Runnable } from '../../../runtime/scheduling/scheduler.ts'
 

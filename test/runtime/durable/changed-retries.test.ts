@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineApp, defineEntity, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { Definitions } from '../../../node/modules/definitions.ts'
-import { checkRelease } from '../../../node/release/check-release.ts'
+import { Definitions } from '../../../node/platform/modules/definitions.ts'
+import { checkRelease } from '../../../node/apps/release-check/check-release.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 let isClosed = false

@@ -5,7 +5,7 @@ import { startTestNode } from 'troupe/testing'
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { indexSignature } from '../../../node/queries/index-signature.ts'
+import { indexSignature } from '../../../node/features/queries/indexes/index-signature.ts'
 
 /** Each call runs a node with one definition on the same journal. */
 function releases() {

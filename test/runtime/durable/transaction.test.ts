@@ -1,5 +1,5 @@
 // Transactions on one node: effects, misuse, keys, workflows, and a crash at every record.
-import { stopForHandoff } from '../../../node/handoff/handoff-stop.ts'
+import { stopForHandoff } from '../../../node/hosting/shard-handoff/handoff-stop.ts'
 import { quiesce } from '../../../runtime/migration/quiesce.ts'
 import { describe, expect, test } from 'vitest'
 import { defineActor, defineEntity, defineWorkflow, Fault } from 'troupe'

@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { defineActor, defineEntity, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { faultHeaders, statusOf } from '../../../node/http/fault-status.ts'
+import { faultHeaders, statusOf } from '../../../node/server/http/fault-status.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Node } from '../../../node/node.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'

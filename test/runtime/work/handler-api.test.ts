@@ -21,8 +21,8 @@ async function openCluster(threads) {
   const cluster = new TestCluster()
   const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load, threads })
   // Imports take real time, which must not pass as virtual time.
-  await import('../../../node/commands/api/create-admin.ts')
-  await import('../../../node/commands/dispatch/command-server.ts')
+  await import('../../../node/commands/create-admin.ts')
+  await import('../../../node/commands/command-server.ts')
   return {
     node,
     place: { node: 'b' },
@@ -45,8 +45,8 @@ describe('across nodes', () => {
 
 test('a handler drains another node, and hears it drain and leave', async () => {
   await using cluster = new TestCluster()
-  await import('../../../node/commands/api/create-admin.ts')
-  await import('../../../node/commands/dispatch/command-server.ts')
+  await import('../../../node/commands/create-admin.ts')
+  await import('../../../node/commands/command-server.ts')
   const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load, threads: 1 })
   const log = await cluster.through(node.spawn(recorder, 'recorder'))
   const ref = await cluster.through(node.spawn(worker, { place: { thread: 1 } }))

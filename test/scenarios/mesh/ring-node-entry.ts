@@ -2,13 +2,13 @@
 import { createInterface } from 'node:readline'
 import { connectToJoinServer } from '../../../node/cluster/security/join-client.ts'
 import { findScenario } from '../../../scenarios/stage/catalogue.ts'
-import { foundCluster, joinCluster, makeToken } from '../../../node/trust/trust-commands.ts'
-import { scryptPowerBounds } from '../../../node/trust/file-cipher.ts'
+import { foundCluster, joinCluster, makeToken } from '../../../node/cluster/trust/trust-commands.ts'
+import { scryptPowerBounds } from '../../../node/cluster/trust/file-cipher.ts'
 import { Stage } from '../../../scenarios/stage/stage.ts'
 import { startNode } from '../../../node/start-node.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
-import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
+import { SystemPathGuard } from '../../../node/cluster/trust/path-guard.ts'
 import type { Environment } from '../../../scenarios/stage/environment.ts'
 
 const [name = '', folder = '', listen = '', seed = '', token] = process.argv.slice(2)

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { Continuity } from '../../../node/postgres/continuity.ts'
+import { Continuity } from '../../../node/stores/postgres/continuity.ts'
 import { runSeed } from '../../../scenarios/sim/seed-run.ts'
 
 afterEach(() => void vi.restoreAllMocks())

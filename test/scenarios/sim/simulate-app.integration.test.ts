@@ -1,5 +1,5 @@
 // What simulateApp reports about an app and its test.
-import { queueLimits } from '../../../node/patterns/queue.ts'
+import { queueLimits } from '../../../node/features/patterns/queue.ts'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineQueue, defineWorkflow } from 'troupe'

@@ -4,8 +4,8 @@ import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryThreads } from '../../../scenarios/testing/memory-threads.ts'
 import { startIn, threadsContract } from '../../contracts/threads.ts'
-import { letter } from '../../node/threads/courier.ts'
-import { runThread } from '../../node/threads/courier-body.ts'
+import { letter } from '../../node/hosting/threads/courier.ts'
+import { runThread } from '../../node/hosting/threads/courier-body.ts'
 import type { RunThread } from '../../../scenarios/testing/memory-threads.ts'
 
 function make(run: RunThread = runThread): { clock: ManualClock; threads: MemoryThreads } {

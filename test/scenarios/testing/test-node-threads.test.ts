@@ -1,10 +1,10 @@
 // Tests of a test node with threads: all of them in one thread, on one clock, by one seed.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { traveller } from '../../node/threads/fixtures/movable-actors.ts'
+import { traveller } from '../../node/hosting/threads/fixtures/movable-actors.ts'
 import type { Exit } from 'troupe'
 
-const load = [new URL('../../node/threads/fixtures/movable-actors.ts', import.meta.url).href]
+const load = [new URL('../../node/hosting/threads/fixtures/movable-actors.ts', import.meta.url).href]
 
 test('roots in worker threads are reached without the time being moved', async () => {
   await using node = await startTestNode({ threads: 2, load })

@@ -1,6 +1,6 @@
 // Runs the PeerStream contract over direct, relayed and WebSocket libp2p connections.
 import { afterAll, beforeAll, describe } from 'vitest'
-import { Listener } from '../../../node/http/listener.ts'
+import { Listener } from '../../../node/server/http/listener.ts'
 import { peerStreamContract } from '../../contracts/peer-stream-contract.ts'
 import { LoopbackNetwork } from './loopback-network.ts'
 import type { TestNode } from './loopback-network.ts'

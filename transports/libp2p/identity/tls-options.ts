@@ -7,7 +7,7 @@ import type { Credentials } from '../credentials.ts'
 export const tlsGroup = 'X25519MLKEM768'
 /** ALPN protocol between members. */
 export const peerProtocol = 'troupe/1'
-/** ALPN protocol of a joining node; see node/trust. */
+/** ALPN protocol of a joining node; see node/cluster/trust. */
 export const joinProtocol = 'troupe-join/1'
 /** SNI name sent by a joining node, which makes the server include the CA certificate. */
 export const joinServerName = 'join.troupe.invalid'

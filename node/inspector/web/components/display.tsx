@@ -1,7 +1,7 @@
 // Small read-only elements: badges, figures, key-value lists and links.
 import { href } from '../data/router.ts'
 import { formatNumber } from '../data/format.ts'
-import { readablePath } from '../../../commands/api/readable-path.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import type { Params } from '../data/router.ts'
 import type { PropsWithChildren, ReactNode } from 'react'
 

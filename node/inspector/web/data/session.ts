@@ -1,7 +1,7 @@
 // The signed-in user, with the roles and pages that the server grants.
 import { call, isConnected, reconnect } from './connection.ts'
 import { Store, useStore } from './store.ts'
-import type { Caller } from '../../../commands/access.ts'
+import type { Caller } from '../../../commands/framework/access.ts'
 
 export interface Session {
   readonly caller: Caller

@@ -21,8 +21,8 @@ import { useThrottled } from '../data/throttle.ts'
 import { isTruncated, stateChanges } from './state-changes.ts'
 import { CallerLink } from './caller-link.tsx'
 import type { ReactNode } from 'react'
-import type { JournalActor } from '../../../commands/journal/ls.ts'
-import type { ReplayStep } from '../../../commands/journal/replay.ts'
+import type { JournalActor } from '../../../commands/built-in/journal/ls.ts'
+import type { ReplayStep } from '../../../commands/built-in/journal/replay.ts'
 
 const pageRecords = 20
 /** Records of timers and transactions lie between those that change the state, so the one before a page may be far back. */

@@ -16,7 +16,7 @@ import { shorten } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { ReactNode } from 'react'
-import type { StuckList } from '../../../commands/repair/stuck.ts'
+import type { StuckList } from '../../../commands/built-in/stuck/stuck.ts'
 
 /** Each reading of the list is audited, so it is read again only when a node's count changes. */
 export function StuckWork({ path }: { path: string | undefined }): ReactNode {

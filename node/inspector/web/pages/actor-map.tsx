@@ -8,7 +8,7 @@ import { useFeed } from '../data/queries.ts'
 import type { ReactNode } from 'react'
 import type { ActorPlaces, MappedActor, MappedThread } from '../../actor-places.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
-import type { Info } from '../../../commands/inspect/info.ts'
+import type { Info } from '../../../commands/built-in/actors/inspect/info.ts'
 import type { Sightings } from './actor-changes.ts'
 
 /** A larger cluster has a tile for each node, and boxes only for the nodes that matter at the moment. */

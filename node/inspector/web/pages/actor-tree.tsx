@@ -18,7 +18,7 @@ import { plural } from '../data/format.ts'
 import { StatusBadge } from './status.tsx'
 import { useFeed } from '../data/queries.ts'
 import { useThrottled } from '../data/throttle.ts'
-import { readablePath } from '../../../commands/api/readable-path.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import type { ActorRow, ActorWindow } from '../../actor-window.ts'
 import type { KeyboardEvent, ReactNode } from 'react'
 

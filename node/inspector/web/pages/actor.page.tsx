@@ -25,18 +25,18 @@ import {
 } from '../index.ts'
 import { EventTable } from './event-table.tsx'
 import { StatusBadge } from './status.tsx'
-import { readablePath } from '../../../commands/api/readable-path.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { History } from '../entity/history.tsx'
 import { LogsOf } from '../entity/log-entries.tsx'
 import { PendingWork } from '../entity/pending-work.tsx'
 import { StuckWork } from '../entity/stuck-work.tsx'
 import { Connections } from '../entity/connections.tsx'
 import type { EntityDetails } from '../../entities.ts'
-import type { Diagnosis, Why } from '../../../commands/inspect/why.ts'
-import type { Info } from '../../../commands/inspect/info.ts'
-import type { MailboxView } from '../../../commands/inspect/mailbox.ts'
+import type { Diagnosis, Why } from '../../../commands/built-in/actors/inspect/why.ts'
+import type { Info } from '../../../commands/built-in/actors/inspect/info.ts'
+import type { MailboxView } from '../../../commands/built-in/actors/inspect/mailbox.ts'
 import type { ReactNode } from 'react'
-import type { StateResult } from '../../../commands/inspect/state.ts'
+import type { StateResult } from '../../../commands/built-in/actors/inspect/state.ts'
 
 const live = { refreshMs: 1_000 }
 /** Naming shorter work would make the header jump at every refresh. */

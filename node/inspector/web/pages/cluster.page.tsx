@@ -23,10 +23,10 @@ import { ActorMap } from './actor-map.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
-import type { DrainOutcome } from '../../../commands/api/node-admin.ts'
+import type { DrainOutcome } from '../../../commands/node-admin.ts'
 import type { GraphEdge, GraphNode } from '../index.ts'
-import type { NodeReport, RouteLine } from '../../../commands/api/statistics.ts'
-import type { RouteList } from '../../../commands/cluster/routes.ts'
+import type { NodeReport, RouteLine } from '../../../commands/admin/statistics/statistics.ts'
+import type { RouteList } from '../../../commands/built-in/routes/routes.ts'
 import type { ReactNode } from 'react'
 
 /** A ring of more nodes is unreadable. The tables below it have the routes and replicas at any size. */

@@ -20,8 +20,8 @@ import {
   useUrlState,
 } from '../index.ts'
 import { plural, shorten } from '../data/format.ts'
-import type { DeadLetterList } from '../../../commands/inspect/dead.ts'
-import type { DeadLetterView } from '../../../commands/inspect/dead-letter-view.ts'
+import type { DeadLetterList } from '../../../commands/built-in/dead-letters/dead.ts'
+import type { DeadLetterView } from '../../../commands/framework/format/dead-letter-view.ts'
 import type { ReactNode } from 'react'
 
 async function replay(input: object): Promise<void> {

@@ -1,9 +1,9 @@
 // The history of any durable actor, also of one that has ended and so has no page of its own.
 import { Card, Field, formatTime, Link, Loaded, Page, Table, useCommand, useUrlState } from '../index.ts'
 import { useThrottled } from '../data/throttle.ts'
-import { readablePath } from '../../../commands/api/readable-path.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { History } from '../entity/history.tsx'
-import type { JournalActor } from '../../../commands/journal/ls.ts'
+import type { JournalActor } from '../../../commands/built-in/journal/ls.ts'
 import type { ReactNode } from 'react'
 
 export default function Journal(): ReactNode {

@@ -23,7 +23,7 @@ import { CallerLink } from '../entity/caller-link.tsx'
 import type { AppHealth } from '../../app-health.ts'
 import type { ActorWindow } from '../../actor-window.ts'
 import type { ClusterView, NodeSample } from '../../cluster-monitor.ts'
-import type { MessageCounters } from '../../../commands/api/statistics.ts'
+import type { MessageCounters } from '../../../commands/admin/statistics/statistics.ts'
 import type { ReactNode } from 'react'
 
 export default function Overview(): ReactNode {

@@ -16,7 +16,7 @@ import {
   useCommand,
   useUrlState,
 } from '../index.ts'
-import { fieldText } from '../../../commands/format/field-text.ts'
+import { fieldText } from '../../../commands/framework/format/field-text.ts'
 import { Pager, useCursors } from './pager.tsx'
 import { plural } from '../data/format.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'

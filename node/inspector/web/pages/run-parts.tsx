@@ -1,7 +1,7 @@
 // What the pages of workflow runs share.
 import { Badge, Button, call, toast } from '../index.ts'
 import { plural } from '../data/format.ts'
-import type { Acted } from '../../../commands/workflows/actions.ts'
+import type { Acted } from '../../../commands/built-in/workflows/actions.ts'
 import type { ReactNode } from 'react'
 import type { Tone } from '../index.ts'
 

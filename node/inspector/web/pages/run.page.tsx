@@ -20,13 +20,13 @@ import {
   useUrlState,
 } from '../index.ts'
 import { plural } from '../data/format.ts'
-import { readablePath } from '../../../commands/api/readable-path.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { LogsOf } from '../entity/log-entries.tsx'
 import { CallerLink } from '../entity/caller-link.tsx'
 import type { Query } from '../data/queries.ts'
 import type { ReactNode } from 'react'
-import type { RunDetails, StepDetails } from '../../../workflows/types.ts'
+import type { RunDetails, StepDetails } from '../../../features/workflows/types.ts'
 
 /** A run may have thousands. */
 const stepsShown = 200

@@ -13,11 +13,11 @@ import {
 } from '../index.ts'
 import { Pager, useCursors } from './pager.tsx'
 import { plural } from '../data/format.ts'
-import { readablePath } from '../../../commands/api/readable-path.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { useThrottled } from '../data/throttle.ts'
 import type { EntityList } from '../../entities.ts'
-import type { Listing, RunCounts, RunLine } from '../../../commands/workflows/list.ts'
+import type { Listing, RunCounts, RunLine } from '../../../commands/built-in/workflows/list.ts'
 import type { ReactNode } from 'react'
 
 const statuses = [

@@ -1,8 +1,8 @@
 // The schedules of cron jobs, with their next and last firings.
 import { Card, formatTime, Loaded, Page, Table, useCommand } from '../index.ts'
 import { Pager, useCursors } from './pager.tsx'
-import { readablePath } from '../../../commands/api/readable-path.ts'
-import type { Listing, ScheduleLine } from '../../../commands/workflows/list.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
+import type { Listing, ScheduleLine } from '../../../commands/built-in/workflows/list.ts'
 import type { ReactNode } from 'react'
 
 export default function Schedules(): ReactNode {

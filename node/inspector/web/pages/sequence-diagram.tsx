@@ -1,7 +1,7 @@
 // Draws a trace with one lane per actor and one arrow per message.
 import { formatDuration, plural, shorten } from '../data/format.ts'
-import { readablePath } from '../../../commands/api/readable-path.ts'
-import type { MessageSpan } from '../../../commands/api/span-recorder.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
+import type { MessageSpan } from '../../../commands/admin/tracing/span-recorder.ts'
 import type { ReactNode } from 'react'
 
 const laneWidth = 180

@@ -4,7 +4,7 @@ import { plural } from '../data/format.ts'
 import { isVisitor } from '../../../../runtime/cluster/state/member.ts'
 import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
-import type { NodeReport } from '../../../commands/api/statistics.ts'
+import type { NodeReport } from '../../../commands/admin/statistics/statistics.ts'
 import type { ReactNode } from 'react'
 import type { Tone } from '../index.ts'
 

@@ -19,7 +19,7 @@ import {
 } from '../index.ts'
 import { plural } from '../data/format.ts'
 import { SequenceDiagram } from './sequence-diagram.tsx'
-import type { MessageSpan } from '../../../commands/api/span-recorder.ts'
+import type { MessageSpan } from '../../../commands/admin/tracing/span-recorder.ts'
 import type { ReactNode } from 'react'
 
 export default function Trace(): ReactNode {

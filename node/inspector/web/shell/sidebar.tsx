@@ -10,7 +10,7 @@ import { signOut, useSession } from '../data/session.ts'
 import { toast } from '../components/toasts.tsx'
 import { toggleTheme } from '../data/theme.ts'
 import { useStore } from '../data/store.ts'
-import type { Caller } from '../../../commands/access.ts'
+import type { Caller } from '../../../commands/framework/access.ts'
 import type { PageEntry } from './pages.ts'
 import type { ReactNode } from 'react'
 

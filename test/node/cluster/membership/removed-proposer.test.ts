@@ -1,7 +1,7 @@
 // What a node answers between its removal and its return.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { statusOf } from '../../../../node/http/fault-status.ts'
+import { statusOf } from '../../../../node/server/http/fault-status.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
 const idle = defineActor('idle', { on: {} })

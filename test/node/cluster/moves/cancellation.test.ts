@@ -1,11 +1,11 @@
 // Tests progress reporting and cancellation of node moves.
 import { describe, expect, test } from 'vitest'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { traveller } from '../../threads/fixtures/movable-actors.ts'
+import { traveller } from '../../hosting/threads/fixtures/movable-actors.ts'
 import type { ClusterNode, TestClusterOptions } from '../../../../scenarios/testing/test-cluster.ts'
 import type { MoveStep } from '../../../../node/cluster/moves/move-step.ts'
 
-const load = [new URL('../../threads/fixtures/movable-actors.ts', import.meta.url).pathname]
+const load = [new URL('../../hosting/threads/fixtures/movable-actors.ts', import.meta.url).pathname]
 
 /** Ada lives in a. */
 async function begin(cluster: TestCluster, failpoint?: (step: MoveStep) => void) {

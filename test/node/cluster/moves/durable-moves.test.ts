@@ -1,14 +1,14 @@
 // Tests moving durable actors and their journal records between nodes.
 import { expect, test } from 'vitest'
-import { account } from '../../mirrors/account.ts'
-import { transferStallMsMax } from '../../../../node/mirrors/transfer-records.ts'
-import { hall } from '../../mirrors/hall.ts'
+import { account } from '../mirrors/account.ts'
+import { transferStallMsMax } from '../../../../node/cluster/mirrors/transfer-records.ts'
+import { hall } from '../mirrors/hall.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { MoveStep } from '../../../../node/cluster/moves/move-step.ts'
 
-const load = ['../../mirrors/account.ts', '../../mirrors/hall.ts'].map(
+const load = ['../mirrors/account.ts', '../mirrors/hall.ts'].map(
   (file) => new URL(file, import.meta.url).pathname,
 )
 

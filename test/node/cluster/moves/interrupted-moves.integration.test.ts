@@ -1,15 +1,15 @@
 // Injects a crash or partition at each move step and checks that the root ends up with exactly one home in time.
-import { account } from '../../mirrors/account.ts'
+import { account } from '../mirrors/account.ts'
 import { describe, expect, test } from 'vitest'
 import { nodeMoveSteps } from '../../../../node/cluster/moves/move-step.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { traveller } from '../../threads/fixtures/movable-actors.ts'
+import { traveller } from '../../hosting/threads/fixtures/movable-actors.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { Ref } from 'troupe'
 import type { MoveStep } from '../../../../node/cluster/moves/move-step.ts'
 
-const load = ['../../threads/fixtures/movable-actors.ts', '../../mirrors/account.ts'].map(
+const load = ['../../hosting/threads/fixtures/movable-actors.ts', '../mirrors/account.ts'].map(
   (file) => new URL(file, import.meta.url).pathname,
 )
 

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { traveller } from '../../threads/fixtures/movable-actors.ts'
+import { traveller } from '../../hosting/threads/fixtures/movable-actors.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { LocalRef } from '../../../../runtime/messaging/ref.ts'
 
-const load = [new URL('../../threads/fixtures/movable-actors.ts', import.meta.url).pathname]
+const load = [new URL('../../hosting/threads/fixtures/movable-actors.ts', import.meta.url).pathname]
 
 interface Stage extends AsyncDisposable {
   readonly cluster: TestCluster

@@ -1,7 +1,7 @@
 // Tests serialization and validation of captured subtrees.
 import { expect, test } from 'vitest'
-import { validateCapture } from '../../../../node/migration/validate-capture.ts'
-import { captureContextOf, restoreContextOf } from '../../../../node/migration/move-context.ts'
+import { validateCapture } from '../../../../node/hosting/root-moves/validate-capture.ts'
+import { captureContextOf, restoreContextOf } from '../../../../node/hosting/root-moves/move-context.ts'
 import { capture } from '../../../../runtime/migration/capture.ts'
 import { serializeSubtree, deserializeSubtree } from '../../../../node/cluster/moves/serialized-subtree.ts'
 import { quiesce } from '../../../../runtime/migration/quiesce.ts'
@@ -9,12 +9,12 @@ import { restore } from '../../../../runtime/migration/restore.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { startTestNode } from 'troupe/testing'
 import { tallyOf } from '../../../../runtime/diagnostics/accounting.ts'
-import { traveller } from '../../threads/fixtures/movable-actors.ts'
+import { traveller } from '../../hosting/threads/fixtures/movable-actors.ts'
 import type { Captured } from '../../../../runtime/migration/captured.ts'
 import type { Random } from '../../../../runtime/contracts/random.ts'
 import type { TestNode } from 'troupe/testing'
 
-const load = [new URL('../../threads/fixtures/movable-actors.ts', import.meta.url).href]
+const load = [new URL('../../hosting/threads/fixtures/movable-actors.ts', import.meta.url).href]
 const refAt = (path: string): string => `ref of ${path}`
 
 /** A capture that exercises every feature. */

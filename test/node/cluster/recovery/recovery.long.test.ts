@@ -1,10 +1,10 @@
 // The procedures of the recovery runbook, on real processes.
 import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
-import { issueOwnLeaf } from '../../../../node/trust/leaf.ts'
-import { readAuthority, readIdentity, saveGrant } from '../../../../node/trust/trust.ts'
-import { rotateAuthority } from '../../../../node/trust/trust-commands.ts'
-import { TrustFolder } from '../../../../node/trust/trust-folder.ts'
+import { issueOwnLeaf } from '../../../../node/cluster/trust/leaf.ts'
+import { readAuthority, readIdentity, saveGrant } from '../../../../node/cluster/trust/trust.ts'
+import { rotateAuthority } from '../../../../node/cluster/trust/trust-commands.ts'
+import { TrustFolder } from '../../../../node/cluster/trust/trust-folder.ts'
 import { dayMs, eventually, ProcessCluster, trustOptions } from './process-cluster.ts'
 
 vi.setConfig({ testTimeout: 300_000 })

@@ -1,9 +1,9 @@
 // A node reports the entities that its release cannot read, and only those.
 import { defineApp, defineEntity } from 'troupe'
 import { expect, test } from 'vitest'
-import { LiveHub } from '../../../../node/live/live-hub.ts'
-import { followLog } from '../../../../node/logging/log-record.ts'
-import { nodeMetrics } from '../../../../node/telemetry/node-metrics.ts'
+import { LiveHub } from '../../../../node/features/live-views/live-hub.ts'
+import { followLog } from '../../../../node/platform/logging/log-record.ts'
+import { nodeMetrics } from '../../../../node/server/telemetry/node-metrics.ts'
 import { scratch, startHealing } from '../../../actors/healing/support.ts'
 import { serveInProcess } from '../../../support/serve.ts'
 import { Bank, stores } from '../membership/bank.ts'

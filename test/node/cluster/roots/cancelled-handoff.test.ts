@@ -1,6 +1,6 @@
 // However a handoff is cancelled, the entity handles each message of its mailbox once, and in order.
 import { expect, test, vi } from 'vitest'
-import { PostgresCouncil } from '../../../../node/postgres/council/postgres-council.ts'
+import { PostgresCouncil } from '../../../../node/stores/postgres/council/postgres-council.ts'
 import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'

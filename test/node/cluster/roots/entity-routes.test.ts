@@ -1,7 +1,7 @@
 // Tests that entity routes follow shard handoffs.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { handoffGraceMsMax } from '../../../../node/handoff/timings.ts'
+import { handoffGraceMsMax } from '../../../../node/hosting/shard-handoff/timings.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'

@@ -1,10 +1,10 @@
 // Tests distributing root certificates and revocations.
 import { expect, test } from 'vitest'
-import { Authority } from '../../../../node/trust/authority.ts'
+import { Authority } from '../../../../node/cluster/trust/authority.ts'
 import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts'
 import { SharedTrust } from '../../../../node/cluster/security/shared-trust.ts'
-import { TrustFixture } from '../../trust/trust-fixture.ts'
-import { agreedName, ofAgreedName } from '../../../../node/trust/revocations.ts'
+import { TrustFixture } from '../trust/trust-fixture.ts'
+import { agreedName, ofAgreedName } from '../../../../node/cluster/trust/revocations.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
 import type { OwnTrust } from '../../../../node/cluster/security/shared-trust.ts'
 import type { Command } from '../../../../runtime/cluster/commands/command.ts'

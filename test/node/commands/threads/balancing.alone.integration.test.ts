@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { openThreadedConsole } from './threaded-console.ts'
-import type { BalanceResult } from '../../../../node/commands/placement/balancing.ts'
+import type { BalanceResult } from '../../../../node/commands/built-in/placement/balancing.ts'
 
 const hogs = fileURLToPath(new URL('hogs.ts', import.meta.url))
 

@@ -1,15 +1,11 @@
 // The per-thread command server.
 import { startTestNode } from 'troupe/testing'
 import { expect, test } from 'vitest'
-import { feedRecordsMax } from '../../../../node/commands/dispatch/feed.ts'
-import {
-  batchRecordsMax,
-  streamsOpenMax,
-  CommandServer,
-} from '../../../../node/commands/dispatch/command-server.ts'
+import { feedRecordsMax } from '../../../../node/commands/framework/dispatch/feed.ts'
+import { batchRecordsMax, streamsOpenMax, CommandServer } from '../../../../node/commands/command-server.ts'
 import { castFiles } from '../../console/fixtures/test-console.ts'
 import type { TestNode } from 'troupe/testing'
-import type { RecordBatch } from '../../../../node/rpc/command-protocol.ts'
+import type { RecordBatch } from '../../../../node/hosting/thread-rpc/command-protocol.ts'
 
 async function openNode(): Promise<{ readonly node: TestNode; readonly desk: CommandServer }> {
   const node = await startTestNode({ load: castFiles })

@@ -1,9 +1,9 @@
 // Commands during actor moves, thread loss and blocked threads.
 import { expect, test } from 'vitest'
-import { streamsOpenMax } from '../../../../node/commands/dispatch/command-server.ts'
+import { streamsOpenMax } from '../../../../node/commands/command-server.ts'
 import { openConsole } from '../../console/fixtures/test-console.ts'
 import type { TestConsole } from '../../console/fixtures/test-console.ts'
-import type { Answer } from '../../../../node/commands/format/envelope.ts'
+import type { Answer } from '../../../../node/commands/framework/format/envelope.ts'
 import type { Outcome } from '../../../../node/console/shell/outcome.ts'
 
 async function openSet(): Promise<TestConsole> {

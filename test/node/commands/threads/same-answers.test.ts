@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { openConsole } from '../../console/fixtures/test-console.ts'
 import type { TestConsole } from '../../console/fixtures/test-console.ts'
-import type { Answer } from '../../../../node/commands/format/envelope.ts'
+import type { Answer } from '../../../../node/commands/framework/format/envelope.ts'
 
 /** The same actors on a node with and without threads: with threads all of them live in the second one. */
 async function openPair(): Promise<{ readonly alone: TestConsole; readonly apart: TestConsole }> {

@@ -1,14 +1,14 @@
 // A JSON-mode console on a node with real worker threads.
 import { startNode } from 'troupe'
 import { Console } from '../../../../node/console/shell/console.ts'
-import { Style } from '../../../../node/commands/format/style.ts'
+import { Style } from '../../../../node/commands/framework/format/style.ts'
 import { consoleCommands as commands } from '../../../../node/console/console-commands.ts'
 import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { MemoryDisk } from '../../memory-disk.ts'
 import { castFiles } from '../../console/fixtures/test-console.ts'
 import { viewOf } from '../../../../node/console/shell/renderer.ts'
 import type { Node } from 'troupe'
-import type { Answer } from '../../../../node/commands/format/envelope.ts'
+import type { Answer } from '../../../../node/commands/framework/format/envelope.ts'
 
 // Tests act right after they begin a command, so the views are loaded beforehand.
 await Promise.all(commands.map(viewOf))

@@ -1,6 +1,6 @@
 // The routing decision of each command.
 import { expect, test } from 'vitest'
-import { builtInCommands } from '../../../../node/commands/registry.ts'
+import { builtInCommands } from '../../../../node/commands/built-in/registry.ts'
 
 const actor = { actor: 'bank/ada' }
 const home = { in: 'home', path: 'bank/ada' }

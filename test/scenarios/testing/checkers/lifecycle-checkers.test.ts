@@ -370,7 +370,7 @@ test('records a valid history from a running node', async () => {
 test('ignores migrated actors and their descendants', async () => {
   await using node = await startTestNode({
     threads: 1,
-    load: ['test/node/threads/fixtures/hosted-actors.ts'],
+    load: ['test/node/hosting/threads/fixtures/hosted-actors.ts'],
   })
   const recorder = new LifecycleRecorder(node.runtime)
   const ref = await node.spawn(node.definitions.get('tenant'), { name: 'guest', place: { thread: 0 } })

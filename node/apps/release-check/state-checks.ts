@@ -1,0 +1,141 @@
+// Checks one entity's state against a release: its shape, its index and its view. No handler or hook runs.
+import { thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
+import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
+import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { comparedFields, indexFieldsOf, rowFields } from '../../../runtime/durable/state/index-fields.ts'
+import { isRecord } from '../../../runtime/durable/state/state-fields.ts'
+import { escapeText } from '../../../runtime/escape.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { describeThrown } from '../../../runtime/thrown.ts'
+import { indexFieldsMax } from '../../features/queries/query-sql.ts'
+import { largeStateBytes } from '../../../runtime/durable/state/stored-state.ts'
+import { decodeFields, withoutFields } from '../../features/queries/indexes/row-data.ts'
+import type { Viewer } from '../../../runtime/actor.ts'
+import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { Replay } from '../../../runtime/durable/state/replay.ts'
+import type { IndexRow } from '../../features/queries/indexes/index-table.ts'
+import type { Problem } from './findings.ts'
+
+export function thrownProblem(claim: string, error: unknown, level: Problem['level'] = 'failure'): Problem {
+  const cause = Fault.is(error) ? (error.cause ?? error) : error
+  return {
+    level,
+    claim,
+    detail: describeThrown(cause).message,
+    line: Fault.is(cause) ? undefined : thrownLine(cause),
+  }
+}
+
+export function loadProblem(error: unknown): Problem {
+  const places: Record<string, string> = {
+    'upgrade-failed': 'fail in upgrade',
+    'event-failed': 'fail in an event function',
+  }
+  return thrownProblem((Fault.is(error) ? places[error.code] : undefined) ?? 'cannot be loaded', error)
+}
+
+const warning = (claim: string): Problem => ({ level: 'warning', claim })
+
+export function sizeProblem(
+  { keepsState, version }: ActorDefinition,
+  data: unknown,
+  codec: CommitCodec,
+): Problem | undefined {
+  if (
+    !keepsState ||
+    codec.encode({ state: { version, data } }, 'measure the state').length <= largeStateBytes
+  )
+    return undefined
+  return warning(
+    `have a state of more than ${largeStateBytes / 1_024} KiB, which each change stores whole (use events, or one entity for each item)`,
+  )
+}
+
+/** Only top-level fields get their defaults, and nothing converts a field whose type or name has changed. */
+export function* shapeProblems({ state, conversion, removed }: Replay, initial: unknown): Generator<Problem> {
+  if (!isRecord(initial)) return
+  if (!isRecord(state)) {
+    if (conversion === 'upgraded' && state === undefined)
+      yield { level: 'failure', claim: 'have no state, because upgrade returns nothing' }
+    return
+  }
+  // A state that starts as an empty object is a dictionary.
+  for (const field of Object.keys(initial).length === 0 ? [] : Object.keys(state))
+    if (!Object.hasOwn(initial, field))
+      yield warning(`have the field "${escapeText(field, 64)}", which state() lacks`)
+  for (const field of removed ?? [])
+    if (Object.hasOwn(initial, field) && !Object.hasOwn(state, field))
+      yield warning(`were stored without the field "${field}", so it gets no default`)
+  for (const [field, value] of Object.entries(initial))
+    if (Object.hasOwn(state, field))
+      for (const claim of differences(state[field], value, field)) yield warning(claim)
+}
+
+function* differences(stored: unknown, initial: unknown, path: string): Generator<string> {
+  if (Number.isNaN(stored) && !Number.isNaN(initial)) yield `have NaN in "${path}"`
+  if (stored === undefined && initial !== undefined) yield `have undefined in "${path}"`
+  if (stored === null || stored === undefined || initial === null || initial === undefined) return
+  if (typeOf(stored) !== typeOf(initial))
+    yield `have a value of type ${typeOf(stored)} in "${path}", where state() has ${typeOf(initial)}`
+  if (!isRecord(stored) || !isRecord(initial)) return
+  for (const [field, value] of Object.entries(initial)) {
+    if (Object.hasOwn(stored, field)) yield* differences(stored[field], value, `${path}.${field}`)
+    else if (value !== undefined)
+      yield `lack the nested field "${path}.${field}", which only an upgrade can add`
+  }
+}
+
+function typeOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1)
+}
+
+/** @param row what the table that the release would query has for this entity; `ignored` are the fields that it adds or removes */
+export function indexProblem(
+  definition: ActorDefinition,
+  { state, seq }: Replay,
+  codec: CommitCodec,
+  row: (Pick<IndexRow, 'seq' | 'data'> & { readonly ignored: readonly string[] }) | undefined,
+): Problem | undefined {
+  if (definition.spec.index === undefined) return undefined
+  try {
+    const fields = rowFields(indexFieldsOf(definition, copyData(state)))
+    if (comparedFields(definition, fields).length > indexFieldsMax)
+      return { level: 'failure', claim: `have more than ${indexFieldsMax} index fields` }
+    codec.encode({ events: [['', fields, 0]] }, 'store the fields')
+    if (row?.seq !== seq) return undefined
+    const stored = withoutFields(row.data && decodeFields(codec, row.data), row.ignored)
+    return payloadDigest(stored) === payloadDigest(withoutFields(fields, row.ignored))
+      ? undefined
+      : outdatedRow
+  } catch (error) {
+    return thrownProblem('fail in index', error)
+  }
+}
+
+export const outdatedRow: Problem = {
+  level: 'failure',
+  claim: 'have an index row that this release computes differently (raise indexVersion)',
+}
+
+/** A view that depends on its viewer may be meant to fail for a stranger, so that is only a warning. */
+export function viewProblem({ spec }: ActorDefinition, state: unknown, key: string): Problem | undefined {
+  const viewer = { id: key, roles: ['user'], kind: 'user' } satisfies Viewer
+  const use = { level: 'failure' as Problem['level'] }
+  try {
+    spec.view?.(
+      copyData(state),
+      {
+        ...viewer,
+        get id() {
+          use.level = 'warning'
+          return viewer.id
+        },
+      },
+      spec.transient?.(copyData(state)),
+    )
+    return undefined
+  } catch (error) {
+    return Fault.is(error) ? undefined : thrownProblem('fail in view', error, use.level)
+  }
+}

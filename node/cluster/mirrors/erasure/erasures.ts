@@ -1,0 +1,181 @@
+// Erases an actor from every trusted node of an embedded cluster. Each node passes its erasures on to all members,
+// so a node that was away learns of them when it returns.
+import { describeThrown } from '../../../../runtime/thrown.ts'
+import { endSubtree } from '../../../journal/end-subtree.ts'
+import { ErasureLog, parseErasures } from './erasure-log.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { findInAncestors, isPath } from '../../../../runtime/path.ts'
+import { holdersOf, shardIn, writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
+import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
+import { LocalEraser } from './local-eraser.ts'
+import { notOwnerFault } from '../ownership.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { recordsUnavailable } from '../../../hosting/thread-rpc/unavailable.ts'
+import { rpcMethod, rpcTable } from '../../../hosting/thread-rpc/rpc-table.ts'
+import { threadEpochs } from '../../../hosting/threads/directory/cluster-directory.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
+import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
+import type { Erasure } from './erasure-log.ts'
+import type { LocalEraserDeps } from './local-eraser.ts'
+import type { MirroredJournal } from '../mirrored-journal.ts'
+import type { Ownership } from '../ownership.ts'
+import type { RpcTable } from '../../../hosting/thread-rpc/rpc-table.ts'
+
+const erasuresPerOffer = 256
+const retryMs = { first: 500, last: 60_000 }
+
+export interface ErasuresDeps extends Pick<LocalEraserDeps, 'removeDerived'> {
+  readonly journal: MirroredJournal
+  readonly codec: CommitCodec
+  readonly clock: Clock
+  readonly ownership: Ownership
+  facts(): ClusterFacts
+  member(): number
+  call(member: number, method: string, input: unknown): Promise<unknown>
+}
+
+export interface ErasureProgress {
+  readonly erasedOn: readonly string[]
+  readonly pending: readonly { readonly node: string; readonly reason: string }[]
+  /** Former members that had a journal. */
+  readonly absent: readonly string[]
+}
+
+export class Erasures {
+  readonly log: ErasureLog
+  readonly methods: RpcTable
+  readonly #deps: ErasuresDeps
+  readonly #eraser: LocalEraser
+  /** By member, how many erasures of the log it has carried out. */
+  readonly #confirmed = new Map<number, number>()
+  /** The members that are being informed, and whether the log has grown meanwhile. */
+  readonly #informing = new Map<number, boolean>()
+  #isClosed = false
+
+  constructor(deps: ErasuresDeps) {
+    const { journal, codec, clock } = deps
+    this.#deps = deps
+    this.log = new ErasureLog({ journal: journal.own, codec }, clock)
+    this.#eraser = new LocalEraser({
+      ...deps,
+      journal: journal.own,
+      log: this.log,
+      erased: () => this.inform(),
+    })
+    this.methods = rpcTable({
+      'erase-end': rpcMethod('trusted', parsePath, (path) => this.#endAsOwner(path)),
+      'erase-offer': rpcMethod('trusted', parseErasures, (erasures) => this.#eraser.offer(erasures)),
+    })
+  }
+
+  /**
+   * Has the owner append tombstones.
+   * @returns undefined if the path is neither an entity, nor a root, nor below one
+   * @throws {Fault} `records-unavailable` `node-lost`, and those of `Journal.append`
+   */
+  async begin(path: string): Promise<Omit<Erasure, 'id'> | undefined> {
+    const { ownership, member, call } = this.#deps
+    const facts = this.#deps.facts()
+    const key = ownership.keyOf(path)
+    if (key === undefined) return this.#beginStopped(path)
+    const unavailable = recordsUnavailable(facts, key, path)
+    if (unavailable !== undefined) throw unavailable
+    const shard = facts.shards()[shardIn(key) ?? -1]
+    const owner = shard === undefined ? (facts.home(key)?.member ?? 0) : writerOf(shard)
+    if (owner === member()) return await this.#endAsOwner(path)
+    return (await call(owner, 'erase-end', path)) as Omit<Erasure, 'id'>
+  }
+
+  /** Makes every member start the erasure, and reports which have finished it. */
+  async progress(erasure: Erasure): Promise<ErasureProgress> {
+    const facts = this.#deps.facts()
+    const members = [...facts.members()].filter(isTrusted)
+    const reasons = await Promise.all(members.map(({ number }) => this.#offer(number, [erasure])))
+    const results = members.map(({ name }, index) => ({ node: name, reason: reasons[index] ?? null }))
+    const former = new Set(facts.ended().map(({ name }) => name))
+    return {
+      erasedOn: results.filter(({ reason }) => reason === null).map(({ node }) => node),
+      pending: results.flatMap(({ node, reason }) => (reason === null ? [] : { node, reason })),
+      absent: [...former].filter(
+        (name) => facts.journalOf(name)?.isTrusted === true && !facts.memberByName(name),
+      ),
+    }
+  }
+
+  /** Passes the log on to the members that lack some of it. Call when the members change. */
+  inform(): void {
+    const facts = this.#deps.facts()
+    for (const number of this.#confirmed.keys()) if (!facts.member(number)) this.#confirmed.delete(number)
+    for (const member of facts.members()) {
+      if (!isTrusted(member) || member.number === this.#deps.member()) continue
+      const isRunning = this.#informing.has(member.number)
+      this.#informing.set(member.number, true)
+      if (!isRunning) void this.#inform(member.number)
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  async #inform(number: number): Promise<void> {
+    const { clock, facts } = this.#deps
+    for (let delayMs = retryMs.first; !this.#isClosed && facts().member(number) !== undefined;) {
+      this.#informing.set(number, false)
+      const count = this.#confirmed.get(number) ?? 0
+      const page = await this.log.after(count, erasuresPerOffer).catch(() => undefined)
+      if (page?.length === 0) {
+        if (this.#informing.get(number) !== true) break
+      } else if (page !== undefined && (await this.#offer(number, page)) === null) {
+        this.#confirmed.set(number, count + page.length)
+        delayMs = retryMs.first
+      } else {
+        await pause(clock, delayMs)
+        delayMs = Math.min(delayMs * 2, retryMs.last)
+      }
+    }
+    this.#informing.delete(number)
+  }
+
+  /** @returns null once the member has carried them out, otherwise why not */
+  async #offer(number: number, erasures: readonly Erasure[]): Promise<string | null> {
+    try {
+      if (number === this.#deps.member()) return await this.#eraser.offer(erasures)
+      return (await this.#deps.call(number, 'erase-offer', erasures)) as string | null
+    } catch (error) {
+      return describeThrown(error).message
+    }
+  }
+
+  async #endAsOwner(path: string): Promise<Omit<Erasure, 'id'>> {
+    const { ownership, clock } = this.#deps
+    const unit = ownership.ofActor(path)
+    if (unit === undefined) throw notOwnerFault(path)
+    return { path, epoch: unit.firstEpoch, ended: await endSubtree(this.#deps, clock, path) }
+  }
+
+  /** A stopped root has no owner, so each holder ends its own copy. One that is away could revive the records. */
+  async #beginStopped(path: string): Promise<Omit<Erasure, 'id'> | undefined> {
+    const facts = this.#deps.facts()
+    const holders = findInAncestors(path, (key) => {
+      const nodes = holdersOf(facts.replicas(key))
+      return nodes.length === 0 ? undefined : nodes
+    })
+    if (holders === undefined && (await this.#deps.journal.head(path)) === undefined) return undefined
+    const away = holders?.filter((node) => facts.replicaMember(node) === undefined) ?? []
+    if (away.length === 0) return { path, ended: [], epoch: (facts.lastEpoch + 1) * threadEpochs }
+    throw new Fault(
+      'records-unavailable',
+      `Cannot erase the stopped actor "${path}": its records are also held by ${away.join(', ')} (down)`,
+      {
+        hint: 'Start those nodes, or spawn the actor and erase it while it runs.',
+        details: { holders: away },
+      },
+    )
+  }
+}
+
+function parsePath(input: unknown): string | undefined {
+  return typeof input === 'string' && isPath(input) ? input : undefined
+}

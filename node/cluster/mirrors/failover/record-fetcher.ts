@@ -1,0 +1,195 @@
+// Brings an owner in sync before it uses a unit: from one in-sync replica, or by merging all unverified copies.
+import { describeThrown } from '../../../../runtime/thrown.ts'
+import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
+import { notOwnerFault } from '../ownership.ts'
+import { recordsUnavailable, recordsUnreachable } from '../../../hosting/thread-rpc/unavailable.ts'
+import { scanGroups } from '../list-records.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
+import {
+  holdersOf,
+  inSyncMembers,
+  missingHolders,
+  replicaSetsVersion,
+  shardIn,
+} from '../../../../runtime/cluster/state/replica-set.ts'
+import type { ReplicationContext } from '../replication-context.ts'
+import type { Member } from '../../../../runtime/cluster/state/member.ts'
+import type { ReplicaQuery } from './replica-query.ts'
+import type { ReplicaSet } from '../../../../runtime/cluster/state/replica-set.ts'
+import type { ReplicaSets } from '../in-sync/replica-sets.ts'
+import type { Unit } from '../ownership.ts'
+import type { UpdateQueue } from '../in-sync/update-queue.ts'
+
+/** Attempts to find a source and fetch from it. */
+export const fetchAttemptsMax = 3
+export const fetchRetryMs = 250
+/** Delay before shards are merged again after all attempts failed. */
+const mergeRetryMs = 2_000
+
+export interface RecordFetcherDeps extends ReplicationContext {
+  readonly query: ReplicaQuery
+  readonly sets: ReplicaSets
+  readonly updates: UpdateQueue
+  /** The member may no longer send the unit's records. */
+  fetchEnded(member: number, key: string): void
+}
+
+/** A unit with its replica set at the start of a fetch. The result counts only if neither has changed. */
+type Fetch = Unit & { readonly set: ReplicaSet }
+
+export class RecordFetcher {
+  readonly #deps: RecordFetcherDeps
+  readonly #running = new Map<string, Promise<void>>()
+  /** By unit, the member that may send records now. */
+  readonly #sources = new Map<string, number>()
+  #isMerging = false
+
+  constructor(deps: RecordFetcherDeps) {
+    this.#deps = deps
+  }
+
+  sourceOf(key: string): number | undefined {
+    return this.#sources.get(key)
+  }
+
+  /**
+   * Resolves once this node owns the actor's unit and is in its in-sync set.
+   * @throws {Fault} `records-unavailable` `records-unreachable` `journal-fenced`
+   */
+  async acquire(id: string): Promise<void> {
+    const { clock, facts, ownership, sets } = this.#deps
+    for (let failures = 0; ;) {
+      const unit = ownership.ofActor(id)
+      if (unit === undefined) throw notOwnerFault(id)
+      if (sets.has(unit.key, unit.member)) return
+      const fault = recordsUnavailable(facts(), unit.key, id)
+      if (fault !== undefined) throw fault
+      try {
+        await (this.#running.get(unit.key) ?? this.#start(this.#batchOf(unit.key)))
+        if (facts().formatLevel < replicaSetsVersion) return
+      } catch (error) {
+        if (++failures >= fetchAttemptsMax) throw error
+        await pause(clock, fetchRetryMs)
+      }
+    }
+  }
+
+  /** Merges the owned shards that have only unverified copies. Their durable entities wait for this. */
+  async mergeShards(): Promise<void> {
+    const { clock, warn } = this.#deps
+    if (this.#isMerging) return
+    this.#isMerging = true
+    for (let keys = this.#mergeable(); keys.length > 0; keys = this.#mergeable()) {
+      const running = keys.flatMap((key) => this.#running.get(key) ?? [])
+      try {
+        await (running[0] ?? this.#merge(keys))
+      } catch (error) {
+        if (this.#mergeable().length === 0) break
+        warn(`Retrying the merge of ${keys.length} shards: ${describeThrown(error).message}`)
+        await pause(clock, mergeRetryMs)
+      }
+    }
+    this.#isMerging = false
+  }
+
+  /** All groups count as running from the start, or else each request would begin a scan for its own shard. */
+  async #merge(keys: readonly string[]): Promise<void> {
+    const { clock, warn } = this.#deps
+    const [groups, startMs] = [scanGroups(this.#deps, keys), clock.now()]
+    const merges: Promise<void>[] = []
+    for (const group of groups) merges.push(this.#start(group, merges.at(-1)))
+    // A failure passes down the chain, and the loop reports only the first.
+    void merges.at(-1)?.catch(() => undefined)
+    for (const [done, merge] of merges.entries()) {
+      const leftS = Math.ceil((((clock.now() - startMs) / done) * (groups.length - done)) / 1_000)
+      if (groups.length > 1)
+        warn(
+          `Comparing the unverified copies of ${groups.slice(done).flat().length} shards, whose entities wait for that${done > 0 ? `: about ${leftS} s left` : ''}`,
+        )
+      await merge
+    }
+  }
+
+  #mergeable(): string[] {
+    const facts = this.#deps.facts()
+    return this.#deps.ownership.shardKeys().filter((key) => {
+      const set = facts.replicas(key)
+      return set.inSync.length === 0 && set.unverified.length > 0 && missingHolders(facts, set).length === 0
+    })
+  }
+
+  /** The first durable entity initializes all unused shards, to save a council round trip for each. */
+  #batchOf(key: string): string[] {
+    const { facts, ownership } = this.#deps
+    const isUnused = (one: string): boolean =>
+      holdersOf(facts().replicas(one)).length === 0 && !this.#running.has(one)
+    return shardIn(key) !== undefined && isUnused(key) ? ownership.shardKeys().filter(isUnused) : [key]
+  }
+
+  /** @param previous a fetch that must succeed first */
+  #start(keys: readonly string[], previous?: Promise<void>): Promise<void> {
+    const { facts, ownership } = this.#deps
+    const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
+    const fetches = Array.from(units, (unit) => ({ ...unit, set: facts().replicas(unit.key) }))
+    const running = (previous?.then(() => this.#fetch(fetches)) ?? this.#fetch(fetches)).finally(() => {
+      for (const key of keys) this.#running.delete(key)
+    })
+    for (const key of keys) this.#running.set(key, running)
+    return running
+  }
+
+  async #fetch(fetches: readonly Fetch[]): Promise<void> {
+    const { facts, sets, updates } = this.#deps
+    const pulls = await Promise.all(
+      fetches.map(async (fetch) =>
+        (await this.#sourcesOf(fetch)).map((source) => ({ source, key: fetch.key })),
+      ),
+    )
+    // One source at a time, because each compares its copy with the result so far.
+    for (const [source, some] of Map.groupBy(pulls.flat(), (pull) => pull.source))
+      await this.#pull(
+        source,
+        some.map(({ key }) => key),
+      )
+    if (facts().formatLevel < replicaSetsVersion) return
+    const submitted = fetches.map((fetch) => {
+      const { key, epoch, set } = fetch
+      // An unused shard has no records, so the mirrors are in sync already.
+      const add = shardIn(key) !== undefined && holdersOf(set).length === 0 ? sets.mirrorsOf(fetch) : []
+      return updates.submit({ key, epoch, version: set.version, add, remove: [] })
+    })
+    await Promise.all(submitted)
+  }
+
+  async #sourcesOf({ key, set, member }: Fetch): Promise<Member[]> {
+    const facts = this.#deps.facts()
+    if (set.inSync.length > 0)
+      return inSyncMembers(facts, set)
+        .toSorted((a, b) => Number(isTrusted(b)) - Number(isTrusted(a)))
+        .slice(0, 1)
+    if (set.unverified.length > 0 || shardIn(key) !== undefined)
+      return set.unverified
+        .flatMap((node) => facts.replicaMember(node) ?? [])
+        .filter(({ number }) => number !== member)
+    const latest = await this.#deps.query.findLatest(key)
+    return latest === undefined ? [] : [latest]
+  }
+
+  /** @param keys one root, or any number of shards */
+  async #pull(source: Member, keys: readonly string[]): Promise<void> {
+    const { call, fetchEnded } = this.#deps
+    const [first = ''] = keys
+    if (!isTrusted(source)) throw recordsUnreachable(first, source.name)
+    for (const key of keys) this.#sources.set(key, source.number)
+    try {
+      await call(source.number, 'move-bequeath', shardIn(first) === undefined ? first : keys)
+    } catch (error) {
+      throw recordsUnreachable(first, source.name, error)
+    } finally {
+      for (const key of keys) {
+        this.#sources.delete(key)
+        fetchEnded(source.number, key)
+      }
+    }
+  }
+}

@@ -1,0 +1,106 @@
+// Keeps the baselines with in-sync replicas recent, so that a catch-up after a restart has little to compare.
+import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
+import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
+import { wantedCopiesOf } from '../ownership.ts'
+import type { ComparisonDeps } from './shard-comparison.ts'
+
+/** Baselines are renewed after this many local records, and after this time if there were fewer. */
+export const renewalRecords = 2_000
+export const renewalMs = 60_000
+/** A comparison that failed is repeated after this time. */
+const retryMs = 10_000
+
+interface ExtraStream {
+  readonly peer: number
+  readonly epoch: number | undefined
+  readonly id: string
+  /** Whether two comparisons in a row found it, so that it was no write in flight. */
+  readonly isLasting: boolean
+}
+
+export class BaselineRenewal {
+  /** Streams that were looked up or transferred. */
+  visited = 0
+  readonly #deps: ComparisonDeps
+  /** By shard. Comparing it again is useless until it has another owner, and would read ever more of the log. */
+  readonly #extraStreams = new Map<string, ExtraStream>()
+  #last: { readonly tip: number; readonly atMs: number; readonly hasFailed: boolean }
+  #isRunning = false
+
+  constructor(deps: ComparisonDeps) {
+    this.#deps = deps
+    this.#last = { tip: 1, atMs: deps.clock.now(), hasFailed: false }
+  }
+
+  /** Call periodically. */
+  check(): void {
+    if (this.#isDue()) void this.renew()
+  }
+
+  /** Never throws: without a new baseline, the previous one still holds. */
+  async renew(): Promise<void> {
+    const { clock, journal } = this.#deps
+    if (this.#isRunning) return
+    this.#isRunning = true
+    const { tip } = journal
+    const all = this.#pairs()
+    // A node that has just started has no shards or replicas yet.
+    let hasFailed = all.length === 0
+    for (const [peer, pairs] of Map.groupBy(all, (pair) => pair.peer))
+      for (const keys of comparisonGroups(
+        this.#deps,
+        pairs.map(({ key }) => key),
+        peer,
+      ))
+        if (!(await this.#compare(keys, peer).catch(() => false))) hasFailed = true
+    this.#last = { tip, atMs: clock.now(), hasFailed }
+    this.#isRunning = false
+  }
+
+  #isDue(): boolean {
+    const { clock, facts, journal, member } = this.#deps
+    if (member() === 0 || facts().formatLevel < formatLevels.baselines) return false
+    const [records, passedMs] = [journal.tip - this.#last.tip, clock.now() - this.#last.atMs]
+    if (this.#last.hasFailed) return passedMs >= retryMs
+    return records >= renewalRecords || (records > 0 && passedMs >= renewalMs)
+  }
+
+  #pairs(): { readonly key: string; readonly peer: number }[] {
+    const facts = this.#deps.facts()
+    return this.#deps.ownership.shardKeys().flatMap((key) => {
+      const unit = this.#deps.ownership.ofKey(key)
+      if (unit === undefined) return []
+      const extra = this.#extraStreams.get(key)
+      // A first baseline compares everything, which is not worth it for an owner that only stands in.
+      const isSettled = facts.heldPlacement === undefined && unit.target === unit.member
+      return wantedCopiesOf(facts, unit)
+        .filter((peer) => peer !== unit.member && this.#areInSync(key, peer))
+        .filter((peer) => isSettled || baselineWith(this.#deps, key, peer) !== undefined)
+        .filter((peer) => !(extra?.isLasting === true && extra.peer === peer && extra.epoch === unit.epoch))
+        .map((peer) => ({ key, peer }))
+    })
+  }
+
+  #areInSync(key: string, peer: number): boolean {
+    const { facts, ownership } = this.#deps
+    const members = new Set(openMembersOf(facts(), facts().replicas(key).inSync).map(({ number }) => number))
+    return members.has(peer) && members.has(ownership.ofKey(key)?.member ?? 0)
+  }
+
+  /** @returns whether all shards were compared */
+  async #compare(keys: readonly string[], peer: number): Promise<boolean> {
+    const comparison = new ShardComparison(this.#deps, {
+      keys,
+      peer,
+      isWanted: (key) => this.#areInSync(key, peer),
+      visited: () => this.visited++,
+    })
+    await comparison.run()
+    for (const [key, id] of comparison.extraStreams) {
+      const isLasting = this.#extraStreams.get(key)?.id === id
+      this.#extraStreams.set(key, { peer, id, isLasting, epoch: this.#deps.ownership.ofKey(key)?.epoch })
+    }
+    return comparison.failures.size === 0
+  }
+}

@@ -1,0 +1,204 @@
+// Maintains the in-sync sets of the units that this node owns.
+// Invariant: a write waits for every node that is in the committed set or may be added by a pending update.
+import { CatchUpRunner, isActive } from './catch-up.ts'
+import { isOpen } from '../../../../runtime/cluster/state/member.ts'
+import { notOwnerFault, wantedCopiesOf } from '../ownership.ts'
+import { replicasToDrop } from './replica-policy.ts'
+import {
+  holdersOf,
+  inSyncMembers,
+  replicaSetsVersion,
+  shardIn,
+} from '../../../../runtime/cluster/state/replica-set.ts'
+import type { ReplicationContext } from '../replication-context.ts'
+import type { ReplicatorPool } from '../replicator-pool.ts'
+import type { CatchUp } from './catch-up.ts'
+import type { ReplicaState } from './replica-policy.ts'
+import type { Unit } from '../ownership.ts'
+import type { UpdateQueue } from './update-queue.ts'
+
+export interface ReplicaSetsDeps extends ReplicationContext {
+  readonly pool: ReplicatorPool
+  readonly updates: UpdateQueue
+  isLate(member: number): boolean
+  /** The result of `quorumOf` may have changed. */
+  quorumChanged(): void
+}
+
+/** What a write has to wait for. */
+export interface WriteQuorum {
+  readonly members: readonly number[]
+  /** Whether it must also wait for a change in the council. */
+  readonly isBlocked: boolean
+}
+
+/** Exists only while a unit's set is changing. */
+interface Transition {
+  catchUps: CatchUp[]
+  /** The members added by the pending update, if there is one. */
+  adding: readonly number[] | undefined
+  isBlocked: boolean
+  readonly resets: { readonly member: number; readonly resume: () => void }[]
+}
+
+export class ReplicaSets {
+  readonly runner: CatchUpRunner
+  readonly #deps: ReplicaSetsDeps
+  readonly #transitions = new Map<string, Transition>()
+  readonly #dirty = new Set<string>()
+
+  constructor(deps: ReplicaSetsDeps) {
+    this.#deps = deps
+    this.runner = new CatchUpRunner({ ...deps, phaseChanged: ({ key }) => this.review(key) })
+  }
+
+  /** Whether a member is in the committed set. */
+  has(key: string, member: number): boolean {
+    const facts = this.#deps.facts()
+    return facts.replicas(key).inSync.some((node) => facts.replicaMember(node)?.number === member)
+  }
+
+  mirrorsOf({ isMirrored }: Unit): readonly number[] {
+    const { facts, member } = this.#deps
+    return isMirrored ? (facts().member(member())?.mirrors ?? []) : []
+  }
+
+  /** @param isNew false for a recovered record, which only nodes that could take over must have before it is read */
+  quorumOf(unit: Unit, isNew: boolean): WriteQuorum {
+    const facts = this.#deps.facts()
+    const { key } = unit
+    const mirrors = isNew ? this.mirrorsOf(unit) : []
+    if (facts.formatLevel < replicaSetsVersion) return { members: this.mirrorsOf(unit), isBlocked: false }
+    const set = facts.replicas(key)
+    const inSync = inSyncMembers(facts, set).map(({ number }) => number)
+    if (!inSync.includes(unit.member)) return { members: [], isBlocked: true }
+    const hasAbsent = inSync.length < holdersOf(set).length
+    if (hasAbsent && this.#transitions.get(key)?.isBlocked !== true) {
+      this.#transitionOf(key).isBlocked = true
+      this.review(key)
+    }
+    const { catchUps = [], adding = [] } = this.#transitions.get(key) ?? {}
+    const joining = catchUps.filter(({ phase }) => phase === 'closing' || phase === 'complete')
+    const members = new Set([...inSync, ...mirrors, ...adding, ...joining.map(({ member }) => member)])
+    members.delete(unit.member)
+    // A shard can be too large to wait for. Its mirrors still store each new record with the actor's history.
+    const awaitsCopy = shardIn(key) === undefined && inSync.length <= mirrors.length
+    return { members: [...members], isBlocked: hasAbsent || awaitsCopy }
+  }
+
+  /** Must be called when a write is acknowledged, for the copies that it did not wait for. */
+  acknowledged(key: string, id: string): void {
+    for (const { phase, missed } of this.#transitions.get(key)?.catchUps ?? [])
+      if (phase === 'copying') missed.add(id)
+  }
+
+  /** Takes a member out of the set until its copy of the actor is complete again. @throws {Fault} `journal-fenced` */
+  async exclude(member: number, id: string): Promise<void> {
+    const key = this.#deps.ownership.ofActor(id)?.key
+    if (key === undefined) throw notOwnerFault(id)
+    const transition = this.#transitionOf(key)
+    for (const catchUp of transition.catchUps.filter((one) => one.member === member)) {
+      if (catchUp.phase === 'complete') catchUp.phase = 'ended'
+      else catchUp.missed.add(id)
+    }
+    this.review(key)
+    if (!this.has(key, member) && transition.adding?.includes(member) !== true) return
+    await new Promise<void>((resume) => transition.resets.push({ member, resume }))
+    await this.exclude(member, id)
+  }
+
+  /** Schedules a check of the unit. Safe to call while a change is being applied. */
+  review(key: string): void {
+    if (this.#dirty.size === 0) this.#deps.clock.later(() => this.#reviewDirty())
+    this.#dirty.add(key)
+  }
+
+  reviewAll(): void {
+    for (const key of [...this.#transitions.keys(), ...this.#deps.ownership.keys()]) this.review(key)
+  }
+
+  #reviewDirty(): void {
+    const keys = [...this.#dirty]
+    this.#dirty.clear()
+    for (const key of keys) this.#reconcile(key)
+    this.#deps.quorumChanged()
+  }
+
+  #reconcile(key: string): void {
+    const unit = this.#deps.ownership.ofKey(key)
+    const transition = this.#transitionOf(key)
+    if (transition.adding !== undefined) return
+    if (unit !== undefined && this.has(key, unit.member)) {
+      this.#planCatchUps(unit, transition)
+      if (this.#proposeUpdate(unit, transition)) return
+    } else for (const catchUp of transition.catchUps.splice(0)) catchUp.phase = 'ended'
+    transition.isBlocked = false
+    for (const { resume } of transition.resets.splice(0)) resume()
+    if (transition.catchUps.length === 0) this.#transitions.delete(key)
+  }
+
+  #planCatchUps(unit: Unit, transition: Transition): void {
+    const { facts, isLate } = this.#deps
+    const { key, epoch, target = 0 } = unit
+    const isRegistered = (member: number): boolean =>
+      facts().replicaMember(facts().member(member)?.name ?? '') !== undefined
+    const wanted = [...wantedCopiesOf(facts(), unit), target].filter(
+      (member) => !isLate(member) || this.mirrorsOf(unit).includes(member),
+    )
+    const missing = new Set(wanted.filter((member) => isRegistered(member) && !this.has(key, member)))
+    for (const catchUp of transition.catchUps) {
+      if (isActive(catchUp) && catchUp.epoch === epoch && missing.has(catchUp.member))
+        missing.delete(catchUp.member)
+      else catchUp.phase = 'ended'
+    }
+    const started = [...missing].map((member) => this.runner.start({ key, member, epoch }))
+    transition.catchUps = [...transition.catchUps.filter(isActive), ...started]
+  }
+
+  /** @returns false if the set needs no change */
+  #proposeUpdate(unit: Unit, transition: Transition): boolean {
+    const { facts, count, updates } = this.#deps
+    const { key, epoch } = unit
+    const { version, inSync, unverified, lost } = facts().replicas(key)
+    const { isBlocked, catchUps } = transition
+    const add = catchUps.filter(({ phase }) => phase === 'complete').map(({ member }) => member)
+    const others = inSync.filter((node) => node !== facts().member(unit.member)?.name)
+    const states = others.map((node) => this.#stateOf(node, unit, transition))
+    const remove = replicasToDrop(states, { count: unit.isMirrored ? count : 0, isBlocked })
+    if (add.length + remove.length === 0 && !(isBlocked && unverified.length + lost.length > 0)) return false
+    transition.adding = add
+    void updates.submit({ key, epoch, version, add, remove }).then(() => {
+      transition.adding = undefined
+      this.review(key)
+    })
+    return true
+  }
+
+  #stateOf(node: string, unit: Unit, { resets }: Transition): ReplicaState {
+    const member = this.#deps.facts().replicaMember(node)
+    const number = member?.number ?? -1
+    const isMirror = this.mirrorsOf(unit).includes(number)
+    return {
+      node,
+      isLive: member !== undefined,
+      isOpen: member !== undefined && isOpen(member),
+      isLate: this.#deps.isLate(number),
+      isMirror,
+      isWanted:
+        isMirror ||
+        [unit.target, unit.recipient, ...wantedCopiesOf(this.#deps.facts(), unit)].includes(number),
+      isDiverged: resets.some((reset) => reset.member === number),
+    }
+  }
+
+  #transitionOf(key: string): Transition {
+    const transition = this.#transitions.get(key) ?? {
+      catchUps: [],
+      adding: undefined,
+      isBlocked: false,
+      resets: [],
+    }
+    this.#transitions.set(key, transition)
+    return transition
+  }
+}

@@ -1,0 +1,106 @@
+// Detects peers whose replication stalls, and proposes replacements for this node's mirrors.
+import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextMirrors } from '../../../runtime/cluster/placement/next-mirrors.ts'
+import type { Alarm } from '../../../runtime/contracts/clock.ts'
+import type { ReplicationContext } from './replication-context.ts'
+import type { ReplicatorPool } from './replicator-pool.ts'
+
+/** How long a mirror may lag before it is replaced. */
+export const mirrorLateMs = 3_000
+/** How long writes wait for a stalled in-sync replica whose replacement has not caught up, before it is dropped. */
+export const replicaStallMsMax = 10_000
+/** Check interval. */
+export const mirrorsEveryMs = 500
+
+/** Mirrors are evened out only while the log is this short, because a new one needs a full copy and the former keeps its own. */
+const evenedOutRecords = 10_000
+
+export interface MirrorMonitorDeps extends ReplicationContext {
+  readonly pool: ReplicatorPool
+  /** A peer has become late or has recovered. */
+  latenessChanged(): void
+  /** Called at each interval, so that other periodic checks need no alarm of their own. */
+  ticked(): void
+}
+
+export class MirrorMonitor {
+  readonly #deps: MirrorMonitorDeps
+  /** Members whose replication has stalled for `replicaStallMsMax`. */
+  late: ReadonlySet<number> = new Set()
+  /** When this process last resumed after a pause, which must not count against its peers. */
+  #resumedMs = -Infinity
+  /** These never relieve another mirror, so that a peer with a bad disk is not tried again and again. */
+  readonly #everLate = new Set<number>()
+  #isAsking = false
+  #alarm: Alarm | undefined = undefined
+  #isClosed = false
+
+  /** Starts immediately. */
+  constructor(deps: MirrorMonitorDeps) {
+    this.#deps = deps
+    this.#tick()
+  }
+
+  check(): void {
+    const { count, facts, member, propose } = this.#deps
+    const self = facts().member(member())
+    if (self === undefined || this.#isAsking || this.#isClosed) return
+    const late = new Set(this.#stalledFor(mirrorLateMs))
+    for (const peer of late) this.#everLate.add(peer)
+    const next = nextMirrors([...facts().members()], {
+      of: self,
+      count,
+      late,
+      mayRelieve: (peer) => this.#evensOut() && !this.#everLate.has(peer),
+      held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
+    })
+    if (isSame(next, self.mirrors)) return
+    this.#isAsking = true
+    const end = (): void => {
+      this.#isAsking = false
+    }
+    propose({ type: 'mirror', number: self.number, mirrors: next }).then(end, end)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#alarm?.cancel()
+  }
+
+  /** Without held placement, the next restart would undo it. */
+  #evensOut(): boolean {
+    const { facts, journal, holdsPlacement } = this.#deps
+    return (
+      holdsPlacement?.() === true && facts().heldPlacement === undefined && journal.tip < evenedOutRecords
+    )
+  }
+
+  #stalledFor(ms: number): number[] {
+    const { clock, pool } = this.#deps
+    return [...pool.shared]
+      .filter(([, { laggingSinceMs }]) => clock.now() - Math.max(laggingSinceMs, this.#resumedMs) >= ms)
+      .map(([member]) => member)
+  }
+
+  #tick(): void {
+    const { clock, pool, latenessChanged } = this.#deps
+    const late = this.#stalledFor(replicaStallMsMax)
+    // Requests may have been lost with a session. Once the stall has been acted on, start over with a new replicator.
+    for (const member of late) if (this.late.has(member)) pool.close(pool.to(member))
+    if (!isSame(late, [...this.late])) {
+      this.late = new Set(late)
+      latenessChanged()
+    }
+    this.check()
+    const dueMs = nextTickMs(clock.now(), mirrorsEveryMs)
+    this.#alarm = clock.alarm(dueMs, () => {
+      if (clock.now() - dueMs > mirrorLateMs / 2) this.#resumedMs = clock.now()
+      this.#tick()
+      this.#deps.ticked()
+    })
+  }
+}
+
+function isSame(some: readonly number[], others: readonly number[]): boolean {
+  return some.length === others.length && some.every((one) => others.includes(one))
+}

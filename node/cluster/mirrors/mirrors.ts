@@ -1,0 +1,356 @@
+// Coordinates a node's journal replication, both as an owner and as a replica.
+import { claimNext } from './next-claim.ts'
+import {
+  decodeReplicationMessage,
+  encodeReplicationMessage,
+  firstRecordVersion,
+  isResponse,
+} from './replication-protocol.ts'
+import { DamagedCopies } from './failover/damaged-copies.ts'
+import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
+import { JournalRegistration } from './in-sync/journal-registration.ts'
+import { actorPages, listActors } from './list-records.ts'
+import { MirrorMonitor } from './mirror-monitor.ts'
+import { notOwnerFault, Ownership } from './ownership.ts'
+import { PendingWrites } from './in-sync/pending-writes.ts'
+import { ReplicaQuery } from './failover/replica-query.ts'
+import { ReplicaSets } from './in-sync/replica-sets.ts'
+import { ReplicationServer } from './replication-server.ts'
+import { ReplicatorPool } from './replicator-pool.ts'
+import { RollingUpgrade } from './failover/rolling-upgrade.ts'
+import { sendRecords } from './failover/send-records.ts'
+import { transferRecords } from './transfer-records.ts'
+import { UpdateQueue } from './in-sync/update-queue.ts'
+import { describeThrown } from '../../../runtime/thrown.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { holdersOf, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import { HoldMonitor } from './in-sync/hold-monitor.ts'
+import { BaselineRenewal } from './in-sync/baseline-renewal.ts'
+import type { Append, Claim, JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
+import type { Erasures } from './erasure/erasures.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
+import type { Mirroring } from './mirrored-journal.ts'
+import type { MirrorsDeps, ReplicationContext } from './replication-context.ts'
+import type { Settle } from './replica-progress.ts'
+
+/** Default number of mirrors per node. */
+export const mirrorsDefault = 1
+
+/** Actors that `accept-loss` lists. */
+export const listedActorsMax = 10_000
+
+type Take = (records: readonly JournalRecord[]) => void
+
+export class Mirrors implements Mirroring {
+  readonly ownership: Ownership
+  readonly pool: ReplicatorPool
+  readonly sets: ReplicaSets
+  readonly fetcher: RecordFetcher
+  readonly server: ReplicationServer
+  readonly baselines: BaselineRenewal
+  readonly upgrade: RollingUpgrade
+  /** Set when the mirrors are opened. */
+  erasures: Erasures | undefined = undefined
+  /** Malformed messages received. */
+  malformed = 0
+  readonly #context: ReplicationContext
+  readonly #registration: JournalRegistration
+  readonly #damaged: DamagedCopies
+  readonly #monitor: MirrorMonitor
+  readonly #hold: HoldMonitor
+  readonly #writes: PendingWrites
+  /** The claim epochs of the actors that are running here. */
+  readonly #running = new Map<string, number>()
+  /** By actor, the epoch of a record that only replicas may have. Later claims must be above it. */
+  readonly #recalled = new Map<string, number>()
+  #dueReview: 'shards' | 'all' | undefined = undefined
+  #isClosed = false
+
+  constructor(deps: MirrorsDeps) {
+    const member = (): number => (this.#isClosed ? 0 : deps.member())
+    const ownership = new Ownership({ ...deps, member })
+    this.ownership = ownership
+    this.#context = { ...deps, member, ownership, isClosed: () => this.#isClosed }
+    this.pool = new ReplicatorPool(this.#context, (peer) => ({
+      ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
+      isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
+      beforeReset: (id) => this.sets.exclude(peer, id),
+      damaged: (id) => void this.replaceDamaged([id]),
+      acceptsFirst: () =>
+        !this.upgrade.isActive && (deps.facts().member(peer)?.supportedLevel ?? 0) >= firstRecordVersion,
+    }))
+    const shared = {
+      ...this.#context,
+      pool: this.pool,
+      updates: new UpdateQueue(this.#context),
+      query: new ReplicaQuery(this.#context),
+    }
+    this.sets = new ReplicaSets({
+      ...shared,
+      isLate: (peer) => this.#monitor.late.has(peer),
+      quorumChanged: () => this.#writes.review(),
+    })
+    this.#writes = new PendingWrites({ ...shared, sets: this.sets })
+    this.fetcher = new RecordFetcher({
+      ...shared,
+      sets: this.sets,
+      fetchEnded: (peer, key) => this.server.release(peer, key),
+    })
+    this.server = this.#createServer()
+    this.upgrade = new RollingUpgrade(shared)
+    this.#registration = new JournalRegistration(shared)
+    this.#damaged = new DamagedCopies(shared)
+    this.#hold = new HoldMonitor(shared)
+    this.baselines = new BaselineRenewal(shared)
+    this.#monitor = new MirrorMonitor({
+      ...shared,
+      latenessChanged: () => this.sets.reviewAll(),
+      ticked: () => {
+        void this.#hold.check()
+        this.baselines.check()
+      },
+    })
+  }
+
+  /** Call after each join, before the member is up. @throws {Fault} `journal-foreign` `name-taken` */
+  async joined(): Promise<void> {
+    // Responses to the requests of an earlier membership never arrive.
+    this.pool.closeAll()
+    this.#running.clear()
+    await this.#registration.register()
+    await this.#damaged.discard()
+  }
+
+  /** See `DamagedCopies.replace`. */
+  replaceDamaged(ids: readonly string[]): Promise<boolean> {
+    return this.#damaged.replace(ids, () => {
+      this.#registration.distrust()
+      this.#context.rejoin?.(
+        new Fault('journal-damaged', `Cannot read the local records of ${ids.length} actors`, {
+          hint: 'Check the disk. The node rejoins and gets them from its peers.',
+        }),
+      )
+    })
+  }
+
+  /** Whether a durable entity of a local shard can be activated without waiting for records. */
+  canActivate(path: string): boolean {
+    if (this.upgrade.isActive) return this.upgrade.mayServeEntities
+    const { facts, member } = this.#context
+    const key = this.ownership.keyOf(path) ?? ''
+    return this.sets.has(key, member()) || holdersOf(facts().replicas(key)).length === 0
+  }
+
+  /** Waits for the records of a root that failed over to this node, for as long as it is assigned here. */
+  async awaitRecords({ top, epoch }: Home): Promise<void> {
+    const { clock, facts, warn } = this.#context
+    if (holdersOf(facts().replicas(top)).length === 0) return
+    for (let attempt = 1; this.ownership.ofKey(top)?.epoch === epoch; attempt++) {
+      try {
+        return await this.fetcher.acquire(top)
+      } catch (error) {
+        if (attempt === 1) warn(describeThrown(error).message)
+        await pause(clock, fetchRetryMs)
+      }
+    }
+  }
+
+  /** Also true after ownership was lost, so that a late write is not acknowledged from the local disk alone. */
+  isWanted(id: string): boolean {
+    return this.ownership.keyOf(id) !== undefined && this.upgrade.accepts(id)
+  }
+
+  announce(append: Append): void {
+    for (const peer of this.#peersOf(append.id)) this.pool.to(peer).announce(append)
+  }
+
+  recall({ id, epoch }: Append): void {
+    this.#recalled.set(id, epoch)
+    for (const replicator of this.pool.shared.values()) replicator.recall(id)
+  }
+
+  keep(append: Append, settle: Settle): void {
+    const { id, seq, kind, epoch } = append
+    if (epoch > (this.#recalled.get(id) ?? Infinity)) this.#recalled.delete(id)
+    if (kind === 'snapshot') {
+      for (const peer of this.#peersOf(id)) this.pool.shared.get(peer)?.copySnapshot(append)
+      settle(undefined)
+      return
+    }
+    this.#writes.add({ id, seq, append, settle })
+    // The actor has been running since before its unit needed a replica set, as an anonymous root can.
+    if (!this.upgrade.isActive && !this.sets.has(this.ownership.keyOf(id) ?? '', this.#context.member()))
+      void this.#acquireForWrite(id)
+  }
+
+  async recover(id: string, take: Take): Promise<Claim> {
+    const unit = this.ownership.ofActor(id)
+    if (unit === undefined && this.isWanted(id)) throw notOwnerFault(id)
+    if (unit === undefined) return await this.#context.journal.recover(id, undefined, take)
+    if (this.upgrade.isActive) await this.upgrade.beforeRecovery(id, unit)
+    if (!this.upgrade.isActive) await this.fetcher.acquire(id)
+    const claim = await this.#claim(id, take)
+    // Recovery may find unacknowledged records. They must survive a failover once they have been read.
+    if (claim.seq > 0 && this.isWanted(id)) {
+      const fault = await new Promise<Error | undefined>((settle) =>
+        this.#writes.add({ id, seq: claim.seq, settle }),
+      )
+      if (fault !== undefined) throw fault
+    }
+    this.#running.set(id, claim.epoch)
+    return claim
+  }
+
+  released(id: string, epoch: number): void {
+    if (this.#running.get(id) !== epoch) return
+    this.#running.delete(id)
+    for (const replicator of this.pool.shared.values()) replicator.forget(id)
+  }
+
+  /** Handles a replication message. */
+  take(from: number, bytes: Uint8Array): void {
+    const message = decodeReplicationMessage(bytes)
+    if (message === undefined) this.malformed++
+    else if (isResponse(message)) this.pool.take(from, message)
+    else
+      void this.server.handle(from, message).then((answer) => {
+        if (answer !== undefined) this.#reply(from, encodeReplicationMessage(answer))
+      })
+  }
+
+  /** Called while a change is applied. */
+  changed(change: ClusterChange): void {
+    if (change.type === 'home-changed') {
+      this.server.release(change.from, change.top)
+      if ([change.from, change.to].includes(this.#context.member())) this.sets.review(change.top)
+    } else if (change.type === 'shard-changed' || change.type === 'replicas-changed') {
+      this.sets.review(change.type === 'shard-changed' ? shardKey(change.shard) : change.key)
+      this.#scheduleReview('shards')
+    } else if (change.type.startsWith('member-') || change.type === 'journal-registered') this.renewed()
+  }
+
+  /** Called when membership changes or a snapshot skips changes. */
+  renewed(): void {
+    this.server.prune((member) => this.#context.facts().member(member) !== undefined)
+    this.pool.prune()
+    this.#scheduleReview('all')
+  }
+
+  /**
+   * Transfers all current records of a local root and its past and present descendants to a member.
+   * @throws {Fault} `node-lost` `journal-fenced` the outcome is unknown · `copies-refused` no progress
+   */
+  async transfer(rootPath: string, member: number): Promise<void> {
+    const { clock, journal, facts } = this.#context
+    // Most journals are empty; do not pause the root for a lookup.
+    if (journal.tip === 1) return
+    // Outdated local records must not replace the target's; it fetches the current ones when it needs them.
+    if (holdersOf(facts().replicas(rootPath)).length > 0 && !this.sets.has(rootPath, this.#context.member()))
+      return
+    for (const id of await listActors(this.#context, [rootPath]))
+      await transferRecords(this.pool.to(member), id, clock)
+  }
+
+  /** The first entities of these shards that have records here, current or not. */
+  async storedActors(keys: readonly string[]): Promise<string[]> {
+    const entities = new Set<string>()
+    for await (const ids of actorPages(this.#context, keys)) {
+      for (const id of ids) entities.add(id.split('/', 2).join('/'))
+      if (entities.size > listedActorsMax) break
+    }
+    return [...entities].toSorted().slice(0, listedActorsMax + 1)
+  }
+
+  /** See `sendRecords`. */
+  sendTo(owner: number, keys: readonly string[]): Promise<void> {
+    return sendRecords({ ...this.#context, pool: this.pool, sets: this.sets }, keys, owner)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#damaged.close()
+    this.#monitor.close()
+    this.#registration.close()
+    this.pool.closeAll()
+    this.#writes.review()
+  }
+
+  #createServer(): ReplicationServer {
+    const { journal, setAside, facts } = this.#context
+    const { ownership } = this
+    return new ReplicationServer({
+      journal,
+      setAside,
+      keyOf: (peer, id) => {
+        if (this.#damaged.pending.has(id)) return undefined
+        const key = ownership.keyOf(id) ?? ''
+        const isFetched = this.fetcher.sourceOf(key) === peer && ownership.ofKey(key) !== undefined
+        return isFetched || ownership.ofKey(key, peer) !== undefined ? key : undefined
+      },
+      unitOf: (peer, id) => ownership.ofActor(id, peer),
+      isRunning: (id) => {
+        const unit = this.#running.has(id) ? ownership.ofActor(id) : undefined
+        return unit !== undefined && facts().replicas(unit.key).inSync.length === 0
+      },
+      refused: () => this.malformed++,
+    })
+  }
+
+  #peersOf(id: string): readonly number[] {
+    const unit = this.ownership.ofActor(id)
+    return unit === undefined ? [] : this.sets.quorumOf(unit, true).members
+  }
+
+  async #acquireForWrite(id: string): Promise<void> {
+    while (this.ownership.ofActor(id) !== undefined) {
+      try {
+        return await this.fetcher.acquire(id)
+      } catch {
+        await pause(this.#context.clock, fetchRetryMs)
+      }
+    }
+  }
+
+  /** Deferred, because nothing may be proposed while a change is being applied. */
+  #scheduleReview(scope: 'shards' | 'all'): void {
+    if (this.#dueReview === undefined) this.#context.clock.later(() => this.#review())
+    if (this.#dueReview !== 'all') this.#dueReview = scope
+  }
+
+  #review(): void {
+    const scope = this.#dueReview
+    this.#dueReview = undefined
+    void this.fetcher.mergeShards()
+    this.upgrade.mirrorShards()
+    if (scope !== 'all') return
+    // The cluster version may have risen. A rejection is reported by `joined`.
+    this.#registration.register().catch(() => undefined)
+    this.#monitor.check()
+    void this.#hold.check()
+    this.sets.reviewAll()
+    this.#writes.review()
+  }
+
+  #reply(to: number, bytes: Uint8Array): void {
+    this.#context.send(to, bytes, () => this.#reply(to, bytes))
+  }
+
+  /**
+   * Home epochs increase cluster-wide, and incarnations count up from their home's first epoch. A higher stored
+   * epoch comes from a takeover or a previous cluster; a read barrier tells which.
+   */
+  async #claim(id: string, take: Take): Promise<Claim> {
+    const { journal, catchUp } = this.#context
+    const unit = this.ownership.ofActor(id)
+    if (unit === undefined) throw notOwnerFault(id)
+    const passed = async (last: number): Promise<void> => {
+      if (last < unit.lastEpoch) return
+      await new Promise<void>((resolve) => catchUp(resolve))
+      if (this.ownership.ofActor(id) === undefined) throw notOwnerFault(id)
+    }
+    const first = Math.max(unit.firstEpoch, (this.#recalled.get(id) ?? 0) + 1)
+    return await claimNext(journal, { id, first, take, passed })
+  }
+}

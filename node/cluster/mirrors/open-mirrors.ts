@@ -1,0 +1,164 @@
+// Connects a node's mirrors to its journal, the council and its peers.
+import { Erasures } from './erasure/erasures.ts'
+import { isReadable } from './failover/damaged-copies.ts'
+import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { mirrorsMax } from '../../../runtime/cluster/state/member.ts'
+import { MirroredJournal } from './mirrored-journal.ts'
+import { Mirrors, mirrorsDefault } from './mirrors.ts'
+import { Ownership } from './ownership.ts'
+import { recordsUnavailable } from '../../hosting/thread-rpc/unavailable.ts'
+import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
+import { recordVersions } from './failover/record-versions.ts'
+import { removeDivergedCopies, saveDivergedCopy } from './failover/diverged-copies.ts'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { listStreams, parseListing } from './in-sync/stream-listing.ts'
+import type { CouncilClient } from '../consensus/council-client.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+import type { NodeMoves } from '../moves/moves.ts'
+import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
+import type { ErasuresDeps } from './erasure/erasures.ts'
+import type { MirrorsDeps } from './replication-context.ts'
+import type { PeerConnection } from '../peers/peer-connection.ts'
+
+/** The cluster services that mirrors need. */
+export interface MirrorContext {
+  readonly councilClient: CouncilClient
+  /** This node's number; 0 until it may hold replicas. */
+  readonly admittedMember: number
+  /** The connection to a member. */
+  talk(member: number): PeerConnection | undefined
+  call(member: number, method: string, input: unknown): Promise<unknown>
+  warn(message: string): void
+  onClosed(run: () => Promise<void>): void
+  /** Moves transfer records through the mirrors' replicators. */
+  readonly moves: NodeMoves
+  readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
+}
+
+/** @returns undefined on a node without a journal @throws {Fault} `mirrors-invalid` */
+export function openMirrors(
+  context: MirrorContext,
+  deps: ClusterDeps & Pick<MirrorsDeps, 'isEntity' | 'rejoin'>,
+): Mirrors | undefined {
+  const { clock, runtime, storage, mirrors: count = mirrorsDefault } = deps
+  const { councilClient } = context
+  if (!Number.isInteger(count) || count < 0 || count > mirrorsMax) throw invalid(count)
+  const view = {
+    facts: () => councilClient.facts,
+    member: () => context.admittedMember,
+    isEntity: deps.isEntity,
+  }
+  const ownership = new Ownership(view)
+  runtime.host.asks.explainTimeout = (path) =>
+    recordsUnavailable(councilClient.facts, ownership.keyOf(path) ?? '', path)
+  const notifier = new UnavailableNotifier({ ...deps, ...view })
+  councilClient.directory.watch(
+    ({ type }) => {
+      if (type === 'member-ended' || type === 'journal-registered') notifier.schedule()
+    },
+    () => notifier.schedule(),
+  )
+  context.onClosed(async () => notifier.close())
+  const { journal, codec } = runtime.host.durability ?? {}
+  if (!(journal instanceof MirroredJournal) || codec === undefined || storage === undefined) return undefined
+  const local = { ...view, clock, journal: journal.own }
+  const folder = storage.folder.replace(/[^/\\]*$/, 'diverged')
+  const mirrors = new Mirrors({
+    ...local,
+    count,
+    rejoin: deps.rejoin,
+    isRestored: deps.isRestored,
+    holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
+    async propose(command) {
+      // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.
+      const isDropping =
+        command.type === 'replicas' && command.updates.some(({ remove }) => remove.length > 0)
+      const problem = isDropping ? deps.journalProblem?.() : undefined
+      if (problem !== undefined) throw problem.fault
+      return await councilClient.proposals.propose(command)
+    },
+    send: (to, bytes, room) => context.talk(to)?.wire.send('copies', bytes, room) === true,
+    call: (to, method, input) => context.call(to, method, input),
+    catchUp: (run) => councilClient.applied.catchUp(run),
+    warn: (message) => context.warn(message),
+    async setAside(id) {
+      const file = await saveDivergedCopy(
+        { ...local, codec, folder, disk: storage.disk, node: deps.name },
+        id,
+      )
+      context.warn(`The local copy of "${id}" differs from the current one and was saved to ${file}`)
+    },
+  })
+  councilClient.directory.watch(
+    (change) => mirrors.changed(change),
+    () => mirrors.renewed(),
+  )
+  context.onClosed(async () => mirrors.close())
+  journal.mirroring = mirrors
+  addMethods(context, mirrors, journal)
+  mirrors.erasures = openErasures(context, {
+    ...local,
+    journal,
+    codec,
+    ownership,
+    call: (to, method, input) => context.call(to, method, input),
+    async removeDerived(ids) {
+      await removeDivergedCopies({ folder, disk: storage.disk }, ids)
+      await runtime.host.durability?.indexer?.erase?.(ids)
+    },
+  })
+  context.moves.journalTransfer = {
+    bring: (rootPath, member) => mirrors.transfer(rootPath, member),
+    traces: (rootPaths) => recordVersions(local, rootPaths),
+    bequeath: (keys, member) => mirrors.sendTo(member, keys),
+  }
+  return mirrors
+}
+
+function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: MirroredJournal): void {
+  const local = { journal: own, ownership: mirrors.ownership }
+  peerRpc.extraMethods.set(
+    'list-streams',
+    rpcMethod('trusted', parseListing, (listing) => listStreams(local, listing)),
+  )
+  peerRpc.extraMethods.set(
+    'stored-actors',
+    rpcMethod('trusted', parseKeys, (keys) => mirrors.storedActors(keys)),
+  )
+  peerRpc.extraMethods.set(
+    'is-readable',
+    rpcMethod(
+      'trusted',
+      (id) => parseKeys([id])?.[0],
+      (id) => isReadable(own, id),
+    ),
+  )
+}
+
+function openErasures(context: MirrorContext, deps: ErasuresDeps): Erasures {
+  const erasures = new Erasures(deps)
+  for (const [name, method] of erasures.methods) context.peerRpc.extraMethods.set(name, method)
+  context.councilClient.directory.watch(
+    ({ type }) => {
+      if (type === 'journal-registered' || type === 'member-joined') erasures.inform()
+    },
+    () => erasures.inform(),
+  )
+  context.onClosed(async () => erasures.close())
+  return erasures
+}
+
+function parseKeys(input: unknown): string[] | undefined {
+  return Array.isArray(input) && input.every((key) => typeof key === 'string') ? input : undefined
+}
+
+function invalid(count: unknown): Fault {
+  return new Fault(
+    'mirrors-invalid',
+    `Cannot have ${String(count)} mirrors: expected an integer from 0 to ${mirrorsMax}`,
+    {
+      hint: 'Leave the option out for one mirror, or give 0 for none.',
+    },
+  )
+}

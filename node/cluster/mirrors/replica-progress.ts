@@ -1,0 +1,382 @@
+// Tracks one actor's replica on a peer and sends its missing records in order.
+import { hasDiverged, isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import type { ResumePoint } from './resume-point.ts'
+import type { Append, Journal, JournalHead, JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { ReplicationClient } from './replication-client.ts'
+import type { ReplicaStatus } from './replication-protocol.ts'
+
+/** Records of one actor that are read from the disk at once. */
+export const copyPageRecordsMax = 256
+/** Retry delay after a rejection. */
+export const copyRetryMs = 100
+
+/** Called once a record is durable on the peer, or with a fault if the outcome is unknown. */
+export type Settle = (fault: Fault | undefined) => void
+
+export interface ReplicaProgressDeps {
+  readonly clock: Clock
+  readonly journal: Journal
+  readonly client: ReplicationClient<Sent>
+  /** The highest epoch of the actor's current home; undefined if this node no longer owns it. */
+  ownerOf(id: string): number | undefined
+  /** Resolves once the peer does not count as in sync, because a reset is not atomic. */
+  beforeReset?(id: string): Promise<void>
+  /** Whether the peer stores an actor's first record without an `open` request. */
+  acceptsFirst?(): boolean
+  isInSync?(id: string): boolean
+  /** Whether a replica that is at least as new as the local records is left as it is. */
+  keepsNewer?(id: string): boolean
+  /** Whether the peer must save its records before a reset. @param isDiverged false if they are too old to compare */
+  setsAside?(isDiverged: boolean): boolean
+  /** Called when local records that the peer needs cannot be read. */
+  damaged?(id: string): void
+  setFailing(id: string, isFailing: boolean): void
+  /** Called once when replication of the actor ends. */
+  ended(id: string): void
+}
+
+/** An in-flight record. Its acknowledgement is ignored if the replica was reopened since. */
+export interface Sent {
+  readonly copy: ReplicaProgress
+  readonly opening: number
+  /** 0 for snapshots. */
+  readonly seq: number
+}
+
+export interface ReplicateOptions {
+  /** The record, if still in memory; otherwise it is read from disk. */
+  readonly append?: Append | undefined
+  readonly settle: Settle
+  /** Whether a transfer waits, as opposed to a write. */
+  readonly isBound?: boolean
+}
+
+interface Waiting {
+  readonly seq: number
+  readonly append: Append | undefined
+  readonly settle: Settle
+  readonly isBound: boolean
+}
+
+/** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the primary's. */
+export class ReplicaProgress {
+  readonly id: string
+  readonly #deps: ReplicaProgressDeps
+  /** The epoch with which it was opened; 0 if it is not open. */
+  #owner = 0
+  /** The cluster's owner epoch when opened. If it changes, another node may have written to the replica. */
+  #inCluster = 0
+  /** How often it was opened. */
+  #opening = 0
+  /** Offset from primary to replica sequence numbers. */
+  #shift = 0
+  /** The last sequence numbers sent, acknowledged and required. */
+  #sent = 0
+  ackedSeq = 0
+  #wanted = 0
+  /** Whether an attempt has failed since the peer last acknowledged a record. */
+  isRetrying = false
+  /** Whether catch-up is complete, so that the next record can be sent from memory. */
+  #isLive = false
+  /** Whether the first record is in flight to a replica that was not opened. */
+  #isFirstPending = false
+  #isCatchingUp = false
+  #isOver = false
+  readonly #waiting: Waiting[] = []
+
+  constructor(id: string, deps: ReplicaProgressDeps) {
+    this.id = id
+    this.#deps = deps
+  }
+
+  /** Whether required records are unacknowledged. */
+  get isBehind(): boolean {
+    return this.ackedSeq < this.#wanted
+  }
+
+  get isIdle(): boolean {
+    return this.#waiting.length === 0 && !this.#isCatchingUp
+  }
+
+  /**
+   * Sends an actor's first record without opening the replica, which accepts it only if it is empty. The next record
+   * waits for that response, because the replica would append it to a different first record too.
+   */
+  sendFirst(append: Append): void {
+    const { acceptsFirst, client, ownerOf } = this.#deps
+    const owner = ownerOf(this.id)
+    if (owner === undefined || client.isFull || acceptsFirst?.() !== true) return
+    this.#owner = this.#inCluster = owner
+    this.#opening++
+    this.#isFirstPending = true
+    this.#send(append)
+  }
+
+  announce(append: Append): void {
+    const isNext = append.kind !== 'snapshot' && this.#isNext(append.seq)
+    if (isNext && this.#inCluster === this.#deps.ownerOf(this.id)) this.#send(append)
+  }
+
+  replicate(seq: number, { append, settle, isBound = false }: ReplicateOptions): void {
+    if (this.#owner !== 0 && this.#inCluster !== this.#deps.ownerOf(this.id)) this.reset()
+    if (this.ackedSeq >= seq && this.#owner !== 0) {
+      settle(undefined)
+      return
+    }
+    this.#waiting.push({ seq, append, settle, isBound })
+    this.#wanted = Math.max(this.#wanted, seq)
+    if (this.#isFirstPending) return
+    if (append !== undefined && this.#isNext(seq)) this.#send(append)
+    else if (this.#owner === 0 || this.#sent < this.#wanted) this.#scheduleCatchUp()
+  }
+
+  replicateSnapshot(append: Append): void {
+    if (this.#isLive && append.seq <= this.#sent && !this.#deps.client.isFull) this.#send(append)
+  }
+
+  /** Discards the known progress. Acknowledgements in flight no longer count, so waiters need a new opening. */
+  reset(): void {
+    this.#owner = this.#sent = this.ackedSeq = 0
+    this.#isLive = this.#isFirstPending = false
+    if (this.#waiting.length > 0) this.#scheduleCatchUp()
+  }
+
+  /** Whether acknowledgements from that opening are still valid. */
+  isOpenSince(opening: number): boolean {
+    return this.#opening === opening && this.#owner !== 0 && !this.#isOver
+  }
+
+  /** All records after a rejected one fail too, so reopen the replica. */
+  refused(): void {
+    this.isRetrying = true
+    this.#deps.setFailing(this.id, this.#waiting.length > 0)
+    this.#owner = 0
+    this.#isFirstPending = false
+    this.#scheduleCatchUp(copyRetryMs)
+  }
+
+  /** All records up to `seq` are durable on the peer. */
+  acknowledge(seq: number): void {
+    if (seq > this.ackedSeq || seq >= this.#wanted) {
+      this.isRetrying = false
+      this.#deps.setFailing(this.id, false)
+    }
+    this.ackedSeq = seq
+    if (this.#isFirstPending) this.#continueAfterFirst()
+    while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
+  }
+
+  /** Fails the waiters that are bound to this peer. @returns false if there are none */
+  abandon(fault: Fault): boolean {
+    const { bound = [], others = [] } = Object.groupBy(this.#waiting, ({ isBound }) =>
+      isBound ? 'bound' : 'others',
+    )
+    if (bound.length === 0) return false
+    this.#waiting.splice(0, Infinity, ...others)
+    if (others.length === 0) this.end()
+    for (const { settle } of bound) settle(fault)
+    return true
+  }
+
+  /** Ends replication, unless a transfer waits for it. */
+  cancel(fault: Fault): void {
+    if (!this.#waiting.some(({ isBound }) => isBound)) this.#giveUp(fault)
+  }
+
+  /**
+   * Stops sending, so as not to interfere with a successor for the same actor.
+   * @returns the remaining waiters
+   */
+  end(): readonly Waiting[] {
+    if (this.#isOver) return []
+    this.#deps.ended(this.id)
+    this.#deps.setFailing(this.id, false)
+    this.#isOver = true
+    return this.#waiting.splice(0)
+  }
+
+  #continueAfterFirst(): void {
+    this.#isFirstPending = false
+    this.#isLive = true
+    for (const { seq, append } of this.#waiting)
+      if (append !== undefined && this.#isNext(seq)) this.#send(append)
+    if (this.#sent < this.#wanted) this.#scheduleCatchUp()
+  }
+
+  /** Whether a record can be sent from memory. */
+  #isNext(seq: number): boolean {
+    return this.#isLive && seq === this.#sent + 1 && !this.#deps.client.isFull
+  }
+
+  #send(append: Append): void {
+    const isNumbered = append.kind !== 'snapshot'
+    const { seq, keepFrom } = append
+    if (isNumbered) this.#sent = seq
+    this.#deps.client.add(
+      {
+        ...append,
+        owner: this.#owner,
+        seq: seq + this.#shift,
+        keepFrom: keepFrom === undefined ? undefined : keepFrom + this.#shift,
+      },
+      { copy: this, opening: this.#opening, seq: isNumbered ? seq : 0 },
+    )
+  }
+
+  #scheduleCatchUp(delayMs: number = 0): void {
+    this.#isLive = false
+    if (this.#isCatchingUp || this.#isOver) return
+    this.#isCatchingUp = true
+    const { clock } = this.#deps
+    const begin = (): void => void this.#catchUp()
+    if (delayMs === 0) clock.soon(begin)
+    else clock.alarm(clock.now() + delayMs, begin)
+  }
+
+  /** Catches up from disk. */
+  async #catchUp(): Promise<void> {
+    if (this.#isOver) return
+    try {
+      if (this.#owner === 0) await this.#open()
+      while (this.#owner !== 0 && this.#sent < this.#wanted && !this.#isOver) await this.#sendPage()
+      this.#isLive = this.#owner !== 0
+      this.#isCatchingUp = false
+      if (!this.#isLive && this.#waiting.length > 0) this.refused()
+    } catch (error) {
+      this.isRetrying = true
+      this.#isCatchingUp = false
+      this.#owner = 0
+      if (Fault.is(error) && error.code === 'journal-damaged') this.#deps.damaged?.(this.id)
+      if (this.#deps.ownerOf(this.id) === undefined) this.#giveUp(error)
+      else this.#scheduleCatchUp(copyRetryMs)
+    }
+  }
+
+  /** Opens the replica and determines where to resume. */
+  async #open(): Promise<void> {
+    const { id } = this
+    const { journal } = this.#deps
+    let head = await journal.head(id)
+    const inCluster = this.#deps.ownerOf(id)
+    if (head === undefined || inCluster === undefined) throw this.#lost()
+    let owner = Math.max(inCluster, head.epoch)
+    let found = await this.#ask(owner)
+    // The fence is from a previous cluster. The peer has verified current ownership, so adopt that epoch.
+    if (!found.isOpen && found.fence > owner) {
+      owner = found.fence
+      found = await this.#ask(owner)
+    }
+    if (!found.isOpen) return
+    // The actor may have written during the request.
+    if (found.seq > 0) head = (await journal.head(id)) ?? head
+    const start = await this.#prepare(head, found)
+    if (this.#isOver) return
+    this.#owner = owner
+    this.#inCluster = inCluster
+    this.#opening++
+    this.#shift = start.shift
+    this.#sent = start.sent
+    this.ackedSeq = start.isAnew ? 0 : start.sent
+    if (start.isAnew) await this.#resetReplica(head)
+    this.acknowledge(this.ackedSeq)
+  }
+
+  /** Finds where to resume and, if the replica must be reset, makes that safe. */
+  async #prepare(head: JournalHead, found: ReplicaStatus): Promise<ResumePoint> {
+    const { id } = this
+    const { journal, client, keepsNewer, isInSync, beforeReset, setsAside } = this.#deps
+    const recordAt = async (seq: number): Promise<JournalRecord | undefined> => {
+      const [record] = await journal.read(id, seq, 1)
+      return record?.seq === seq && record.kind !== 'snapshot' ? record : undefined
+    }
+    if (keepsNewer?.(id) === true && found.seq > 0) {
+      const last = await recordAt(head.seq)
+      if (last === undefined || !isNewer(versionOf(last), versionOf(found)))
+        return { shift: 0, sent: head.seq, isAnew: false }
+    }
+    const start = await resumePoint(found, { ...head, epochAt: async (seq) => (await recordAt(seq))?.epoch })
+    if (!start.isAnew || found.seq === 0) return start
+    const sent = positionIn(head, found)
+    // The one record that an in-sync replica lacks has replaced all earlier ones, so no reset is needed.
+    if (isInSync?.(id) === true && sent === head.firstSeq - 1) {
+      const { kind } = (await recordAt(head.firstSeq)) ?? {}
+      if (kind === 'whole' || kind === 'end') return { shift: found.seq - sent, sent, isAnew: false }
+    }
+    const isDiverged = hasDiverged(found, head, await recordAt(sent))
+    await beforeReset?.(id)
+    if (!this.#isOver && setsAside?.(isDiverged) === true && !(await client.setAside(id))) {
+      this.#deps.setFailing(id, !this.#isOver)
+      throw this.#lost()
+    }
+    return start
+  }
+
+  /** Reports the replica as closed if replication ended meanwhile. */
+  async #ask(epoch: number): Promise<ReplicaStatus> {
+    const found = this.#isOver ? undefined : await this.#deps.client.open({ id: this.id, epoch })
+    return found !== undefined && !this.#isOver ? found : { isOpen: false, seq: 0, epoch: 0, fence: 0 }
+  }
+
+  /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
+  async #resetReplica(head: JournalHead): Promise<void> {
+    const hasEarlier = head.firstSeq > 1 && head.firstSeq < head.snapshotSeq
+    const [oldest] = hasEarlier ? await this.#deps.journal.read(this.id, head.firstSeq, 1) : []
+    // Past states that are kept begin with a whole record, and are copied too.
+    const from = hasEarlier && oldest?.kind !== 'whole' ? head.snapshotSeq : head.firstSeq
+    const records = await this.#deps.journal.read(this.id, from, copyPageRecordsMax)
+    // Records read from disk lack the wake time, and the base may be the last one.
+    const { wakeMs } = (await this.#deps.journal.head(this.id)) ?? head
+    if (this.#isOver) return
+    const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'
+    const base = records.find(isBase)
+    if (base === undefined) throw this.#lost()
+    const first = appendOf(base)
+    this.#send({ ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
+    this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind, wakeMs })
+  }
+
+  async #sendPage(): Promise<void> {
+    const { journal, client: post } = this.#deps
+    await post.room()
+    const page = await journal.read(this.id, this.#sent + 1, copyPageRecordsMax)
+    const head = await journal.head(this.id)
+    if (this.#owner === 0 || this.#isOver) return
+    if (page[0]?.seq !== this.#sent + 1 && this.#sendFromMemory()) return
+    if (page.length === 0) throw this.#lost()
+    for (const record of page) {
+      if (record.kind !== 'snapshot' && record.seq !== this.#sent + 1) throw this.#lost()
+      // Records read from disk lack the wake time, so attach it to the last one.
+      const wakeMs = record === page.at(-1) ? head?.wakeMs : undefined
+      if (record.kind !== 'snapshot' || record.seq <= this.#sent) this.#send({ ...appendOf(record), wakeMs })
+    }
+  }
+
+  /** A busy entity replaces its records on disk before they can be read. @returns whether any was sent */
+  #sendFromMemory(): boolean {
+    const before = this.#sent
+    for (const { seq, append } of this.#waiting)
+      if (append !== undefined && seq === this.#sent + 1) this.#send(append)
+    return this.#sent > before
+  }
+
+  #giveUp(error: unknown): void {
+    const fault = Fault.wrap(error, 'node-lost', `Cannot copy the records of "${this.id}"`)
+    for (const { settle } of this.end()) settle(fault)
+  }
+
+  #lost(): Fault {
+    const { id } = this
+    return new Fault(
+      'journal-fenced',
+      `Cannot copy the records of "${id}" after number ${this.#sent}: they are missing or no longer owned by this node`,
+      { hint: 'Let this actor stop: it continues at its new home.', outcome: 'unknown', details: { id } },
+    )
+  }
+}
+
+function appendOf(record: JournalRecord): Append {
+  const { position: _, isCopy: __, ...append } = record
+  return append
+}

@@ -1,0 +1,37 @@
+// The services that the replication components share.
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { Command } from '../../../runtime/cluster/commands/command.ts'
+import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
+import type { Fault } from '../../../runtime/fault.ts'
+import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { Ownership, OwnershipDeps } from './ownership.ts'
+
+export interface MirrorsDeps extends OwnershipDeps {
+  readonly clock: Clock
+  /** The local journal. */
+  readonly journal: Journal
+  /** Desired number of mirrors. */
+  readonly count: number
+  /** See `ClusterDeps`. */
+  readonly isRestored?: boolean | undefined
+  /** Whether the cluster should wait for this node's return before it makes new copies. Default: no. */
+  holdsPlacement?(): boolean
+  /** Resolves after the command is applied locally. */
+  propose(command: Command): Promise<CommandResult>
+  /** Returns false under backpressure, and then calls `room` when writable. */
+  send(member: number, bytes: Uint8Array, room: () => void): boolean
+  /** Calls a member's RPC method; rejects if its membership ends. */
+  call(member: number, method: string, input: unknown): Promise<unknown>
+  /** Read barrier: calls back once all earlier commits are applied locally. */
+  catchUp(run: () => void): void
+  /** Durably saves the local records of an actor outside the journal. */
+  setAside(id: string): Promise<void>
+  /** Gives up this node's actors, and joins as a new member. */
+  readonly rejoin?: ((why: Fault) => void) | undefined
+  warn(message: string): void
+}
+
+export interface ReplicationContext extends MirrorsDeps {
+  readonly ownership: Ownership
+  isClosed(): boolean
+}

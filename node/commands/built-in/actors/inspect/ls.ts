@@ -1,0 +1,91 @@
+// ls: lists actors.
+import { actorsUnder } from '../../../framework/dispatch/actor-lookup.ts'
+import {
+  acrossNodes,
+  choice,
+  count,
+  definition,
+  option,
+  optional,
+  optionOr,
+  path,
+} from '../../../framework/parameters.ts'
+import { listedDefault, listedMax, Scan } from '../../../framework/scan.ts'
+import { locatedAt, placedAt } from '../../../framework/dispatch/location.ts'
+import { homeOrAll } from '../../../framework/dispatch/routing.ts'
+import { defineCommand } from '../../../framework/define.ts'
+import type { ActorStatus, ActorView } from '../../../../../runtime/diagnostics/inspect.ts'
+import type { NodeResult, ThreadResult, Placed } from '../../../framework/dispatch/location.ts'
+import type { Command } from '../../../framework/define.ts'
+
+export interface LsInput {
+  readonly path: string | undefined
+  readonly definition: string | undefined
+  readonly status: ActorStatus | undefined
+  readonly limit: number
+  readonly node: string | undefined
+}
+
+export interface Listed {
+  readonly actors: readonly (ActorView & Placed)[]
+  /** Matches before the limit is applied. */
+  readonly total: number
+}
+
+const statuses: readonly ActorStatus[] = ['running', 'starting', 'busy', 'suspended', 'stopping', 'failed']
+
+export const ls: Command<LsInput, Listed> = defineCommand({
+  name: 'ls',
+  summary: 'List actors, parents before their children.',
+  risk: 'low',
+  role: 'view',
+  parameters: {
+    path: optional(path('only this actor and its descendants')),
+    definition: option(definition('only actors of this definition')),
+    status: option(choice('only actors in this status', statuses)),
+    limit: optionOr(
+      count(`maximum number of rows; default ${listedDefault}`, { min: 1, max: listedMax }),
+      listedDefault,
+    ),
+    node: acrossNodes('all'),
+  },
+  examples: ['ls', 'ls bank --status failed', 'ls --definition counter --limit 1000'],
+  runsIn: 'threads',
+  where: ({ path: rootPath, limit }) => homeOrAll(rootPath, (parts) => mergeListed(parts, limit)),
+  across: {
+    unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
+    merge: (parts, { limit }) => listedOfNodes(parts, limit),
+  },
+  view: async () => (await import('./ls.view.ts')).ls,
+  run({ path: rootPath, definition: name, status, limit }, { local }) {
+    if (name !== undefined) local.definitions.get(name)
+    const actors: ActorView[] = []
+    const isNarrowed = rootPath !== undefined || name !== undefined || status !== undefined
+    const scan = new Scan('ls')
+    let total = 0
+    for (const cell of actorsUnder(local, rootPath)) {
+      // Without a filter the total is already known.
+      if (!isNarrowed && actors.length === limit) break
+      scan.step()
+      if (name !== undefined && cell.definition.name !== name) continue
+      const view = actors.length < limit || status !== undefined ? local.operator.describe(cell) : undefined
+      if (status !== undefined && view?.status !== status) continue
+      total++
+      if (view !== undefined && actors.length < limit) actors.push(view)
+    }
+    return { actors, total: isNarrowed ? total : local.runtime.host.totals.actors }
+  },
+})
+
+function listedOfNodes(parts: readonly NodeResult<Listed>[], limit: number): Listed {
+  const actors = parts.flatMap(({ data, node }) => data.actors.map((actor) => locatedAt(actor, node)))
+  return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
+}
+
+/** Concatenates the threads' lists, main thread first. */
+export function mergeListed(parts: readonly ThreadResult<Listed>[], limit: number): Listed {
+  const actors = parts.flatMap(({ data, ...location }) =>
+    data.actors.map((actor) => placedAt(actor, location)),
+  )
+  return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
+}

@@ -1,0 +1,252 @@
+// `troupe backup` and `troupe restore`.
+import { existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { addressesOf, keyOptions, systemTrustContext } from '../../framework/trust-context.ts'
+import { backUpCluster } from '../../../stores/backup/cluster-backup.ts'
+import { backUpNode } from '../../../stores/backup/write-backup.ts'
+import { checkIdentityKey } from '../../../stores/backup/identity-key-check.ts'
+import { missingText } from '../../../stores/backup/missing-data.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { file, flag, option, text } from '../../framework/parameters.ts'
+import { restoreNode, verifyBackup } from '../../../stores/backup/restore.ts'
+import { passphraseFrom } from '../../../cluster/trust/passphrase.ts'
+import { sealKey } from '../../../stores/backup/identity-key.ts'
+import { sizeText } from '../../framework/format/units.ts'
+import { TrustFolder } from '../../../cluster/trust/trust-folder.ts'
+import { withOperatorClient } from '../../../cluster/recovery/operator-client.ts'
+import { defineCommand } from '../../framework/define.ts'
+import { Archive, headerName } from '../../../stores/backup/continuous/archive.ts'
+import { download } from '../../../stores/backup/continuous/download.ts'
+import { objectStore } from '../../../stores/backup/continuous/object-store.ts'
+import { timeOf } from '../../framework/date-text.ts'
+import type { ByteProgress } from '../../../stores/backup/durable-copy.ts'
+import type { Download } from '../../../stores/backup/continuous/download.ts'
+import type { BackupSource } from '../../../stores/backup/write-backup.ts'
+import type { BackupSummary } from '../../../stores/backup/manifest.ts'
+import type { ClusterBackupSummary } from '../../../stores/backup/cluster-backup.ts'
+import type { Command } from '../../framework/define.ts'
+import type { NodeFolders } from '../../../stores/backup/file-snapshot.ts'
+import type { TrustContext } from '../../framework/trust-context.ts'
+import type { Style } from '../../framework/format/style.ts'
+
+interface CommonInput extends NodeFolders {
+  readonly backup: string
+  readonly wholeCluster: boolean
+  readonly identityKey: string | undefined
+  readonly passphraseFile: string | undefined
+}
+
+/** The file holds 64 hexadecimal digits, or a key of the operator's choice. */
+const identityKeyBytesMax = 4_096
+
+const readableWarning =
+  'Anyone with the backup can read actor records, and a knowledge graph that has no passphrase.'
+
+interface BackupInput extends CommonInput {
+  readonly allowPartial: boolean
+}
+
+export const backupTask: Command = defineCommand<BackupInput, ClusterBackupSummary>({
+  name: 'backup',
+  summary: 'Back up a running or stopped node, or a whole running cluster, to a new folder.',
+  details:
+    'The backup has every write acknowledged before it began. Keys stay encrypted; journals are not encrypted.',
+  risk: 'medium',
+  role: 'admin',
+  parameters: {
+    backup: file('folder to create'),
+    journal: option(file("the node's journal folder")),
+    cluster: option(file("the node's cluster folder")),
+    wholeCluster: flag(
+      "fetch the folders of all trusted members; --cluster must be a running voter's folder",
+    ),
+    allowPartial: flag(
+      'with --whole-cluster, proceed although some records are only on nodes that are down or untrusted',
+    ),
+    identityKey: option(
+      file("a service's apps/identity/cluster.key, to include encrypted with the passphrase"),
+    ),
+    passphraseFile: option(
+      file('key passphrase for --whole-cluster and --identity-key; default TROUPE_PASSPHRASE_FILE'),
+    ),
+  },
+  examples: [
+    'backup ./monday --journal ./data',
+    'backup ./monday --journal ./data --cluster ./amsterdam',
+    'backup ./monday --whole-cluster --cluster ./amsterdam --passphrase-file ./passphrase',
+  ],
+  runsIn: 'offline',
+  async run(input, { signal, clock }) {
+    const { backup, journal, cluster, wholeCluster } = input
+    const context = systemTrustContext(clock, process)
+    const key =
+      input.identityKey === undefined
+        ? undefined
+        : await context.disk.read(input.identityKey, identityKeyBytesMax)
+    const identityKey = key === undefined ? undefined : await sealKey(key, await passphraseOf(context, input))
+    const verify =
+      key === undefined
+        ? undefined
+        : (sources: readonly BackupSource[]) => checkIdentityKey(key, sources, input)
+    const options = { backup, clock, signal, identityKey, verify, allowPartial: input.allowPartial }
+    if (!wholeCluster) {
+      if ((journal ?? cluster) === undefined)
+        throw missing('backup', '--journal FOLDER, --cluster FOLDER or both')
+      return { ...(await backUpNode(input, options)), skipped: [] }
+    }
+    if (cluster === undefined) throw missing('backup --whole-cluster', '--cluster FOLDER')
+    const keys = await TrustFolder.open(`${cluster}/trust`, await keyOptions(context, input))
+    const addresses = await addressesOf(context, cluster)
+    return await withOperatorClient(keys, clock, (control) => backUpCluster(control, { addresses }, options))
+  },
+  view: {
+    print(summary, style) {
+      const secrets = summary.hasIdentityKey
+        ? 'the passphrases of cluster nodes and of the identity key'
+        : 'the passphrases of cluster nodes and, with "troupe serve", apps/identity/cluster.key'
+      const done = `${summaryText('backed up', summary, style)}\nKeep separately: ${secrets}.\n${readableWarning}`
+      if (summary.skipped.length === 0) return done
+      return `${done}\n${style.paint('warning', `not included (down or untrusted): ${style.safe(summary.skipped.join(', '))}`)}`
+    },
+  },
+})
+
+interface RestoreInput extends CommonInput {
+  readonly node: string | undefined
+  readonly check: boolean
+  readonly at: string | undefined
+}
+
+interface Restored extends BackupSummary {
+  readonly action: string
+  /** Records were restored without the key that decrypts a service's users and secrets. */
+  readonly lacksIdentityKey: boolean
+}
+
+export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
+  name: 'restore',
+  summary: "Verify a backup and restore one node's folders from it.",
+  details:
+    'The target folders must be empty. Start the node under its former name. By default it rejoins its running cluster and catches up.',
+  risk: 'high',
+  role: 'admin',
+  parameters: {
+    backup: file('folder made by "troupe backup", or the folder or s3:// URL of a continuous backup'),
+    at: option(text('with a continuous backup, the time to return to; default the newest')),
+    journal: option(file('journal folder to create')),
+    cluster: option(file('cluster folder to create')),
+    node: option(text('node to restore, if the backup has several')),
+    wholeCluster: flag(
+      'every node returns to this backup: also restore the cluster state; stop all nodes first',
+    ),
+    identityKey: option(file('where to write the identity key: DATA/apps/identity/cluster.key')),
+    passphraseFile: option(
+      file('passphrase of the identity key or the continuous backup; default TROUPE_PASSPHRASE_FILE'),
+    ),
+    check: flag('only verify the checksums of all files and records'),
+  },
+  examples: [
+    'restore ./monday --check',
+    'restore s3://bucket/shop --at 2027-01-05T09:30Z --journal ./data/journal',
+    'restore ./monday --journal ./data',
+    'restore ./monday --whole-cluster --node berlin --journal ./data --cluster ./berlin',
+  ],
+  runsIn: 'offline',
+  async run(input, { signal, clock, progress }) {
+    if (!input.check && (input.journal ?? input.cluster ?? input.identityKey) === undefined)
+      throw missing('restore', '--journal FOLDER, --cluster FOLDER or --check')
+    const context = systemTrustContext(clock, process)
+    await using cut = await downloadCut(input, context, signal, progress)
+    const backup = cut?.folder ?? input.backup
+    if (input.check)
+      return { ...(await verifyBackup(backup, cut)), action: 'verified', lacksIdentityKey: false }
+    const keyFile = input.identityKey ?? (cut?.identityKey === undefined ? undefined : keyFileBeside(input))
+    const identityKey =
+      keyFile === undefined ? undefined : { file: keyFile, passphrase: await passphraseOf(context, input) }
+    const lacksIdentityKey = identityKey === undefined && input.journal !== undefined
+    return {
+      ...(await restoreNode({ ...input, backup, identityKey, signal, progress }, cut)),
+      action: 'restored',
+      lacksIdentityKey,
+    }
+  },
+  view: {
+    counts: 'bytes',
+    print(summary, style) {
+      const done = summaryText(summary.action, summary, style)
+      if (!summary.lacksIdentityKey) return done
+      const remedy = summary.hasIdentityKey
+        ? 'Restore it with --identity-key DATA/apps/identity/cluster.key'
+        : 'The backup does not have it: put your copy of apps/identity/cluster.key back'
+      const warning = `Without the identity key, the logins and secrets of "troupe serve" are missing. ${remedy}, unless the node rejoins a running cluster.`
+      return `${done}\n${style.paint('warning', warning)}`
+    },
+  },
+})
+
+/** Undefined for a backup that is not continuous. */
+export async function downloadCut(
+  input: Pick<RestoreInput, 'backup' | 'at' | 'node' | 'wholeCluster' | 'passphraseFile'>,
+  context: TrustContext,
+  signal: AbortSignal,
+  progress?: ByteProgress,
+): Promise<Download | undefined> {
+  const { backup, at, node, wholeCluster } = input
+  const { clock } = context
+  const isContinuous =
+    backup.includes('://') || [headerName, 'cuts'].some((name) => existsSync(join(backup, name)))
+  // A period would give each node another cut.
+  if (at !== undefined && (!isContinuous || (wholeCluster && !at.includes('-')))) {
+    throw new Fault(
+      'argument-invalid',
+      'Cannot use --at: it needs a continuous backup and, with --whole-cluster, an exact time',
+      {
+        hint: 'Name the location of "troupe serve --backup", and a time such as 2027-01-05T09:30Z.',
+      },
+    )
+  }
+  if (!isContinuous) return undefined
+  const atMs = at === undefined ? Infinity : timeOf('at', at, clock.wall()).getTime()
+  const archive = await Archive.open(objectStore(backup, signal), await passphraseOf(context, input))
+  return await download(archive, { atMs, clock, node, signal, progress })
+}
+
+/** Where a service with this journal in its data folder looks for the key, unless it has one. */
+function keyFileBeside({ journal = '' }: RestoreInput): string | undefined {
+  const keyFile = join(journal, '../apps/identity/cluster.key')
+  return basename(journal) === 'journal' && !existsSync(keyFile) ? keyFile : undefined
+}
+
+async function passphraseOf(
+  context: TrustContext,
+  { passphraseFile }: Pick<CommonInput, 'passphraseFile'>,
+): Promise<string> {
+  return await passphraseFrom(
+    { passphraseFile: passphraseFile ?? context.passphraseFile },
+    context.disk,
+    context.guard,
+  )
+}
+
+function summaryText(
+  action: string,
+  { nodes, bytes, at, missing: gaps, unpaused, leftOut = [] }: BackupSummary,
+  style: Style,
+): string {
+  const done = style.paint('good', `${style.characters.ok} ${action} ${style.safe(nodes.join(', '))}`)
+  const line = `${done}: ${sizeText(bytes)} as of ${style.safe(at)}`
+  const warnings = gaps.length === 0 ? [] : [`This backup is partial. It lacks ${missingText(gaps)}.`]
+  for (const folder of leftOut) warnings.push(`Not in this backup: ${style.safe(folder)}.`)
+  if (unpaused !== undefined)
+    warnings.push(
+      `This backup is not one consistent cut: nodes of an earlier version kept writing (${style.safe(unpaused.join(', '))}).`,
+      'After a restore, messages between nodes may be lost. Back up again with the input paused, or after the upgrade.',
+    )
+  return [line, ...warnings.map((warning) => style.paint('warning', warning))].join('\n')
+}
+
+function missing(command: string, options: string): Fault {
+  return new Fault('argument-missing', `Cannot run "troupe ${command}": no node folder is given`, {
+    hint: `Add ${options}.`,
+  })
+}

@@ -1,0 +1,51 @@
+// Console output for `dead`.
+import { tableLines } from '../../framework/format/columns.ts'
+import { withNode } from '../../framework/format/actor-columns.ts'
+import { table } from '../../framework/format/view.ts'
+import { dayTime } from '../../framework/format/units.ts'
+import { valueLine } from '../../framework/format/value.ts'
+import type { DeadLetterList, dead as command } from './dead.ts'
+import type { DeadLetterView } from '../../framework/format/dead-letter-view.ts'
+import type { Column } from '../../framework/format/columns.ts'
+import type { Style } from '../../framework/format/style.ts'
+import type { ViewOf } from '../../framework/define.ts'
+
+/** Also used by `why`. */
+export const letterColumns: readonly Column<DeadLetterView>[] = [
+  { title: 'ID', field: 'id', align: 'right' },
+  { title: 'AT', field: 'at', text: ({ at }) => dayTime(at) },
+  { title: 'REASON', field: 'reason', tint: 'bad' },
+  { title: 'PATH', field: 'path', tint: 'strong' },
+  { title: 'MESSAGE', field: 'message' },
+  {
+    title: 'PAYLOAD',
+    field: 'payload',
+    text: ({ payload }, style) => (payload === null ? '' : valueLine(payload, style, 30)),
+  },
+  { title: 'FROM', field: 'from' },
+  { title: 'FAULT', field: 'fault' },
+]
+
+export const dead: ViewOf<typeof command> = {
+  table: table(({ letters }) => letters, letterColumns),
+  print(data, style) {
+    const { letters, replayed, kept } = data
+    if (replayed.length > 0) return `${replayed.length} replayed`
+    const left = kept - letters.length
+    const more =
+      left === 0
+        ? []
+        : [style.paint('faint', `${style.characters.more} ${left} older; see them with --limit`)]
+    return [
+      summaryOf(data, style),
+      ...more,
+      ...tableLines(letters, withNode(letterColumns, letters), style),
+    ].join('\n')
+  },
+}
+
+function summaryOf({ total, reasons }: DeadLetterList, style: Style): string {
+  const counts = Object.entries(reasons).map(([reason, count]) => `${count} ${reason}`)
+  if (total === 0) return style.paint('good', `${style.characters.ok} no dead letters`)
+  return `${total} dead letter${total === 1 ? '' : 's'} since the start: ${counts.join(', ')}`
+}

@@ -1,0 +1,65 @@
+// Rebuilds an actor's historical state from the journal without affecting the running actor.
+import { decodeKey } from '../../../../runtime/entity-key.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { escapeText } from '../../../../runtime/escape.ts'
+import { rebuildState } from '../../../../runtime/durable/state/replay.ts'
+import { stateRecords } from './state-records.ts'
+import { recordUnknown } from './show.ts'
+import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { StoredActor } from '../../../../runtime/durable/state/replay.ts'
+import type { JournalAdminContext } from '../../../journal/maintenance/admin-context.ts'
+import type { ThreadContext } from '../../framework/context.ts'
+
+/**
+ * Finds the definition from an explicit name, the running actor, or the first segment of an entity path.
+ * @throws {Fault} `definition-unknown` `argument-missing`
+ */
+export function replayTarget(
+  local: ThreadContext,
+  id: string,
+  name: string | undefined,
+  attempt: string,
+): StoredActor {
+  const cell = local.runtime.cellAt(id)
+  const [family = '', ...rest] = id.split('/')
+  const key = rest.join('/')
+  const entity = key === '' ? undefined : local.definitions.find(family)
+  const definition = name === undefined ? (cell?.definition ?? entity) : local.definitions.get(name)
+  const args = cell?.args ?? (definition === entity ? [decodeKey(key) ?? key] : [])
+  if (definition !== undefined) return { id, definition, fresh: () => freshState(id, definition, args) }
+  throw new Fault(
+    'argument-missing',
+    `Cannot ${attempt}: the actor is not running in this thread and DEFINITION is missing`,
+    {
+      hint: 'Pass --definition; "definitions" lists the choices.',
+    },
+  )
+}
+
+/** @throws {Fault} `record-unknown`, and those of `rebuildState` */
+export async function stateAtRecord(
+  journalAdmin: JournalAdminContext,
+  actor: StoredActor,
+  at: number,
+): Promise<unknown> {
+  const { state } = await rebuildState(actor, journalAdmin.codec, async (_from, take) => {
+    let [hasStart, seq] = [false, 0]
+    for await (const record of stateRecords(journalAdmin, actor.id)) {
+      if (record.seq > at) break
+      hasStart ||= record.seq === 1 || record.kind !== 'commit'
+      seq = record.seq
+      take(record)
+    }
+    if (!hasStart || seq !== at) throw await recordUnknown(journalAdmin, actor.id, at)
+  })
+  return state
+}
+
+/** @throws {Fault} `start-failed` the state factory threw */
+function freshState(id: string, definition: ActorDefinition, args: readonly unknown[]): unknown {
+  try {
+    return definition.spec.state?.(...args)
+  } catch (error) {
+    throw Fault.wrap(error, 'start-failed', `Cannot rebuild the state of "${escapeText(id, 120)}"`)
+  }
+}

@@ -1,0 +1,89 @@
+// accept-loss: gives up the records that only an absent or wiped node has.
+import { flag, nodeName } from '../../framework/parameters.ts'
+import { requireCluster } from '../../framework/require-cluster.ts'
+import { missingHolders, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { defineCommand } from '../../framework/define.ts'
+import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
+import { listedActorsMax } from '../../../cluster/mirrors/mirrors.ts'
+import { preparedTransactions } from '../../admin/statistics/prepared-transactions.ts'
+import type { PreparedTransaction } from '../../admin/statistics/prepared-transactions.ts'
+import type { Cluster } from '../../../cluster/cluster.ts'
+import type { Command } from '../../framework/define.ts'
+
+export interface AcceptLossInput {
+  readonly holder: string
+  readonly confirm: boolean
+}
+
+export interface AcceptLossResult {
+  readonly holder: string
+  /** How many roots and shards were waiting for it. */
+  readonly roots: number
+  readonly shards: number
+  /** The waiting roots, and the entities of the waiting shards of which a live node has a copy. */
+  readonly actors: readonly string[]
+  /** More are known than `actors` lists. */
+  readonly hasMoreActors: boolean
+  /** Live entities that wait for a decider in those shards. Each transaction may take effect in part. Absent from 0.2.0. */
+  readonly transactions?: readonly PreparedTransaction[]
+  readonly isAccepted: boolean
+  /** The nodes that records are still waiting for. */
+  readonly waitingFor: readonly string[]
+}
+
+export const acceptLoss: Command<AcceptLossInput, AcceptLossResult> = defineCommand({
+  name: 'accept-loss',
+  summary: 'Give up the records that only a lost node has.',
+  details:
+    'Actors that wait for the node continue from the newest copy on a live node, or empty if there is none. Acknowledged writes may be lost. Without --confirm, only shows what is waiting.',
+  risk: 'high',
+  role: 'admin',
+  parameters: { holder: nodeName('the node whose journal is gone'), confirm: flag('accept the loss') },
+  examples: ['accept-loss berlin', 'accept-loss berlin --confirm'],
+  view: async () => (await import('./accept-loss.view.ts')).acceptLoss,
+  async run({ holder, confirm }, { node }) {
+    const cluster = requireCluster(node, 'accept-loss')
+    const { councilClient } = cluster
+    const waiting = () =>
+      [...councilClient.facts.replicaSets()].map(([key, set]) => ({
+        key,
+        nodes: missingHolders(councilClient.facts, set),
+      }))
+    await councilClient.council.read()
+    const affected = waiting().filter(({ nodes }) => nodes.includes(holder))
+    const { roots = [], shards = [] } = Object.groupBy(
+      affected.map(({ key }) => key),
+      (key) => (shardIn(key) === undefined ? 'roots' : 'shards'),
+    )
+    const known = [...roots.toSorted(), ...(await knownEntities(cluster, shards))]
+    const transactions = (await preparedTransactions(node)).filter(({ decider }) =>
+      shards.some((key) => shardIn(key) === cluster.facts.shardOf(decider)?.shard),
+    )
+    const isAccepted = confirm && affected.length > 0
+    if (isAccepted) await councilClient.proposals.order({ type: 'accept-loss', node: holder })
+    const waitingFor = [...new Set(waiting().flatMap(({ nodes }) => nodes))].toSorted()
+    const listed = { actors: known.slice(0, listedActorsMax), hasMoreActors: known.length > listedActorsMax }
+    return {
+      holder,
+      roots: roots.length,
+      shards: shards.length,
+      ...listed,
+      transactions,
+      isAccepted,
+      waitingFor,
+    }
+  },
+})
+
+/** A member that does not answer is skipped, because the loss must be acceptable without it. */
+async function knownEntities(cluster: Cluster, shards: readonly string[]): Promise<string[]> {
+  if (shards.length === 0) return []
+  const lists = [...cluster.facts.members()]
+    .filter(isTrusted)
+    .map(async ({ number }) =>
+      number === cluster.member
+        ? await cluster.mirrors?.storedActors(shards)
+        : ((await cluster.call(number, 'stored-actors', shards).catch(() => [])) as string[]),
+    )
+  return [...new Set((await Promise.all(lists)).flatMap((list) => list ?? []))].toSorted()
+}

@@ -1,0 +1,51 @@
+// Console output shared by `spread` and `rebalance`.
+import { tableLines } from '../../framework/format/columns.ts'
+import { table } from '../../framework/format/view.ts'
+import { timeText } from '../../framework/format/units.ts'
+import type { BalanceResult, BalanceMove } from './balancing.ts'
+import type { Column } from '../../framework/format/columns.ts'
+import type { View } from '../../framework/format/view.ts'
+import type { Style } from '../../framework/format/style.ts'
+
+const columns: readonly Column<BalanceMove>[] = [
+  { title: 'PATH', field: 'path', tint: 'strong' },
+  { title: 'FROM', field: 'from', align: 'right' },
+  { title: 'TO', field: 'to', align: 'right' },
+  { title: 'OUTCOME', field: 'outcome' },
+  {
+    title: 'PAUSE',
+    field: 'pausedMs',
+    align: 'right',
+    text: ({ pausedMs }) => (pausedMs === null ? '' : timeText(pausedMs)),
+  },
+  { title: 'WHY', field: 'why' },
+]
+
+export const balanceView: View<BalanceResult> = {
+  table: table(({ moves }) => moves, columns),
+  isNo: ({ moves }) => moves.some(({ outcome }) => outcome === 'refused'),
+  print(data, style) {
+    const { moves, overMs, roots, imbalanceBefore } = data
+    const measured = `measured for ${timeText(overMs)}: ${roots} root${roots === 1 ? '' : 's'}`
+    if (moves.length === 0) return `nothing to move; ${measured}, threads ${percent(imbalanceBefore)} apart`
+    const refused = moves.flatMap(({ fault }) => (fault === null ? [] : [faultLine(fault, style)]))
+    return [`${measured}; ${apartText(data)}`, ...tableLines(moves, columns, style), ...refused].join('\n')
+  },
+}
+
+/** How far the busiest and the idlest thread are apart. */
+function apartText({ imbalanceBefore, imbalanceAfter, moves }: BalanceResult): string {
+  const isPlan = moves.every(({ outcome }) => outcome === 'planned')
+  return `threads ${percent(imbalanceBefore)} apart, ${percent(imbalanceAfter)} ${isPlan ? 'if these moved' : 'by the same measure now'}`
+}
+
+function faultLine(
+  { code, message }: { readonly code: string; readonly message: string },
+  style: Style,
+): string {
+  return `${style.paint('bad', style.safe(code))}: ${style.safe(message, 500)}`
+}
+
+function percent(share: number): string {
+  return `${Math.round(share * 100)} %`
+}

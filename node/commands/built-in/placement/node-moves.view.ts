@@ -1,0 +1,60 @@
+// Console output for `cluster spread`, `cluster rebalance` and `cluster rollback`.
+import { table } from '../../framework/format/view.ts'
+import { tableLines } from '../../framework/format/columns.ts'
+import { timeText } from '../../framework/format/units.ts'
+import type { Column } from '../../framework/format/columns.ts'
+import type { NodeMoveResult } from './node-moves.ts'
+import type { Style } from '../../framework/format/style.ts'
+import type { clusterRebalance as rebalanceCommand } from './cluster-rebalance.ts'
+import type { clusterSpread as spreadCommand } from './cluster-spread.ts'
+import type { ViewOf } from '../../framework/define.ts'
+
+/** Moves that are shown one by one. */
+const shownMax = 30
+
+export const moveColumns: readonly Column<NodeMoveResult>[] = [
+  { title: 'PATH', field: 'path', tint: 'strong' },
+  { title: 'FROM', field: 'from' },
+  { title: 'TO', field: 'to' },
+  { title: 'OUTCOME', field: 'outcome' },
+  {
+    title: 'PAUSE',
+    field: 'pausedMs',
+    align: 'right',
+    text: ({ pausedMs }) => (pausedMs === null ? '' : timeText(pausedMs)),
+  },
+  {
+    title: 'WHY',
+    field: 'why',
+    text: ({ why, fault }) => (fault === null ? why : `${fault.code}: ${fault.message}`),
+  },
+]
+
+export const clusterSpread: ViewOf<typeof spreadCommand> = {
+  table: table(({ moves }) => moves, moveColumns),
+  isNo: ({ moves }) => hasRefused(moves),
+  print: ({ moves }, style) =>
+    moves.length === 0 ? 'nothing to move: the nodes are balanced' : movesText(moves, style),
+}
+
+export const clusterRebalance: ViewOf<typeof rebalanceCommand> = {
+  table: table(({ moves }) => moves, moveColumns),
+  isNo: ({ moves }) => hasRefused(moves),
+  print: ({ moves }, style) =>
+    moves.length === 0
+      ? 'nothing to move: no root receives more messages from another node'
+      : movesText(moves, style),
+}
+
+export function hasRefused(moves: readonly NodeMoveResult[]): boolean {
+  return moves.some(({ outcome }) => outcome === 'refused')
+}
+
+/** Those that were refused come first. */
+export function movesText(moves: readonly NodeMoveResult[], style: Style): string {
+  const sorted = moves.toSorted((a, b) => Number(a.fault === null) - Number(b.fault === null))
+  const more = moves.length - shownMax
+  const rest =
+    more > 0 ? [style.paint('faint', `${style.characters.more} ${more} more; see them with --json`)] : []
+  return [...tableLines(sorted.slice(0, shownMax), moveColumns, style), ...rest].join('\n')
+}

@@ -1,0 +1,236 @@
+// workflow show, and the commands that act on one run or on all that match a filter.
+import { defineCommand } from '../../framework/define.ts'
+import { entityPath } from '../../../../runtime/entity-key.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { countRuns, filterParameters, matchingKeys, whereOf, workflowTypes } from './run-filter.ts'
+import { flag, json, option, optional, path, text } from '../../framework/parameters.ts'
+import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
+import { lookupRef } from '../../../../runtime/messaging/ref.ts'
+import { plain } from '../../../platform/plain.ts'
+import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
+import { readStored } from '../../framework/dispatch/stored-entity.ts'
+import { runDetails, runFields } from '../../../features/workflows/summary.ts'
+import { workflowUnknown } from '../../../features/workflows/faults.ts'
+import type { History } from '../../../features/workflows/history.ts'
+import type { Command } from '../../framework/define.ts'
+import type { CommandNode, MainContext } from '../../framework/context.ts'
+import type { Parameters } from '../../framework/parameters.ts'
+import type { RunDetails, WorkflowStatus } from '../../../features/workflows/types.ts'
+import type { RunFilter } from './run-filter.ts'
+
+const runsAtOnce = 32
+const failuresListed = 20
+const askOptions = { timeoutMs: 30_000 }
+
+interface Selection extends RunFilter {
+  readonly run: string | undefined
+  readonly dryRun: boolean
+}
+
+export interface Acted {
+  readonly action: string
+  readonly isDryRun: boolean
+  readonly matched: number
+  /** Afterwards, if one run was named. */
+  readonly status?: WorkflowStatus['status'] | undefined
+}
+
+export const workflowShow: Command<{ readonly run: string }, RunDetails & { readonly path: string }> =
+  defineCommand({
+    name: 'workflow show',
+    summary: "Show a run's input, steps, attempts, results and errors.",
+    details: 'Long values are shortened. The message "details" returns them whole.',
+    role: 'view',
+    parameters: { run: path('path of the run') },
+    examples: ['workflow show order/o17'],
+    view: async () => (await import('./run.view.ts')).workflowShow,
+    async run({ run }, { node }) {
+      const details = await detailsOf(node, run)
+      const signals = details.signals.map((signal) => ({ ...signal, payload: plain(signal.payload) }))
+      const steps = details.steps.map((step) => ({ ...step, result: plain(step.result) }))
+      return {
+        path: run,
+        ...details,
+        input: plain(details.input),
+        result: plain(details.result),
+        signals,
+        steps,
+      }
+    },
+  })
+
+const reason = { reason: option(text("kept in the run's fault")) }
+
+export const workflowActions: readonly Command[] = [
+  action('retry', 'Run the failed or failing step of runs again now.', {}, () => undefined),
+  action<{ reason: string | undefined }>(
+    'pause',
+    'Let runs start no more steps.',
+    reason,
+    (input) => input.reason,
+  ),
+  action<{ result: unknown; forget: boolean }>(
+    'resume',
+    'Continue paused runs.',
+    {
+      result: option(json('completes the step that paused the run with this result')),
+      forget: flag('continues as if that step had never run'),
+    },
+    ({ result, forget }) => {
+      if (result !== undefined) return { result: valueOf(result) }
+      return forget ? { forget } : undefined
+    },
+  ),
+  action<{ reason: string | undefined }>(
+    'cancel',
+    'Stop runs and compensate their steps.',
+    reason,
+    (input) => input.reason,
+  ),
+  action<{ name: string | undefined; payload: unknown; id: string | undefined }>(
+    'signal',
+    'Send a signal to runs.',
+    {
+      name: option(text('name of the signal; required')),
+      payload: option(json('its payload')),
+      id: option(text('a run ignores a later signal with the same id')),
+    },
+    ({ name, payload, id }, node) => ({
+      name,
+      payload: valueOf(payload),
+      id: id ?? randomId(node.runtime.host.random),
+    }),
+  ),
+  action('delete', 'Delete runs that have ended.', {}, () => undefined),
+]
+
+function action<I>(
+  message: string,
+  summary: string,
+  parameters: Parameters<I>,
+  payloadOf: (input: I, node: CommandNode) => unknown,
+): Command {
+  const more = message === 'signal' ? ' --name review' : ''
+  return defineCommand<Selection, Acted>({
+    name: `workflow ${message}`,
+    summary,
+    details: 'Name one run, or select runs with --type and further filters.',
+    role: 'operate',
+    parameters: {
+      run: optional(path('path of one run')),
+      ...parameters,
+      ...filterParameters,
+      dryRun: flag('only count the runs'),
+    },
+    examples: [
+      `workflow ${message} order/o17${more}`,
+      `workflow ${message} --type order --until 30d --dry-run${more}`,
+    ],
+    view: async () => (await import('./run.view.ts')).acted,
+    run: (input, context) => act(context, input, message, payloadOf(input as I, context.node)),
+  })
+}
+
+async function act(
+  context: MainContext,
+  selection: Selection,
+  message: string,
+  payload: unknown,
+): Promise<Acted> {
+  const { node, signal, progress } = context
+  const { run, type, dryRun } = selection
+  const where = whereOf(selection, node.runtime.host.clock.wall())
+  if ((run === undefined) === (type === undefined) || (run !== undefined && Object.keys(where).length > 0)) {
+    throw new Fault('argument-invalid', `Cannot ${message} runs: name one run, or give --type and filters`, {
+      hint: 'See which runs a filter selects with "workflow ls".',
+    })
+  }
+  if (run !== undefined) {
+    // A signal or a cancellation would create a run of any key.
+    const before = await ask(node, run, 'status', undefined)
+    const after = dryRun ? before : checked(run, message, await ask(node, run, message, payload))
+    return {
+      action: message,
+      isDryRun: dryRun,
+      matched: 1,
+      status: (after as WorkflowStatus | undefined)?.status,
+    }
+  }
+  const [name = ''] = workflowTypes(node, type)
+  const { status, step, failing } = selection
+  const selected =
+    message === 'delete' ? { status: { in: ['completed', 'failed', 'cancelled'] }, ...where } : where
+  const total = await countRuns(node, name, selected, step)
+  if (dryRun) return { action: message, isDryRun: true, matched: total }
+  const failures: string[] = []
+  let [matched, failed] = [0, 0]
+  const actOn = async (one: string): Promise<void> => {
+    try {
+      const reply = await ask(node, one, 'actIf', { message, payload, status, step, failing })
+      if (checked(one, message, reply) !== false) matched++
+    } catch (error) {
+      if (++failed <= failuresListed) failures.push((error as Error).message)
+    }
+  }
+  for await (const keys of matchingKeys(node, name, selected, step, runsAtOnce)) {
+    signal.throwIfAborted()
+    await Promise.all(keys.map((key) => actOn(entityPath({ name }, key))))
+    progress?.(matched + failed, Math.max(total, matched + failed))
+  }
+  if (failed === 0) return { action: message, isDryRun: false, matched }
+  throw new Fault(
+    'runs-conflict',
+    `Cannot ${message} ${failed} of ${matched + failed} runs. ${failures[0]}`,
+    {
+      hint: 'The others are done. Repeat the command once the cause is fixed, a signal with the same --id.',
+      details: { done: matched, failed, failures },
+    },
+  )
+}
+
+/** @throws {Fault} `retry-conflict` */
+function checked(run: string, message: string, reply: unknown): unknown {
+  const { status, fault } = Object(reply) as Partial<WorkflowStatus>
+  if (message !== 'retry' || status !== 'failed') return reply
+  throw new Fault(
+    'retry-conflict',
+    `Cannot retry "${run}": its function fails again with the recorded results. ${fault?.message}`,
+    {
+      hint: 'It has probably handled the failure with further steps. Start a new run.',
+    },
+  )
+}
+
+/** Reads the records where it can, because a message would activate the run and count as the app's traffic. */
+async function detailsOf(node: CommandNode, run: string): Promise<RunDetails> {
+  const target = runPath(node, run)
+  const isReadable =
+    node.runtime.host.durability !== undefined && node.entityManager.register.find(target) !== undefined
+  // During a release, the run's owner may be the only node that can read it.
+  const stored = isReadable ? await readStored(node, target).catch(() => null) : null
+  if (stored === null) return (await ask(node, run, 'details', undefined)) as RunDetails
+  const history = stored?.state as History | undefined
+  if (history === undefined || runFields(history) === undefined) throw workflowUnknown(target)
+  return runDetails(history)
+}
+
+async function ask(node: CommandNode, run: string, message: string, payload: unknown): Promise<unknown> {
+  return await lookupRef(node.runtime.host, runPath(node, run)).ask(message, payload, askOptions)
+}
+
+function runPath(node: CommandNode, run: string): string {
+  const [type = '', ...key] = run.split('/')
+  workflowTypes(node, type)
+  const isEncoded = node.entityManager.register.find(run) !== undefined
+  return isEncoded ? run : entityPath({ name: type }, key.join('/'))
+}
+
+function valueOf(given: unknown): unknown {
+  JSON.stringify(given, (_, value: unknown) => {
+    if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
+    throw new Fault('argument-invalid', `Cannot use the number ${String(value)}: JSON may have rounded it`, {
+      hint: 'Write it as a string, or as {"$bigint":"…"}.',
+    })
+  })
+  return given === undefined ? undefined : fromExactJson(given, String)
+}

@@ -1,0 +1,220 @@
+// Routes a command to the right threads, or to the node that hosts its actor, and merges the results.
+import { Fault } from '../../../../runtime/fault.ts'
+import { actorUnknown } from './actor-lookup.ts'
+import { isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
+import { runRemote } from './command-client.ts'
+import { askThread, gather, queryOf, servingThreads } from './gather.ts'
+import { isNode } from '../../../../transports/link/id-translation.ts'
+import { locatedAt } from './location.ts'
+import { byPathOrName, pathNeeded } from './other-names.ts'
+import { inMain } from './routing.ts'
+import { readStored } from './stored-entity.ts'
+import type { StoredEntity } from './stored-entity.ts'
+import type { CommandNode, CommandContext } from '../context.ts'
+import type { Home } from '../../../../transports/link/record.ts'
+import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
+import type { ThreadResult, ThreadLocation } from './location.ts'
+import type { AtHome, InAll, InThread, Routing } from './routing.ts'
+import type { Command } from '../define.ts'
+
+interface Execution<I, D> {
+  readonly node: CommandNode
+  readonly coordinator: ThreadCoordinator
+  readonly command: Command<I, D>
+  readonly input: I
+  readonly context: CommandContext
+}
+
+/** Marks a partial result. */
+export interface Incomplete {
+  /** Slots of the threads that gave no answer in time; left out if all did. */
+  readonly silent?: readonly number[]
+  /** Nodes that gave no answer in time, or were lost meanwhile; left out if all did. */
+  readonly silentNodes?: readonly string[]
+  /** Nodes that refused, and why; left out if none did. */
+  readonly refusedNodes?: readonly { readonly node: string; readonly code: string }[]
+}
+
+/**
+ * Runs a command on this node or on the actor's node. All thread routing happens here.
+ * @throws {Fault} the command's faults; `thread-lost` with an unknown outcome for a mutating command
+ */
+export function executeOnNode<I, D>(
+  node: CommandNode,
+  command: Command<I, D>,
+  input: I,
+  context: CommandContext,
+): D | Promise<D> {
+  const { acceptsNames = false, explainsNames = false } = command
+  const hasPath = context.isRemote === true || context.isNameResolved === true
+  if (!(acceptsNames || explainsNames) || hasPath || node.apps.nameResolvers.length === 0)
+    return route(node, command, input, context)
+  const name = (input as { actor: string }).actor
+  return byPathOrName(node, name, async (actor) => {
+    if (actor !== name) await context.authorizePath?.(actor)
+    if (!acceptsNames && actor !== name) throw pathNeeded(name, actor)
+    return route(node, command, { ...input, actor }, context)
+  })
+}
+
+function route<I, D>(
+  node: CommandNode,
+  command: Command<I, D>,
+  input: I,
+  context: CommandContext,
+): D | Promise<D> {
+  const { coordinator } = node
+  const where = (command.where?.(input) ?? inMain) as Routing<D>
+  if (coordinator === undefined) {
+    const run = (): D => queryOf<I, D>(command).run(node, input, context)
+    const mayBeStored =
+      where.in === 'home' &&
+      where.stored !== undefined &&
+      node.runtime.cellAt(where.path) === undefined &&
+      node.entityManager.register.find(where.path) !== undefined
+    return mayBeStored ? storedOr(node, where, run) : run()
+  }
+  const call = { node, coordinator, command, input, context }
+  switch (where.in) {
+    case 'main':
+      return inMainThread(call)
+    case 'home':
+      return atHome(call, where)
+    case 'thread':
+      return inThread(call, where)
+    case 'all':
+      return inAll(call, where)
+  }
+}
+
+async function storedOr<D>(node: CommandNode, where: AtHome<D>, run: () => D): Promise<D> {
+  const former = where.former && (await Promise.try(run).catch(() => undefined))
+  const entity = await readIfPossible(node, where.path, former)
+  return (entity && where.stored?.(entity, node, former)) ?? run()
+}
+
+/** An entity that has failed to recover cannot be read either, and its last activation then explains more. */
+function readIfPossible(node: CommandNode, path: string, former: unknown): Promise<StoredEntity | undefined> {
+  const reading = readStored(node, path)
+  return former === undefined ? reading : reading.catch(() => undefined)
+}
+
+/** Runs in the main thread of this node, or of the node that hosts the command's subject. */
+function inMainThread<I, D>(call: Execution<I, D>): D | Promise<D> {
+  const { node, command, input, context } = call
+  const subject = node.cluster === undefined ? undefined : command.subject?.(input)
+  if (subject === undefined || context.isRemote === true)
+    return queryOf<I, D>(command).run(node, input, context)
+  return inMainOf(call, subject)
+}
+
+async function inMainOf<I, D>(call: Execution<I, D>, path: string): Promise<D> {
+  const { node, command, input, context } = call
+  const home = await settledHome(node, { path }, context)
+  if (home === undefined || !isNode(home.thread))
+    return await queryOf<I, D | Promise<D>>(command).run(node, input, context)
+  return await inNode(call, home.thread)
+}
+
+async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D> {
+  const { node, context } = call
+  let home = await settledHome(node, where, context)
+  for (let triesLeft = 1; home !== undefined; triesLeft--) {
+    try {
+      return await askHome(call, where, home)
+    } catch (fault) {
+      const isElsewhere = triesLeft > 0 && shouldRetry(call, fault, home)
+      if (!isElsewhere && isUnknown(fault)) break
+      if (!isElsewhere) throw fault
+      home = await settledHome(node, where, context)
+    }
+  }
+  const parts = await queryFormerHosts(call, where)
+  const former = parts.length > 0 ? where.former?.(parts) : undefined
+  const entity = where.stored && (await readIfPossible(node, where.path, former))
+  const other = (entity && where.stored?.(entity, node, former)) ?? former ?? where.otherwise?.(node)
+  if (other !== undefined) return other
+  throw await unknownAnywhere(node, where.path, context)
+}
+
+/** In a cluster, the result is tagged with its node. */
+async function askHome<I, D>(call: Execution<I, D>, where: AtHome<D>, home: Home): Promise<D> {
+  const { node, coordinator, context } = call
+  if (isNode(home.thread)) {
+    // The actor has moved; the calling node retries the lookup.
+    if (context.isRemote === true) throw actorUnknown(node, where.path)
+    return await inNode(call, home.thread)
+  }
+  const part = await ask(call, threadOf(coordinator, home))
+  const data = where.placed?.(part) ?? part.data
+  return node.cluster === undefined || context.isRemote === true ? data : locatedAt(data, node.name)
+}
+
+/** The remote node runs the same command, so the result has type D. */
+async function inNode<I, D>(
+  { node, coordinator, command, input, context }: Execution<I, D>,
+  thread: number,
+): Promise<D> {
+  const name = node.cluster?.facts.member(-thread)?.name ?? String(-thread)
+  // `yes` is for the caller's console, and nodes of earlier releases reject it.
+  const { yes: _yes, ...forwarded } = input as { readonly yes?: boolean }
+  const data = await runRemote({ coordinator, thread, name: command.name, input: forwarded }, context.signal)
+  return locatedAt(data as D, name)
+}
+
+async function inThread<I, D>(call: Execution<I, D>, where: InThread<D>): Promise<D> {
+  const { coordinator } = call
+  if (where.id !== 0 && coordinator.workerPool.member(where.id) === undefined) throw where.gone()
+  const location = { id: where.id, slot: coordinator.slotOf(where.id) }
+  // `where` gives that thread the input that is meant for it.
+  const part = await ask({ ...call, input: where.input as I }, location)
+  return where.placed(part)
+}
+
+async function inAll<I, D>(call: Execution<I, D>, where: InAll<D>): Promise<D> {
+  const { node, command, input, context } = call
+  const { parts, silent } = await gather(node, queryOf<I, D>(command), { input, signal: context.signal })
+  const merged = where.merge(parts)
+  return silent.length === 0 ? merged : { ...merged, silent }
+}
+
+function ask<I, D>(
+  { node, command, input, context }: Execution<I, D>,
+  location: ThreadLocation,
+): Promise<ThreadResult<D>> {
+  return askThread(node, { location, question: queryOf<I, D>(command), input }, context.signal)
+}
+
+/** Retry if the actor has moved, or if its host was lost and the command is safe to repeat. */
+function shouldRetry<I, D>(
+  { node, coordinator, command, context }: Execution<I, D>,
+  fault: unknown,
+  asked: Home,
+): boolean {
+  if (!Fault.is(fault)) return false
+  if (fault.code === 'thread-lost' || fault.code === 'node-lost') return command.risk !== 'high'
+  if (fault.code !== 'actor-unknown') return false
+  const { cluster } = node
+  if (cluster !== undefined && context.isRemote !== true)
+    return (
+      isNode(asked.thread) || (cluster.facts.home(asked.top)?.member ?? cluster.member) !== cluster.member
+    )
+  const now = coordinator.directory.homes.get(asked.top)
+  return now !== undefined && (now.state !== 'settled' || now.epoch !== asked.epoch)
+}
+
+/** Asks every thread for its record of a stopped actor. */
+async function queryFormerHosts<I, D>(
+  { node, coordinator, command, input, context }: Execution<I, D>,
+  where: AtHome<D>,
+): Promise<ThreadResult<D>[]> {
+  if (where.former === undefined) return []
+  const answers = await Promise.all(
+    servingThreads(coordinator).map((location) =>
+      askThread(node, { location, question: queryOf<I, D>(command), input }, context.signal).catch(
+        () => undefined,
+      ),
+    ),
+  )
+  return answers.filter((answer) => answer !== undefined)
+}

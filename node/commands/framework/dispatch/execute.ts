@@ -1,0 +1,98 @@
+// Runs a command on its target nodes and merges the results.
+import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
+import { targetNodes, nodeTimedOut } from './fan-out.ts'
+import { executeOnNode } from './execute-on-node.ts'
+import { runRemote } from './command-client.ts'
+import { executeStream } from './execute-stream.ts'
+import type { FanOut, TargetNodes } from './fan-out.ts'
+import type { Incomplete } from './execute-on-node.ts'
+import type { Member } from '../../../../runtime/cluster/state/member.ts'
+import type { CommandNode, CommandContext } from '../context.ts'
+import type { NodeResult } from './location.ts'
+import type { Command } from '../define.ts'
+
+/** Timeout for a remote node; longer than that node's timeout for its own threads. */
+export const nodesMsMax = 3_000
+
+interface Round<I, D> {
+  readonly node: CommandNode
+  readonly command: Command<I, D>
+  readonly across: FanOut<I, D>
+  readonly input: I
+  readonly context: CommandContext
+}
+
+/** Runs a built-in command of either kind, and returns its result or its stream. */
+export function runOnNode(
+  node: CommandNode,
+  command: Command,
+  input: unknown,
+  context: CommandContext,
+): unknown {
+  return (command.answers === 'once' ? execute : executeStream)(node, command, input, context)
+}
+
+/**
+ * Runs a command that has one result. All fan-out to nodes happens here.
+ * @throws {Fault} the command's faults; `thread-lost` or `node-lost` with an unknown outcome for a mutating command
+ */
+export function execute<I, D>(
+  node: CommandNode,
+  command: Command<I, D>,
+  input: I,
+  context: CommandContext,
+): D | Promise<D> {
+  const across = command.across as FanOut<I, D> | undefined
+  if (across === undefined || context.isRemote === true) return executeOnNode(node, command, input, context)
+  const asked = targetNodes(node, command.name, { input, unasked: across.unasked(input) })
+  if (asked === undefined) return executeOnNode(node, command, input, context)
+  return inNodes({ node, command, across, input, context }, asked)
+}
+
+type Answer<D> = NodeResult<D> | { readonly node: string; readonly silence: string }
+
+async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: TargetNodes): Promise<D> {
+  const own = isOwn ? [inOwn(round)] : []
+  const answers = await Promise.all([...own, ...members.map((member) => inMember(round, member, isNamed))])
+  const parts = answers.filter((answer) => 'data' in answer)
+  const rest = answers.filter((answer) => 'silence' in answer)
+  const silent = rest.filter(({ silence }) => silence === timedOut).map(({ node }) => node)
+  const refused = rest
+    .filter(({ silence }) => silence !== timedOut)
+    .map(({ node, silence }) => ({ node, code: silence }))
+  const lacking: Incomplete = {
+    ...(silent.length === 0 ? {} : { silentNodes: silent }),
+    ...(refused.length === 0 ? {} : { refusedNodes: refused }),
+  }
+  return { ...round.across.merge(parts, round.input), ...lacking }
+}
+
+/** Marks a timeout; any other value is a fault code. */
+const timedOut = ''
+
+async function inOwn<I, D>({ node, command, input, context }: Round<I, D>): Promise<Answer<D>> {
+  return { node: node.name, data: await executeOnNode(node, command, input, { ...context, isRemote: true }) }
+}
+
+async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boolean): Promise<Answer<D>> {
+  const { node, command, input, context } = round
+  const { coordinator, runtime } = node
+  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
+  const { signal } = context
+  const cancellation = new AbortController()
+  const call = { coordinator, thread: -member.number, name: command.name, input }
+  try {
+    const answer = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
+    const data = await within(runtime.host.clock, { ms: nodesMsMax, signal }, answer)
+    // The remote node runs the same command, so the result has type D.
+    if (data !== expired) return { node: member.name, data: data as D }
+    cancellation.abort()
+    if (isNamed) throw nodeTimedOut(member.name, command.name, nodesMsMax)
+    return { node: member.name, silence: timedOut }
+  } catch (error) {
+    if (isNamed || signal.aborted || !Fault.is(error)) throw error
+    return { node: member.name, silence: error.code === 'node-lost' ? timedOut : error.code }
+  }
+}

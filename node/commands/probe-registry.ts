@@ -1,0 +1,18 @@
+// The registry of probes.
+import { preflightProbe } from './admin/probes/preflight.ts'
+import { eventsProbe } from './admin/probes/lifecycle-events.ts'
+import { paths } from './framework/dispatch/paths.ts'
+import { statisticsProbes } from './query-registry.ts'
+import { tallies } from './admin/probes/message-counts.ts'
+import { threadStatsProbe } from './admin/probes/thread-stats.ts'
+import type { AnyProbe, AnyStreamProbe } from './framework/dispatch/probe.ts'
+
+export const probes: readonly AnyProbe[] = [
+  preflightProbe,
+  paths,
+  tallies,
+  threadStatsProbe,
+  ...statisticsProbes,
+]
+
+export const streamProbes: readonly AnyStreamProbe[] = [eventsProbe]

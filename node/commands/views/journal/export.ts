@@ -1,9 +1,0 @@
-// Console output for `journal export`.
-import { countText, sizeText } from '../../format/units.ts'
-import type { Exported } from '../../../journal/backup/journal-export.ts'
-import type { View } from '../../format/view.ts'
-
-export const journalExportView: View<Exported> = {
-  print: ({ records, bytes, file: path }, style) =>
-    `${style.paint('good', `${style.characters.ok} ${countText(records, 'record')}`)}, ${sizeText(bytes)} in ${style.safe(path, 300)}`,
-}

@@ -1,0 +1,35 @@
+// Sends the index updates of a worker's actors to the main thread in batches.
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { Indexer, IndexUpdate } from '../../../runtime/contracts/query.ts'
+import type { NodeRequest } from '../../../runtime/contracts/node-services.ts'
+
+type Updates = Extract<NodeRequest, { type: 'index' }>['updates']
+
+const updatesAtOnce = 1_000
+
+export class IndexUpdates implements Indexer {
+  readonly #clock: Clock
+  readonly #send: (request: NodeRequest) => Promise<unknown>
+  readonly #updates: Updates[number][] = []
+
+  constructor(clock: Clock, send: (request: NodeRequest) => Promise<unknown>) {
+    this.#clock = clock
+    this.#send = send
+  }
+
+  update(update: IndexUpdate, version: number): void {
+    const count = this.#updates.push([update, version])
+    // An update that arrived after its reply would make the caller's next query replay the entity.
+    if (count === 1) this.#clock.soon(() => void this.#flush())
+    else if (count === updatesAtOnce) void this.#flush()
+  }
+
+  async #flush(): Promise<void> {
+    const updates = this.#updates.splice(0)
+    try {
+      if (updates.length > 0) await this.#send({ type: 'index', updates })
+    } catch {
+      // The main thread replays what it does not receive.
+    }
+  }
+}

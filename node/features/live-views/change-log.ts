@@ -1,0 +1,158 @@
+// The recent changes on this node, as keys without content. Nodes that have watchers poll it.
+import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { changesFrom } from '../../cluster/commit-feed/committed-records.ts'
+import { clockOf } from './live-node.ts'
+import type { Alarm } from '../../../runtime/contracts/clock.ts'
+import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { LiveNode } from './live-node.ts'
+
+/** Below the timeout of a call between nodes. */
+const waitMs = 3_000
+/** Without a poll for this long, the log stops following the journal. */
+const idleMs = 15_000
+const keysKept = 10_000
+/** A log that is further behind its journal skips ahead, and reports that anything may have changed. */
+const lagRecords = 50_000
+
+export interface ChangeCursor {
+  readonly epoch: string
+  readonly count: number
+}
+
+export interface Changes {
+  readonly cursor: ChangeCursor
+  /** Null if anything may have changed. */
+  readonly keys: readonly string[] | null
+}
+
+interface Poll {
+  readonly topics: ReadonlySet<string> | undefined
+  /** @param count none of its topics has changed up to this */
+  wake(this: void, count: number): void
+}
+
+/** What polls ask for: an entity type, or the presence at its entities. */
+export function topicOf(key: string): string {
+  const end = key.indexOf('/')
+  return end < 0 ? key : key.slice(0, end)
+}
+
+export class ChangeLog {
+  readonly #node: LiveNode
+  readonly #waiting = new Set<Poll>()
+  #epoch: string
+  #keys: string[] = []
+  /** Keys added in this epoch, including those that are no longer kept. */
+  #count = 0
+  /** The count after the last change of each topic. */
+  readonly #lastOfTopic = new Map<string, number>()
+  #position = 0
+  #isReading = false
+  /** Its sources, each of which ends when no poll has needed it for a while. */
+  readonly #sources = new Map<'feed' | 'own-appends', { readonly unsubscribe: () => void; idle?: Alarm }>()
+
+  constructor(node: LiveNode) {
+    this.#node = node
+    this.#epoch = randomId(node.runtime.host.random)
+  }
+
+  add(keys: Iterable<string>): void {
+    const count = this.#count
+    const added = new Set<string>()
+    for (const key of keys) {
+      this.#keys.push(key)
+      this.#count++
+      added.add(topicOf(key))
+    }
+    if (this.#keys.length > 2 * keysKept) this.#keys = this.#keys.slice(-keysKept)
+    if (added.size === 0) return
+    for (const topic of added) this.#lastOfTopic.set(topic, this.#count)
+    for (const { topics, wake } of this.#waiting) if (topics?.isDisjointFrom(added) !== true) wake(count)
+  }
+
+  /** Waits a while for the changes after a cursor. @param named its topics; versions before 0.5.0 name none, and get all */
+  async poll(after: ChangeCursor | null, named?: readonly string[]): Promise<Changes> {
+    const topics = named && new Set(named)
+    this.#follow(topics === undefined)
+    const hasNews = (count: number): boolean =>
+      named?.some((topic) => (this.#lastOfTopic.get(topic) ?? 0) > count) ?? this.#count > count
+    if (after?.epoch !== this.#epoch) return this.#changesAfter(undefined, topics)
+    if (hasNews(after.count)) return this.#changesAfter(after.count, topics)
+    const { promise, resolve } = Promise.withResolvers<number>()
+    const timer = clockOf(this.#node).after(waitMs, () => resolve(this.#count))
+    const poll = { topics, wake: resolve }
+    this.#waiting.add(poll)
+    const count = await promise
+    this.#waiting.delete(poll)
+    timer.cancel()
+    return this.#changesAfter(after.epoch === this.#epoch ? count : undefined, topics)
+  }
+
+  /** @param count undefined for a cursor of another epoch */
+  #changesAfter(count: number | undefined, topics: Poll['topics']): Changes {
+    const first = count === undefined ? -1 : this.#keys.length - (this.#count - count)
+    return {
+      cursor: { epoch: this.#epoch, count: this.#count },
+      keys:
+        first < 0
+          ? null
+          : [...new Set(this.#keys.slice(first))].filter((key) => topics?.has(topicOf(key)) !== false),
+    }
+  }
+
+  /** On a shared store, the feed has the writes of all nodes. A watcher that names its topics asks each for its own. */
+  #follow(needsFeed: boolean): void {
+    const journal = this.#node.runtime.host.durability?.journal
+    if (journal === undefined) return
+    const name = needsFeed || journal.onOwnAppend === undefined ? 'feed' : 'own-appends'
+    if (!this.#sources.has(name)) this.#restart(journal)
+    const source = this.#sources.get(name) ?? {
+      unsubscribe:
+        (name === 'feed'
+          ? undefined
+          : journal.onOwnAppend?.((id) => this.add(this.#isEntity(id) ? [id] : []))) ??
+        journal.onTip(() => void this.#read(journal)),
+    }
+    this.#sources.set(name, source)
+    source.idle?.cancel()
+    source.idle = clockOf(this.#node).after(idleMs, () => {
+      source.unsubscribe()
+      this.#sources.delete(name)
+    })
+  }
+
+  #restart(journal: Journal): void {
+    this.#position = Math.max(1, journal.tip)
+    this.#epoch = randomId(this.#node.runtime.host.random)
+    this.#keys = []
+    this.#count = 0
+    this.#lastOfTopic.clear()
+    for (const { wake } of this.#waiting) wake(0)
+  }
+
+  async #read(journal: Journal): Promise<void> {
+    if (this.#isReading) return
+    this.#isReading = true
+    try {
+      while (this.#position < journal.tip) {
+        if (journal.tip - this.#position > lagRecords) return this.#restart(journal)
+        const { actors, next } = await changesFrom(journal, this.#position, 1_000)
+        const paths = actors.map(([id]) => id).filter((id) => this.#isEntity(id))
+        // A query sees a record only once it is acknowledged.
+        await journal.settled?.(paths)
+        this.add(paths)
+        if (next <= this.#position) return
+        this.#position = next
+      }
+    } catch {
+      // The watchers read their entities again, and report a fault that lasts.
+      this.#restart(journal)
+    } finally {
+      this.#isReading = false
+    }
+  }
+
+  #isEntity(id: string): boolean {
+    return this.#node.entityManager.register.has(id.slice(0, id.indexOf('/')))
+  }
+}

@@ -1,0 +1,56 @@
+// Tracks the queries and entities that a live value was computed from, and wakes it when a write can affect them.
+import { PlanMatcher } from '../queries/plan-matcher.ts'
+import type { QueryResult } from '../../../runtime/contracts/query.ts'
+import type { QueryAccess } from '../queries/queries.ts'
+import type { QueryPlan } from '../queries/query-plan.ts'
+import type { LiveQuery } from './query-waker.ts'
+
+/** Each returns a function that removes the listener. */
+export interface ChangeSources {
+  listenToQuery(type: string, query: LiveQuery, wake: () => void): () => void
+  listenToEntity(path: string, wake: () => void): () => void
+}
+
+export class Dependencies {
+  wake: () => void = () => {}
+  readonly #sources: ChangeSources
+  /** Undefined once the value has no watchers. */
+  #removers: (() => void)[] | undefined = []
+
+  constructor(sources: ChangeSources) {
+    this.#sources = sources
+  }
+
+  /** The previous dependencies stay until the new ones are known, so that no write is missed in between. */
+  async recompute<T>(compute: () => Promise<T>): Promise<T> {
+    const previous = this.#removers?.length ?? 0
+    try {
+      return await compute()
+    } finally {
+      for (const remove of this.#removers?.splice(0, previous) ?? []) remove()
+    }
+  }
+
+  async query(
+    type: string,
+    plan: QueryPlan,
+    run: (dependsOn: NonNullable<QueryAccess['dependsOn']>) => Promise<QueryResult>,
+  ): Promise<QueryResult> {
+    const missed: ReadonlySet<string>[] = []
+    const query: LiveQuery = { matcher: new PlanMatcher(plan), paths: undefined, missed }
+    this.#removers?.push(this.#sources.listenToQuery(type, query, () => this.wake()))
+    const result = await run((paths) => (query.paths = paths)).finally(() => (query.missed = undefined))
+    if (missed.some((changed) => query.paths?.isDisjointFrom(changed) !== true)) this.wake()
+    return result
+  }
+
+  /** Call before reading the entity. */
+  entity(path: string): void {
+    this.#removers?.push(this.#sources.listenToEntity(path, () => this.wake()))
+  }
+
+  close(): void {
+    for (const remove of this.#removers ?? []) remove()
+    this.#removers = undefined
+  }
+}

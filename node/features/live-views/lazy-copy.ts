@@ -1,0 +1,77 @@
+// Copies a state without the large fields that its user does not read. Such a field is a getter until its first use.
+//
+// Every object is a real one. Native comparisons and serializers misread a proxy, so a collection is copied whole.
+import { fill, freezeCopy, shellOf } from '../../../runtime/durable/state/copy-data.ts'
+import { frozenItemsOf } from './frozen-items.ts'
+
+/** A field with more members, at any depth, is copied at its first use. An object with more keys is a collection. */
+const eagerMembers = 256
+
+/** Counting the keys of a large object takes as long as copying it, so the answer is remembered. */
+const knownLarge = new WeakSet<object>()
+
+type Fields = Record<string, unknown>
+
+/** Like `copyData`, but valid only while `root` does not change. */
+export function lazyCopy<T>(root: T, { isFrozen }: { readonly isFrozen: boolean }): T {
+  const copies = new Map<object, object>()
+  const items = isFrozen ? frozenItemsOf(root) : undefined
+  const copy = (value: unknown, mayDefer: boolean = false): unknown => {
+    if (typeof value !== 'object' || value === null) return value
+    const known = items?.copyOf(value) ?? copies.get(value)
+    if (known !== undefined) return known
+    const made = shellOf(value)
+    if (made === undefined) return value
+    copies.set(value, made)
+    if (ArrayBuffer.isView(made)) return made
+    if (mayDefer && hasFewFields(value)) copyFields(made as Fields)
+    else fill(made, value, copy)
+    return isFrozen ? freezeCopy(made) : made
+  }
+  const copyFields = (made: Fields): void => {
+    for (const [name, field] of Object.entries(made)) {
+      if (budgetAfter(field, eagerMembers) >= 0) made[name] = copy(field)
+      else defer(made, name, () => copy(field, true))
+    }
+  }
+  return copy(root, true) as T
+}
+
+/** In a frozen object the getter stays, and an assignment throws a TypeError. */
+function defer(owner: Fields, name: string, copyField: () => unknown): void {
+  Object.defineProperty(owner, name, {
+    get(): unknown {
+      const value = copyField()
+      Reflect.defineProperty(owner, name, { value, writable: true })
+      return value
+    },
+    set(this: Fields, value: unknown): void {
+      Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true })
+    },
+  })
+}
+
+function isPlainObject(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === Object.prototype || prototype === null
+}
+
+function hasFewFields(value: object): boolean {
+  if (!isPlainObject(value) || knownLarge.has(value)) return false
+  if (Object.keys(value).length <= eagerMembers) return true
+  knownLarge.add(value)
+  return false
+}
+
+/** Subtracts the members of a value from the budget, and stops counting once that is negative. */
+function budgetAfter(value: unknown, budget: number): number {
+  if (typeof value !== 'object' || value === null || budget < 0) return budget
+  const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set
+  if (!isCollection && !hasFewFields(value)) return isPlainObject(value) ? -1 : budget
+  let left = budget
+  for (const member of isCollection ? value.values() : Object.values(value)) {
+    left = budgetAfter(member, left - 1)
+    if (left < 0) break
+  }
+  return left
+}

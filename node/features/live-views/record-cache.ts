@@ -1,0 +1,96 @@
+// Keeps the current records of the entities that reads get, until they are written.
+import { typeOf } from '../queries/freshness/change-follower.ts'
+import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
+import type { FollowedTypes } from '../queries/freshness/change-follower.ts'
+import type { LazyQueries } from '../queries/lazy-queries.ts'
+
+/** Estimated bytes of the records that a node keeps for the `get` of reads. The oldest of the largest type go first. */
+export const cachedRecordBytesMax = 33_554_432
+const overheadBytes = 400
+
+/** It exists from the start of its read, so that a write during the read removes it too. */
+interface Entry {
+  page: RecordPage | undefined
+  bytes: number
+}
+
+interface CachedType {
+  readonly entries: Map<string, Entry>
+  bytes: number
+}
+
+export class RecordCache {
+  readonly #queries: LazyQueries
+  readonly #types = new Map<string, CachedType>()
+  #bytes = 0
+
+  constructor(queries: LazyQueries) {
+    this.#queries = queries
+  }
+
+  /** The page reflects every write that was acknowledged before the call. */
+  async through(path: string, read: () => Promise<RecordPage>): Promise<RecordPage> {
+    const following = await this.#queries.following()
+    const [type, scope, follower] = [typeOf(path), { paths: [path] }, following.follower()]
+    const cached = this.#types.get(type) ?? this.#addType(type, following.followed)
+    if (cached.entries.has(path) || !follower.covers(type, scope)) {
+      if (!(await follower.check(type, scope))) return await read()
+      const known = cached.entries.get(path)?.page
+      if (known !== undefined) return copyOf(known)
+      if (!follower.covers(type, scope) || cached.entries.has(path)) return await read()
+    }
+    const entry: Entry = { page: undefined, bytes: 0 }
+    cached.entries.set(path, entry)
+    try {
+      const page = await read()
+      if (cached.entries.get(path) === entry) this.#fill(cached, entry, page)
+      return page
+    } finally {
+      if (entry.page === undefined && cached.entries.get(path) === entry) this.#remove(cached, path)
+    }
+  }
+
+  #addType(type: string, followed: FollowedTypes): CachedType {
+    const cached: CachedType = { entries: new Map(), bytes: 0 }
+    this.#types.set(type, cached)
+    followed.listen(type, {
+      written: ({ path }) => this.#remove(cached, path),
+      reset: () => {
+        this.#bytes -= cached.bytes
+        cached.bytes = 0
+        cached.entries.clear()
+      },
+    })
+    return cached
+  }
+
+  #fill(cached: CachedType, entry: Entry, page: RecordPage): void {
+    const bytes = page.records.reduce((sum, { body }) => sum + body.byteLength + overheadBytes, overheadBytes)
+    if (bytes > cachedRecordBytesMax / 8) return
+    entry.page = copyOf(page)
+    entry.bytes = bytes
+    cached.bytes += bytes
+    this.#bytes += bytes
+    if (this.#bytes <= cachedRecordBytesMax) return
+    const largest = this.#types.values().reduce((a, b) => (b.bytes > a.bytes ? b : a))
+    for (const oldest of largest.entries.keys()) {
+      if (this.#bytes <= cachedRecordBytesMax) break
+      this.#remove(largest, oldest)
+    }
+  }
+
+  #remove(cached: CachedType, path: string): void {
+    const bytes = cached.entries.get(path)?.bytes ?? 0
+    cached.entries.delete(path)
+    cached.bytes -= bytes
+    this.#bytes -= bytes
+  }
+}
+
+/** A decoded state may share the memory of its record. */
+function copyOf(page: RecordPage): RecordPage {
+  return {
+    ...page,
+    records: page.records.map((record) => Object.assign({}, record, { body: new Uint8Array(record.body) })),
+  }
+}

@@ -1,0 +1,212 @@
+// Durable cron: an entity per schedule, driven by one durable timer.
+import { isBug } from '../../../runtime/faults/app-faults.ts'
+import { checkRetry, retryDelayMs } from './retry.ts'
+import { cronInvalid, nextCronTime } from './cron-time.ts'
+import { defineActor } from '../../../runtime/definition.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { reportsBug } from '../../../runtime/durable/failure-kind.ts'
+import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
+import { localRef } from '../../../runtime/messaging/ref.ts'
+import { brokenRetryMs, codeIdOf } from './code-id.ts'
+import type { StuckFault, StuckRequest } from '../../../runtime/contracts/stuck.ts'
+import type { CatchUp } from '../../../runtime/contracts/commit.ts'
+import type { CronSchedule } from './cron-time.ts'
+import type { Definition, Self } from '../../../runtime/actor.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { RetryPolicy } from './retry.ts'
+
+/** How late a cron run may start under `catchUp: 'skip'`. */
+export const cronLateMsMax = 60_000
+
+const cronDefinitions = new WeakSet<object>()
+
+export interface CronJob<P = unknown> extends CronSchedule {
+  readonly payload?: P
+  /** After downtime: run `once` for all missed times (default), run `each`, or `skip` them. */
+  readonly catchUp?: CatchUp
+}
+
+export interface CronRun<P = unknown> {
+  /** The entity key. With `scheduledMs` it identifies the run across retries. */
+  readonly key: string
+  readonly scheduledMs: number
+  /** Counted from 1. */
+  readonly attempt: number
+  readonly payload: P
+}
+
+export interface CronSpec<P> {
+  /** Runs at least once per occurrence. Runs of one key never overlap. */
+  run(self: Omit<Self, 'state' | 'save' | 'persist' | 'persistAll' | 'forget'>, run: CronRun<P>): unknown
+  readonly retry?: RetryPolicy
+}
+
+export interface CronStatus<P = unknown> {
+  readonly key: string
+  readonly job?: CronJob<P> | undefined
+  readonly nextMs?: number | undefined
+  /** The scheduled time of the last successful run. */
+  readonly lastMs?: number
+  /** Failed attempts for `nextMs`. */
+  readonly attempts: number
+  /** Occurrences that succeeded, and that failed every attempt. */
+  readonly runs: number
+  readonly failures: number
+  readonly lastFault?: FaultRecord
+  /** The occurrence `nextMs` has met a bug in this load of the code, and waits for another. */
+  readonly stuck?: { readonly codeId: string; readonly fault: StuckFault }
+}
+
+type CronSelf<P> = Self<CronStatus<P>>
+
+export interface CronHandlers<P> {
+  /** Sets the schedule. Repeating the pattern and time zone keeps the pending run, so call it at every start. */
+  schedule(self: CronSelf<P>, job: CronJob<P>): Promise<CronStatus<P>>
+  cancel(self: CronSelf<P>): Promise<CronStatus<P>>
+  status(self: CronSelf<P>): CronStatus<P>
+}
+
+/**
+ * Defines an entity type whose entities each run a function on their own schedule, across restarts and failover.
+ * @throws {Fault} `definition-invalid` `cron-invalid` `retry-invalid`
+ */
+export function defineCron<P = unknown, N extends string = string>(
+  name: N,
+  spec: CronSpec<P>,
+): Definition<[key: string], CronStatus<P>, CronHandlers<P>, unknown, unknown, N> {
+  if (typeof spec?.run !== 'function') throw cronInvalid(`"${name}" has no run function`)
+  checkRetry(name, spec.retry)
+  const definition = defineActor(name, {
+    durable: 'state',
+    state: (key: string): CronStatus<P> => ({ key, attempts: 0, runs: 0, failures: 0 }),
+    index: ({ job, nextMs, lastMs, runs, failures, attempts, lastFault }) =>
+      job && {
+        pattern: job.pattern,
+        timeZone: job.timeZone ?? null,
+        nextAt: nextMs === undefined ? null : new Date(nextMs),
+        lastAt: lastMs === undefined ? null : new Date(lastMs),
+        runs,
+        failures,
+        attempts,
+        lastError: lastFault?.message ?? null,
+      },
+    readOnly: ['status'],
+    internal: ['resolveStuck'],
+    on: {
+      schedule: schedule<P>,
+      cancel: cancel<P>,
+      status: (self: CronSelf<P>) => self.state,
+      async due(self: CronSelf<P>) {
+        if (!keepsWaiting(self, spec)) await runDue(self, spec)
+      },
+      resolveStuck: resolveStuck<P>,
+    },
+  })
+  cronDefinitions.add(definition)
+  return definition
+}
+
+export function isCron(definition: object): boolean {
+  return cronDefinitions.has(definition)
+}
+
+async function schedule<P>(self: CronSelf<P>, job: CronJob<P>): Promise<CronStatus<P>> {
+  const nextMs = nextCronTime(job, self.now())
+  if (nextMs === undefined) throw cronInvalid(`"${job.pattern}" has no future occurrence`)
+  if (!['once', 'each', 'skip'].includes(job.catchUp ?? 'once'))
+    throw cronInvalid('catchUp is not once, each or skip')
+  const previous = self.state.job
+  if (previous?.pattern !== job.pattern || previous.timeZone !== job.timeZone) setNext(self, nextMs)
+  self.state = { ...self.state, job }
+  await self.save()
+  return self.state
+}
+
+async function cancel<P>(self: CronSelf<P>): Promise<CronStatus<P>> {
+  setNext(self, undefined)
+  self.state = { ...self.state, job: undefined }
+  await self.save()
+  return self.state
+}
+
+/** The state is saved with the timer change when the handler ends, so a crash repeats the run. */
+async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
+  const { key, job, nextMs: scheduledMs, attempts, runs, failures } = self.state
+  if (job === undefined || scheduledMs === undefined) return
+  if (job.catchUp === 'skip' && attempts === 0 && self.now() - scheduledMs > cronLateMsMax) {
+    self.log.warn('Skipped missed cron runs', { scheduledMs })
+    setNext(self, nextCronTime(job, self.now() - cronLateMsMax))
+    return
+  }
+  const attempt = attempts + 1
+  try {
+    await spec.run(self, { key, scheduledMs, attempt, payload: job.payload as P })
+    self.state = { ...self.state, runs: runs + 1, lastMs: scheduledMs }
+  } catch (error) {
+    const fault = Fault.wrap(error, 'cron-failed', `Cannot run "${self.path}"`)
+    const delayMs = retryDelayMs(spec.retry, attempt, fault)
+    self.log[delayMs === undefined ? 'error' : 'warn'](fault.message, { scheduledMs, attempt })
+    self.state = { ...self.state, attempts: attempt, lastFault: fault.toJSON() }
+    if (delayMs !== undefined) {
+      self.after(delayMs, 'due', undefined, { durable: true })
+      return
+    }
+    self.state = { ...self.state, failures: failures + 1 }
+    if ((isBug(error) || reportsBug(fault)) && !self.node.behaviour.givesUpFailingWork) {
+      const codeId = codeIdOf(spec, localRef(self.ref).host)
+      self.state = { ...self.state, stuck: { codeId, fault: stuckFaultOf(fault) } }
+      if (!keepsWaiting(self, spec)) setNext(self, self.state.nextMs)
+      return
+    }
+  }
+  setNext(self, nextCronTime(job, job.catchUp === 'each' ? scheduledMs : Math.max(scheduledMs, self.now())))
+}
+
+/** A stuck occurrence waits for newly loaded code, unless the next occurrence supersedes it. */
+function keepsWaiting<P>(self: CronSelf<P>, spec: CronSpec<P>): boolean {
+  const { job, nextMs, stuck } = self.state
+  if (stuck === undefined || job === undefined || nextMs === undefined) return false
+  const { host, cell } = localRef(self.ref)
+  const laterMs = job.catchUp === 'each' ? Infinity : (nextCronTime(job, nextMs) ?? Infinity)
+  if (laterMs <= self.now()) setNext(self, laterMs)
+  else if (stuck.codeId !== codeIdOf(spec, host)) clearStuck(self)
+  else {
+    self.after(Math.max(0, Math.min(brokenRetryMs, laterMs - self.now())), 'due', undefined, {
+      durable: true,
+    })
+    cell?.extras.durable?.stuck.add({
+      kind: 'cron',
+      key: '',
+      number: nextMs,
+      name: 'run',
+      fault: stuck.fault,
+    })
+  }
+  return self.state.stuck !== undefined
+}
+
+/** Applies an operator's request, and returns whether that occurrence was still stuck. */
+function resolveStuck<P>(self: CronSelf<P>, request: StuckRequest): boolean {
+  const { job, nextMs, stuck } = self.state
+  if (stuck === undefined || job === undefined || nextMs === undefined) return false
+  if (request.action === 'retry') {
+    clearStuck(self)
+    self.after(0, 'due', undefined, { durable: true })
+  } else if (request.item.number === nextMs) setNext(self, nextCronTime(job, nextMs))
+  return self.state.stuck === undefined
+}
+
+function clearStuck<P>(self: CronSelf<P>): void {
+  const { stuck, ...state } = self.state
+  if (stuck === undefined) return
+  // The occurrence gets its retries again. One attempt still counts, so that `skip` does not take it for missed.
+  self.state = { ...state, attempts: 1 }
+  localRef(self.ref).cell?.extras.durable?.stuck.remove('cron', '')
+}
+
+function setNext<P>(self: CronSelf<P>, nextMs: number | undefined): void {
+  clearStuck(self)
+  if (nextMs === undefined) self.cancel('due')
+  else self.after(Math.max(0, nextMs - self.now()), 'due', undefined, { durable: true })
+  self.state = { ...self.state, nextMs, attempts: 0 }
+}

@@ -1,0 +1,255 @@
+// A resizable pool: a router that supervises its workers and forwards their protocol.
+import { compiled, defineActor } from '../../../runtime/definition.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { hashSlot, leastBusySlot } from './pool-routing.ts'
+import { localRef } from '../../../runtime/messaging/ref.ts'
+import { pingName } from '../../../runtime/durable/system-messages.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import { KeyHandoff, pingRetryMs, reachEndOfQueue } from './pool-handoff.ts'
+import { withoutMessageContext } from '../../../runtime/lifecycle/hook.ts'
+import type { Cell } from '../../../runtime/cell.ts'
+import type { ClusterPlace, Definition, Ref, Self } from '../../../runtime/actor.ts'
+import type { SupervisionSpec } from '../../../runtime/supervision.ts'
+import type { TaskFailed } from '../../../runtime/handler-api.ts'
+
+/** Workers in one pool. */
+export const poolSizeMax = 1_024
+/** How long a removed pool worker may continue its tasks and deferred replies once its queue is empty: one hour. */
+export const poolDrainMsMax = 3_600_000
+
+const routings = ['round-robin', 'least-busy', 'consistent-hash'] as const
+export type PoolRouting = (typeof routings)[number]
+
+export interface PoolOptions {
+  /** Workers at each start of the pool. */
+  readonly size: number
+  /** Lets the `healing` app resize the pool between `size` and this without a vote. */
+  readonly sizeMax?: number
+  /** Default `round-robin`. */
+  readonly routing?: PoolRouting
+  /** Required for `consistent-hash`: messages with equal keys go to the same worker. */
+  key?(message: string, payload: unknown): string | number
+  /** Starts the workers on other threads or nodes. By default they share the pool's thread. */
+  readonly place?: ClusterPlace
+  /** By default each worker has its own restart budget. */
+  readonly supervision?: Partial<SupervisionSpec>
+}
+
+export interface PoolStatus {
+  readonly size: number
+  readonly routing: PoolRouting
+  /** Queued and running messages. */
+  readonly pending: number
+  /** Those of `pending` that wait for their key's former worker after a resize. */
+  readonly held?: number
+  /** As declared. */
+  readonly sizeMax?: number | undefined
+  /** The name of the workers' definition. */
+  readonly definition?: string
+  readonly workers: readonly { readonly path: string; readonly pending: number }[]
+}
+
+export interface PoolHandlers {
+  /** Keeps each key's order. Removed workers finish their work first. @throws {Fault} `pool-invalid` */
+  resizePool(self: never, size: number): PoolStatus
+  poolStatus(self: never): PoolStatus
+}
+
+interface PoolWorker {
+  readonly ref: Ref
+  /** Unanswered pings. A ping follows each message to a placed worker, whose mailbox the pool cannot read. */
+  pings: number
+}
+
+interface PoolState {
+  readonly args: unknown[]
+  readonly workers: PoolWorker[]
+  started: number
+  next: number
+}
+
+type PoolSelf = Self<PoolState>
+type PoolSpec = PoolOptions & { readonly worker: Definition<unknown[]> }
+type PingResult = Partial<TaskFailed> & { readonly context: Ref }
+
+/** By state, and so by incarnation. */
+const handoffs = new WeakMap<PoolState, KeyHandoff>()
+
+/**
+ * Defines an actor that spreads its worker's messages over several instances. Spawn arguments go to every worker.
+ * @throws {Fault} `definition-invalid` `pool-invalid`
+ */
+export function definePool<A extends unknown[], S, H, B>(
+  name: string,
+  options: PoolOptions & { readonly worker: Definition<A, S, H, B> },
+): Definition<A, unknown, H & PoolHandlers, B> {
+  const spec = options as unknown as PoolSpec
+  const worker = compiled(spec.worker)
+  const control = {
+    resizePool: (self: PoolSelf, size: number) => resize(self, spec, size),
+    poolStatus: (self: PoolSelf) => statusOf(self, spec),
+    poolWorkerReplied,
+    poolWorkerDrained,
+  }
+  const { routing = 'round-robin' } = spec
+  checkSize(name, spec.size)
+  const { sizeMax = spec.size } = spec
+  if (!Number.isInteger(sizeMax) || sizeMax < spec.size || sizeMax > poolSizeMax)
+    throw invalid(name, `sizeMax is not a whole number from ${spec.size} to ${poolSizeMax}`)
+  if (!routings.includes(routing)) throw invalid(name, `routing is not one of ${routings.join(', ')}`)
+  if (routing === 'consistent-hash' && typeof spec.key !== 'function')
+    throw invalid(name, 'consistent-hash needs a key function')
+  const reserved = Object.keys(control).find((message) => worker.understands(message))
+  if (reserved !== undefined) throw invalid(name, `its worker handles the reserved message "${reserved}"`)
+  const forwarders = worker
+    .messages()
+    .map(
+      (message) =>
+        [message, (self: PoolSelf, payload: unknown) => route(self, spec, message, payload)] as const,
+    )
+  const definition = defineActor(name, {
+    state: (...args: unknown[]): PoolState => ({ args, workers: [], started: 0, next: 0 }),
+    on: { ...Object.fromEntries(forwarders), ...control },
+    accepts: worker.spec.accepts ?? {},
+    supervision: { budget: 'each', ...spec.supervision },
+    async started(self) {
+      await resize(self, spec, spec.size)
+    },
+  })
+  // The handler table is built from the worker's at run time.
+  return definition as unknown as Definition<A, unknown, H & PoolHandlers, B>
+}
+
+function route(self: PoolSelf, spec: PoolSpec, message: string, payload: unknown): unknown {
+  const { state } = self
+  const { workers } = state
+  let slot = state.next % workers.length
+  if (spec.routing === 'least-busy')
+    slot = leastBusySlot(
+      workers.map((worker) => loadOf(worker, spec)),
+      slot,
+    )
+  if (spec.routing === 'consistent-hash') {
+    const key = keyOf(self, spec, message, payload)
+    if (handoffs.get(state)?.hold(key, { name: message, payload }) === true) return undefined
+    slot = hashSlot(key, workers.length)
+  }
+  state.next = slot + 1
+  const worker = workers[slot] as PoolWorker
+  if (spec.place !== undefined) {
+    // The task starts after this handler, so the ping follows the message.
+    ping(self, worker.ref)
+    worker.pings++
+  }
+  return self.forward(worker.ref, message, payload)
+}
+
+/** A bad payload must fail its own message without restarting the pool. */
+function keyOf(self: PoolSelf, spec: PoolSpec, message: string, payload: unknown): string {
+  try {
+    const key = spec.key?.(message, payload)
+    if (typeof key !== 'string' && typeof key !== 'number')
+      throw new TypeError('the key is not a string or number')
+    return String(key)
+  } catch (error) {
+    throw Fault.wrap(error, 'pool-key-invalid', `Cannot route "${message}" in "${self.path}"`)
+  }
+}
+
+async function resize(self: PoolSelf, spec: PoolSpec, size: number): Promise<PoolStatus> {
+  checkSize(self.path, size)
+  const { state } = self
+  const { worker, place } = spec
+  const before = state.workers.map(({ ref }) => ref)
+  for (const { ref } of state.workers.splice(size)) drain(self, ref)
+  try {
+    while (state.workers.length < size) {
+      const name = place === undefined ? `worker-${++state.started}` : undefined
+      const options = { name, restart: 'permanent', ...(place === undefined ? {} : { place }) } as const
+      // What a worker starts must not carry the metadata of whoever resized the pool.
+      const ref = await withoutMessageContext(localRef(self.ref).host, () =>
+        self.start(worker, options, ...state.args),
+      )
+      state.workers.push({ ref, pings: 0 })
+    }
+  } finally {
+    // If a worker cannot start, those before it have still taken over keys.
+    if (spec.routing === 'consistent-hash' && before.length > 0 && before.length !== state.workers.length) {
+      const handoff = handoffs.get(state) ?? new KeyHandoff(localRef(self.ref).cellOrLast as Cell)
+      handoffs.set(state, handoff)
+      void handoff.resize(
+        before,
+        state.workers.map(({ ref }) => ref),
+      )
+    }
+  }
+  return statusOf(self, spec)
+}
+
+/** Tells the pool once the worker has handled everything sent so far. */
+function ping(self: PoolSelf, ref: Ref): void {
+  self.task(() => ref.ask(pingName, undefined, { timeoutMs: poolDrainMsMax }), {
+    done: 'poolWorkerReplied',
+    failed: 'poolWorkerReplied',
+    context: ref,
+    isInterruptible: true,
+  })
+}
+
+function drain(self: PoolSelf, ref: Ref): void {
+  const { clock } = localRef(ref).host
+  async function untilIdle(signal: AbortSignal): Promise<void> {
+    for (let waitedMs = 0; await reachEndOfQueue(ref, () => !signal.aborted); waitedMs += pingRetryMs) {
+      if (waitedMs >= poolDrainMsMax) throw new Error(`its work continues after ${poolDrainMsMax} ms`)
+      await pause(clock, pingRetryMs)
+    }
+  }
+  self.task(untilIdle, {
+    done: 'poolWorkerDrained',
+    failed: 'poolWorkerDrained',
+    context: ref,
+    isInterruptible: true,
+  })
+}
+
+function poolWorkerReplied(self: PoolSelf, { context }: PingResult): void {
+  const worker = self.state.workers.find(({ ref }) => ref.equals(context))
+  if (worker !== undefined) worker.pings--
+}
+
+function poolWorkerDrained(self: PoolSelf, { context, fault }: PingResult): void {
+  if (fault?.code === 'task-interrupted') drain(self, context)
+  else {
+    if (fault !== undefined)
+      self.log.warn(`Stopping "${context.path}" before it has drained: ${fault.message}`)
+    self.stop(context)
+  }
+}
+
+function loadOf({ ref, pings }: PoolWorker, { place }: PoolSpec): number {
+  if (place !== undefined) return pings
+  const { cell } = localRef(ref)
+  return cell === undefined ? 0 : cell.mailbox.count + Number(cell.isBusy)
+}
+
+function statusOf(self: PoolSelf, spec: PoolSpec): PoolStatus {
+  const workers = self.state.workers.map((worker) => ({
+    path: worker.ref.path,
+    pending: loadOf(worker, spec),
+  }))
+  const held = handoffs.get(self.state)?.held ?? 0
+  const pending = workers.reduce((sum, worker) => sum + worker.pending, held)
+  const { routing = 'round-robin', sizeMax, worker } = spec
+  return { size: workers.length, sizeMax, routing, definition: worker.name, pending, held, workers }
+}
+
+function checkSize(name: string, size: number): void {
+  if (Number.isInteger(size) && size >= 1 && size <= poolSizeMax) return
+  throw invalid(name, `the size is not a whole number from 1 to ${poolSizeMax}`)
+}
+
+function invalid(name: string, problem: string): Fault {
+  return new Fault('pool-invalid', `Cannot configure the pool "${name}": ${problem}`, {
+    hint: 'See docs/actors/patterns.md for the options of a pool.',
+  })
+}

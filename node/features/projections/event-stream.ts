@@ -1,0 +1,119 @@
+// A pull-based async stream of events in journal order.
+import { eventsOf, upcasted, upcastOf } from './recorded-event.ts'
+import { ClusterReader } from './cluster-reader.ts'
+import { beyondTip, checkClusterStart, isTruncated, positionOf } from './position.ts'
+import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
+import { compileFilter } from './event-filter.ts'
+import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
+import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
+import type { FeedPage } from '../../../runtime/contracts/journal.ts'
+import type { EventFilter, CompiledFilter } from './event-filter.ts'
+import type { From } from './position.ts'
+import type { ClusterReaderContext } from './cluster-reader.ts'
+import type { RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
+import type { RecordedEvent, Upcast } from './recorded-event.ts'
+
+/** Filters and range of an event stream. */
+export interface EventOptions extends EventFilter {
+  /** Default `start`. */
+  readonly from?: From | undefined
+  /** Whether to follow new events instead of ending at the journal's initial tip. Default false. */
+  readonly live?: boolean | undefined
+  /** Ends the stream without a fault. */
+  readonly signal?: CancelSignal | undefined
+  /** Applied to every event. By default the definition's `upcast` is applied to old events. */
+  readonly upcast?: Upcast | undefined
+}
+
+export interface EventStreamContext extends ClusterReaderContext {
+  readonly codec: CommitCodec
+  /**
+   * Registers a reader and returns its unregister function.
+   * @throws {Fault} when there are too many
+   */
+  enter(reader: RecordReader): () => void
+}
+
+/** Each iteration starts over and reads on demand, so a slow consumer affects only itself. */
+export class EventStream implements AsyncIterable<RecordedEvent> {
+  readonly #context: EventStreamContext
+  readonly #options: EventOptions
+  readonly #filter: CompiledFilter
+  readonly #upcast: Upcast | undefined
+  readonly #from: number
+  #isTruncated: boolean | undefined = undefined
+  #reader: RecordReader | undefined = undefined
+
+  /** @throws {Fault} `position-invalid` `filter-invalid` */
+  constructor(context: EventStreamContext, options: EventOptions) {
+    this.#context = context
+    this.#options = options
+    this.#filter = compileFilter(options, 'read events')
+    this.#upcast = options.upcast ?? upcastOf(options.definition)
+    if (options.scope === 'cluster') checkClusterStart(options.from, 'read events')
+    // A position from another node can be ahead of this node's tip, so it is checked when iteration starts.
+    const isCheckedLater = context.journal.isShared === true && typeof options.from === 'number'
+    this.#from = positionOf(
+      options.from ?? 'start',
+      isCheckedLater ? Infinity : context.journal.tip,
+      'read events',
+    )
+  }
+
+  /** Whether the journal has been truncated past the start position. Undefined until iteration starts. */
+  get truncated(): boolean | undefined {
+    return this.#reader instanceof ClusterReader ? this.#reader.isTruncated : this.#isTruncated
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<RecordedEvent, void, void> {
+    const { journal } = this.#context
+    const { signal, live = false, scope } = this.#options
+    if (journal.refreshTip !== undefined) {
+      await journal.refreshTip()
+      if (this.#from > journal.tip) throw beyondTip(this.#from, journal.tip, 'read events')
+    }
+    const until = live ? undefined : journal.tip
+    const reader =
+      scope === 'cluster'
+        ? new ClusterReader(this.#context, { filter: this.#filter, isLive: live })
+        : new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
+    this.#reader = reader
+    const leave = this.#context.enter(reader)
+    const close = (): void => reader.close()
+    signal?.addEventListener('abort', close, { once: true })
+    if (signal?.aborted === true) close()
+    try {
+      this.#isTruncated = scope !== 'cluster' && (await isTruncated(journal, this.#from))
+      yield* this.#events(reader)
+    } finally {
+      signal?.removeEventListener('abort', close)
+      reader.close()
+      leave()
+    }
+  }
+  async *#events(reader: RecordReader): AsyncGenerator<RecordedEvent, void, void> {
+    // A stream does not declare what it wants, and may be after the deletions of entities without events.
+    const { withoutEvents } = this.#filter
+    if (withoutEvents !== undefined) this.#context.warn?.(`${withoutEvents.message}. ${withoutEvents.hint}`)
+    let isEmpty = true
+    for (let page = await reader.page(); page !== undefined; page = await reader.page())
+      for (const event of this.#eventsOf(page)) {
+        if (reader.isClosed) return
+        isEmpty = false
+        yield event
+      }
+    if (this.#context.behaviour?.().acceptsEventlessFilter === true) return
+    const isWholeHistory = this.#options.live !== true && this.#options.from === undefined && !reader.isClosed
+    if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
+  }
+
+  *#eventsOf({ records }: FeedPage): Generator<RecordedEvent, void, void> {
+    for (const record of records) {
+      if (!this.#filter.matches(record)) continue
+      for (const event of eventsOf(record, this.#context.codec, this.#filter.statesOf)) {
+        const now = upcasted(event, this.#upcast)
+        if (now !== undefined) yield now
+      }
+    }
+  }
+}

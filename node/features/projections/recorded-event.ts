@@ -1,0 +1,105 @@
+// Decodes and upcasts the events in journal records.
+import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
+import { isForgetting, Replay } from '../../../runtime/durable/state/replay.ts'
+import { describeThrown } from '../../../runtime/thrown.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { revertedEvent } from '../../../runtime/durable/system-messages.ts'
+import { entityKeyOf, storedEntity } from '../../journal/walk.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { OldEvent } from '../../../runtime/actor.ts'
+import type { CommitCodec, JournalEvent } from '../../../runtime/contracts/commit.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { FilterDefinition, UpcastEvent } from './event-filter.ts'
+
+/** The synthetic event that marks the deletion of an actor's history. */
+export const forgottenName = '$forgotten'
+/** The synthetic event whose payload is a saved state. */
+const stateName = '$state'
+
+/** A persisted event. The payload type `P` is not checked at runtime. */
+export interface RecordedEvent<P = unknown> {
+  /** The record's journal position, increasing. Events persisted together share it. With `scope: 'cluster'`, a counter of this reader. */
+  readonly position: number
+  /** Index within the record, from 0. */
+  readonly index: number
+  /** The actor's path. */
+  readonly actor: string
+  /** The record's per-actor sequence number, from 1. */
+  readonly seq: number
+  /** When it was appended, in milliseconds since 1970. */
+  readonly atMs: number
+  readonly event: string
+  readonly payload: P
+  /** The version of the payload as it was written. */
+  readonly version: number
+  readonly tags: readonly string[]
+}
+
+/** Converts a stored event to its current form. Returning undefined drops it. */
+export type Upcast = (event: OldEvent) => UpcastEvent | undefined
+
+/** All events of a record, as they were written. @throws {Fault} `frame-malformed` */
+export function eventsOf(
+  record: JournalRecord,
+  codec: CommitCodec,
+  statesOf?: ActorDefinition,
+): RecordedEvent[] {
+  const { position, id, seq, atMs, tags, kind, body } = record
+  const commit = codec.decode(body)
+  const { events = [] } = commit
+  const end: JournalEvent[] =
+    isForgetting(kind, commit) && !isKeyStream(id) ? [[forgottenName, undefined, 1]] : []
+  // After a rollback, a newer release's conversion does not count.
+  const isUsable = (commit.converted?.version ?? 0) <= (statesOf?.version ?? 0)
+  const saved = commit.state ?? (isUsable ? commit.converted : undefined)
+  if (statesOf !== undefined && saved !== undefined && entityKeyOf(id) !== undefined) {
+    const replay = new Replay(storedEntity(statesOf, id), 'snapshot')
+    replay.take({ kind: 'whole', seq }, { state: saved })
+    end.push([stateName, replay.check().state, statesOf.version])
+  }
+  return [...events, ...end].map(([event, payload, version], index) => ({
+    position,
+    index,
+    actor: id,
+    seq,
+    atMs,
+    event,
+    // A projection cannot undo events, so it gets the resulting state.
+    payload: event === revertedEvent ? { ...(payload as object), state: commit.state?.data } : payload,
+    version,
+    tags,
+  }))
+}
+
+/** @returns the event in its current form, or undefined if it is dropped @throws {Fault} `upcast-failed` */
+export function upcasted(event: RecordedEvent, upcast: Upcast | undefined): RecordedEvent | undefined {
+  if (upcast === undefined || [forgottenName, revertedEvent, stateName].includes(event.event)) return event
+  try {
+    const { payload, version } = event
+    const now = upcast({ name: event.event, payload, version })
+    return now === undefined ? undefined : { ...event, event: now.name, payload: now.payload }
+  } catch (error) {
+    throw upcastFailed(event, error)
+  }
+}
+
+/** Wraps a definition's `upcast`, if any, so that it applies only to older versions and removed event names. */
+export function upcastOf(definition: FilterDefinition | undefined): Upcast | undefined {
+  const { spec } = definition ?? {}
+  if (spec?.upcast === undefined) return undefined
+  const versions = Object(spec.eventVersions) as Readonly<Record<string, number | undefined>>
+  const events = Object(spec.events) as object
+  return (event) => {
+    const isCurrent = Object.hasOwn(events, event.name) && event.version >= (versions[event.name] ?? 1)
+    return isCurrent ? event : spec.upcast?.(event)
+  }
+}
+
+function upcastFailed({ event, version, actor, position }: RecordedEvent, error: unknown): Fault {
+  const { name, message } = describeThrown(error)
+  return new Fault(
+    'upcast-failed',
+    `Cannot read "${event}" of version ${version} of "${actor}" at position ${position}: its upcast threw ${name}: ${message}`,
+    { hint: 'Fix the upcast and resume from this position.', cause: error, details: { position, actor } },
+  )
+}

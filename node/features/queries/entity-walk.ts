@@ -1,0 +1,185 @@
+// Pages through the stored entities of one type in the whole cluster, by merging the pages of their owners.
+import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
+import { storesConversions } from '../../../runtime/durable/state/stored-state.ts'
+import { escapeText } from '../../../runtime/escape.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { hasTrait } from '../../../runtime/faults/declaration.ts'
+import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
+import { retryOn } from '../../../runtime/messaging/retry.ts'
+import { entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
+import { allShards, shardOwners, whileServing } from './shard-owners.ts'
+import type { Host } from '../../../runtime/cell.ts'
+import type { JournalHead } from '../../../runtime/contracts/journal.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { Durability } from '../../../runtime/durable/durable-context.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
+import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
+
+const readAtOnce = 32
+/** An owner's page ends before the state that would take it past this. */
+const pageBytes = 4_194_304
+
+export interface WalkRequest {
+  readonly type: string
+  /** The `next` of the previous page, or any path. */
+  readonly after?: string | undefined
+  /** Only these paths, which must be sorted. */
+  readonly paths?: readonly string[] | undefined
+  readonly withStates?: boolean
+  readonly ignoresConversions?: boolean
+}
+
+export interface WalkedEntity extends Pick<JournalHead, 'seq' | 'atMs'> {
+  readonly path: string
+  readonly key: string
+  readonly state?: unknown
+  /** Its stored state has an older shape than the owner's definition. */
+  readonly needsConversion?: boolean
+  /** Why its state cannot be read. */
+  readonly fault?: FaultRecord
+}
+
+export interface EntityPage {
+  /** In the order of their paths. A page before the last may be empty. */
+  readonly entities: readonly WalkedEntity[]
+  readonly next: string | null
+  /** The versions of the definition that have read them. */
+  readonly versions: readonly number[]
+}
+
+export type ShardWalk = WalkRequest & { readonly shards: readonly number[] }
+
+export interface WalkDeps {
+  readonly host: Host
+  readonly types: EntityTypeRegistry
+  cluster(): Cluster | undefined
+}
+
+export class EntityWalk {
+  readonly #deps: WalkDeps
+
+  constructor(deps: WalkDeps) {
+    this.#deps = deps
+  }
+
+  /** Waits through a failover. @throws {Fault} `definition-unknown` `journal-missing` `service-unavailable` */
+  page(request: WalkRequest): Promise<EntityPage> {
+    return retryOn(this.#deps.host.clock, () => this.#mergedPage(request), {})
+  }
+
+  ownPage(request: ShardWalk): Promise<EntityPage> {
+    return whileServing(this.#deps.cluster(), request, () => this.#localPage(request))
+  }
+
+  async #mergedPage(request: WalkRequest): Promise<EntityPage> {
+    const { host } = this.#deps
+    const cluster = this.#deps.cluster()
+    this.definitionOf(request.type)
+    if (cluster === undefined || host.durability?.journal.isShared === true)
+      return await this.#localPage({ ...request, shards: allShards })
+    requireFormatLevel(
+      { formatLevel: host.formatLevel() },
+      formatLevels.entityWalk,
+      `list the entities of "${request.type}"`,
+    )
+    await cluster.councilClient.council.read()
+    const pages = await Promise.all(
+      shardOwners(cluster, request.type).map(async ([member, shards]) =>
+        member === cluster.member
+          ? await this.ownPage({ ...request, shards })
+          : ((await cluster.call(member, 'walk', { ...request, shards })) as EntityPage),
+      ),
+    )
+    // Only up to the earliest end has every owner listed its entities.
+    const [next = null] = pages.flatMap((page) => page.next ?? []).toSorted()
+    const entities = pages
+      .flatMap((page) => page.entities)
+      .filter(({ path }) => next === null || path <= next)
+    return {
+      entities: entities.toSorted((a, b) => (a.path < b.path ? -1 : 1)),
+      next,
+      versions: pages.flatMap(({ versions }) => versions),
+    }
+  }
+
+  async #localPage(request: ShardWalk): Promise<EntityPage> {
+    const definition = this.definitionOf(request.type)
+    const { durability } = this.#deps.host
+    if (durability === undefined)
+      throw new Fault(
+        'journal-missing',
+        `Cannot list the entities of "${request.type}": this node has no journal`,
+        {
+          hint: 'Name the service with --url, or its folder with --data.',
+        },
+      )
+    const { heads, next } = await (request.paths === undefined
+      ? headPage(durability.journal, `${request.type}/`, request.after)
+      : headsAt(durability.journal, request.paths, request.after))
+    const shards = new Set(request.shards)
+    const own = heads.filter(({ id }) => entityKeyOf(id) !== undefined && shards.has(shardOf(id)))
+    const [entities, versions] = [[] as WalkedEntity[], [definition.version]]
+    let bytes = 0
+    while (own.length > 0) {
+      const read = await Promise.all(
+        own.splice(0, readAtOnce).map((head) => walked(durability, definition, head, request)),
+      )
+      for (const entity of read.flat()) {
+        bytes += durability.codec.encode(
+          { replies: [['', entity.state]] },
+          `list "${entity.path}"`,
+        ).byteLength
+        const last = entities.at(-1)
+        if (bytes > pageBytes && last !== undefined) return { entities, next: last.path, versions }
+        entities.push(entity)
+      }
+    }
+    return { entities, next, versions }
+  }
+
+  definitionOf(type: string): ActorDefinition {
+    const { types } = this.#deps
+    // Registers a type that another node has announced.
+    this.#deps.cluster()?.isEntity(`${type}/key`)
+    const { definition } = types.get(type) ?? {}
+    if (definition?.isDurable === true) return definition
+    throw new Fault(
+      'definition-unknown',
+      `Cannot list the entities of "${escapeText(type, 64)}": this node has no durable entity type of that name`,
+      {
+        hint: `Name the service with --url, or give --data and --app. The types are: ${types.names.join(', ') || 'none'}.`,
+      },
+    )
+  }
+}
+
+/** Empty for an entity that stores only keys or timers. */
+async function walked(
+  durability: Durability,
+  definition: ActorDefinition,
+  head: JournalHead,
+  { withStates = false, ignoresConversions = false }: WalkRequest,
+): Promise<WalkedEntity[]> {
+  const { id: path, seq, atMs } = head
+  const listed = { path, key: entityKeyOf(path) ?? '', seq, atMs }
+  try {
+    const replay = await readEntity(
+      durability,
+      { ...storedEntity(definition, path), ignoresConversions },
+      head,
+    )
+    // A record can be read before its replicas have it, and is lost if they never do.
+    if ((await durability.journal.settled?.([path])) === false)
+      throw new Fault('journal-unreachable', `Cannot read "${path}": its last records are not replicated`, {
+        hint: 'Retry.',
+      })
+    const needsConversion = replay.conversion !== 'none' && storesConversions(definition)
+    return replay.hasData
+      ? [{ ...listed, seq: replay.seq, needsConversion, ...(withStates && { state: replay.state }) }]
+      : []
+  } catch (error) {
+    if (Fault.is(error) && hasTrait(error, 'storage')) throw error
+    return [{ ...listed, fault: Fault.wrap(error, 'start-failed', `Cannot read "${path}"`).toJSON() }]
+  }
+}

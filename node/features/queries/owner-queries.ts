@@ -1,0 +1,117 @@
+// Runs a query of an embedded cluster on the nodes that own its entities.
+import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
+import { isConclusive } from './queries.ts'
+import { shardOwners, whileServing } from './shard-owners.ts'
+import { markMissingFields } from './versions/mixed-releases.ts'
+import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
+import type { OwnerFollower } from './freshness/owner-follower.ts'
+import type { Matches } from './indexes/index-reader.ts'
+import type { QueryPlan } from './query-plan.ts'
+
+/** A query for some shards of a type, numbered within their group. */
+export interface ShardQuery {
+  readonly type: string
+  readonly plan: QueryPlan
+  readonly shards: readonly number[]
+}
+
+/** A query for all shards that the caller believes to be settled on the receiver. */
+export interface TenureQuery extends Omit<ShardQuery, 'shards'> {
+  readonly tenure: string | undefined
+}
+
+export interface TenureMatches extends Matches {
+  /** The end of the owner's journal. */
+  readonly tip: number
+}
+
+export interface OwnerQueriesDeps {
+  readonly cluster: Cluster
+  readonly follower: OwnerFollower
+  /** Undefined on a node that stores no records. */
+  readonly journal: Journal | undefined
+  readLocal(request: ShardQuery): Promise<Matches>
+}
+
+export class OwnerQueries {
+  readonly follower: OwnerFollower
+  readonly #deps: OwnerQueriesDeps
+
+  constructor(deps: OwnerQueriesDeps) {
+    this.follower = deps.follower
+    this.#deps = deps
+  }
+
+  /** @returns `isSettled` if the parts come from the owners that the follower checks */
+  async read(type: string, given: QueryPlan): Promise<{ parts: readonly Matches[]; isSettled: boolean }> {
+    // An owner caches its part under the plan, because the text names the whole query.
+    const { text: _, ...plan } = given
+    const settled = await this.#readSettled(type, plan)
+    const parts = markMissingFields(plan, settled ?? (await this.#readAfterCouncil(type, plan, plan.paths)))
+    if (plan.paths === undefined || isConclusive(type, plan, parts))
+      return { parts, isSettled: settled !== undefined }
+    // Only all owners together can tell that a field is unknown, or that no entity can be indexed.
+    return {
+      parts: markMissingFields(plan, await this.#readAfterCouncil(type, plan, undefined)),
+      isSettled: false,
+    }
+  }
+
+  /** @throws {Fault} `shard-moved` */
+  readShards(request: ShardQuery): Promise<Matches> {
+    return whileServing(this.#deps.cluster, request, () => this.#deps.readLocal(request))
+  }
+
+  /** @returns null if this node cannot vouch for the shards that the caller expects here */
+  async readTenure({ type, plan, tenure }: TenureQuery): Promise<TenureMatches | null> {
+    const { cluster, follower, journal, readLocal } = this.#deps
+    const shards = follower.confirm(tenure)?.shardsOf(type, cluster.member)
+    if (shards === undefined || journal === undefined) return null
+    const matches = await readLocal({ type, plan, shards })
+    return follower.confirm(tenure) === undefined ? null : { ...matches, tip: Math.max(1, journal.tip) }
+  }
+
+  async #readSettled(type: string, whole: QueryPlan): Promise<readonly Matches[] | undefined> {
+    const { cluster, follower } = this.#deps
+    const layout = follower.currentLayout()
+    const owners = layout?.ownersOf(type, whole.paths)
+    if (layout === undefined || owners === undefined) return undefined
+    const pathsByOwner = whole.paths && Map.groupBy(whole.paths, (path) => layout.ownerOf(path))
+    const reads = owners.map(async (member) => {
+      const plan = pathsByOwner === undefined ? whole : { ...whole, paths: pathsByOwner.get(member) ?? [] }
+      const request = { type, plan, tenure: layout.tenureOf(member) }
+      const part =
+        member === cluster.member
+          ? await this.readTenure(request)
+          : ((await cluster.call(member, 'tenureQuery', request)) as TenureMatches | null)
+      if (part !== null) follower.startAt(layout, member, part.tip)
+      return part
+    })
+    const parts = reads.length === 0 ? await this.#readNoShards(type, whole) : await Promise.all(reads)
+    return parts.every((part) => part !== null) ? parts : undefined
+  }
+
+  async #readAfterCouncil(
+    type: string,
+    plan: QueryPlan,
+    paths: readonly string[] | undefined,
+  ): Promise<readonly Matches[]> {
+    const { cluster } = this.#deps
+    // An outdated view of the cluster would ask a former owner, which may not know that it has been replaced.
+    if (plan.staleMs === 0) await cluster.councilClient.council.read()
+    const wanted = paths && [...new Set(paths.map((path) => shardOf(path)))]
+    const reads = shardOwners(cluster, type, wanted).map(async ([member, shards]) => {
+      const request = { type, plan, shards }
+      return member === cluster.member
+        ? await this.readShards(request)
+        : ((await cluster.call(member, 'query', request)) as Matches)
+    })
+    return await (reads.length === 0 ? this.#readNoShards(type, plan) : Promise.all(reads))
+  }
+
+  /** The local index still tells which fields exist. */
+  async #readNoShards(type: string, plan: QueryPlan): Promise<Matches[]> {
+    return this.#deps.journal === undefined ? [] : [await this.#deps.readLocal({ type, plan, shards: [] })]
+  }
+}

@@ -1,0 +1,260 @@
+// Keeps the results of one type's queries until a write affects them. The user of a cache reports all writes to it first.
+//
+// The node that writes an index's table knows each row before and after a write, and calls `changed`. A node that follows
+// the writes of others knows only the new row, and calls `dropDependents` and `dropMatching`.
+import { toBase64, toHex } from '../../../runtime/bytes/text-encodings.ts'
+import { MatchedRow, MatcherSet, PlanMatcher } from './plan-matcher.ts'
+import { hasWords, usedFields } from './query-plan.ts'
+import { itemKeys, sortKey } from './sort-key.ts'
+import type { IndexFields, QueryResult } from '../../../runtime/contracts/query.ts'
+import type { QueryPlan } from './query-plan.ts'
+
+/** Estimated bytes of the cached query results of one entity type. The oldest go first. */
+export const cachedResultBytesMax = 8_388_608
+const overheadBytes = { entry: 800, item: 200, dependency: 200 }
+/** A result that gets this many new entities without being read is not worth keeping current. */
+const unreadAdditionsMost = 100
+
+export interface Cached {
+  readonly rows: readonly { readonly id: string; readonly data: Uint8Array }[]
+  readonly tallies?: readonly unknown[] | undefined
+  /** The entities that it depends on besides those of its rows. Undefined if it may depend on any. */
+  readonly counted?: readonly string[] | undefined
+  /** It must not be kept. */
+  readonly isProvisional?: boolean
+}
+
+interface Entry<Result> {
+  readonly key: string
+  readonly matcher: PlanMatcher
+  readonly result: Result
+  readonly bytes: number
+  /** What the query returns, for a caller without access rules. */
+  answer?: QueryResult
+  unreadAdditions: number
+}
+
+/** A query that is running. Its result is kept only if the writes that were reported meanwhile do not affect it. */
+interface Reading {
+  readonly matcher: PlanMatcher
+  readonly changed: Set<string>
+  isAffected: boolean
+}
+
+/** Stands for the path of any entity. */
+const anyPath = ''
+
+export class ResultCache<Result extends Cached> {
+  readonly #entries = new Map<string, Entry<Result>>()
+  readonly #readings = new Set<Reading>()
+  #matchers = new MatcherSet<Entry<Result>>()
+  /** The entries without `keys`, by the paths that they depend on. Built at the first `dropDependents`. */
+  #dependents: Map<string, Set<Entry<Result>>> | undefined = undefined
+  readonly #unkeyed = new Set<Entry<Result>>()
+  #bytes = 0
+  #writing = 0
+
+  get isEmpty(): boolean {
+    return this.#entries.size + this.#readings.size === 0
+  }
+
+  /** The results of queries without `keys`. */
+  get unkeyedCount(): number {
+    return this.#unkeyed.size
+  }
+
+  /** @param key the plan's `resultKey` */
+  async through(key: string, plan: QueryPlan, read: () => Promise<Result>): Promise<Result> {
+    const known = this.#use(key)
+    if (known !== undefined) return known.result
+    const reading: Reading = {
+      matcher: new PlanMatcher(plan),
+      changed: new Set(),
+      isAffected: this.#writing > 0,
+    }
+    this.#readings.add(reading)
+    try {
+      const result = await read()
+      const { matcher, changed } = reading
+      const isOutdated =
+        reading.isAffected ||
+        (changed.size > 0 && (plan.paths ?? dependenciesOf(result)).some((path) => changed.has(path)))
+      if (!isOutdated && result.isProvisional !== true && !this.#entries.has(key))
+        this.#add(key, matcher, result)
+      return result
+    } finally {
+      this.#readings.delete(reading)
+    }
+  }
+
+  planOf(key: string): QueryPlan | undefined {
+    return this.#entries.get(key)?.matcher.plan
+  }
+
+  answerTo(key: string): QueryResult | undefined {
+    return this.#use(key)?.answer
+  }
+
+  /** Does nothing if a write has affected these rows since they were found. */
+  keepAnswer(key: string, rows: Result['rows'], answer: QueryResult): void {
+    const entry = this.#entries.get(key)
+    if (entry?.result.rows === rows) entry.answer = answer
+  }
+
+  /** Drops the results that an entity was a part of. */
+  dropDependents(path: string): void {
+    if (this.#dependents === undefined) {
+      this.#dependents = new Map()
+      for (const entry of this.#unkeyed) this.#addDependent(entry)
+    }
+    for (const { changed } of this.#readings) changed.add(path).add(anyPath)
+    for (const entries of [
+      this.#matchers.withKey(path),
+      this.#dependents.get(path),
+      this.#dependents.get(anyPath),
+    ])
+      for (const entry of entries ?? []) this.#remove(entry)
+  }
+
+  /**
+   * Drops the results that an entity is a part of now.
+   * @param extend for an entity that was not in the index: returns the result to keep instead, if it can be computed
+   */
+  dropMatching(
+    path: string,
+    fields: IndexFields,
+    compared: readonly string[],
+    extend?: (result: Result, plan: QueryPlan) => Result | undefined,
+  ): void {
+    const row = new MatchedRow(path, fields, compared)
+    for (const reading of this.#readings) {
+      const { matcher } = reading
+      reading.isAffected ||= matcher.labels.some((label) => row.labels.has(label)) && matcher.mayInclude(row)
+    }
+    for (const entry of new Set(this.#matchers.including(row))) {
+      const { key, matcher, result, unreadAdditions } = entry
+      const extended = unreadAdditions < unreadAdditionsMost ? extend?.(result, matcher.plan) : undefined
+      if (extended === result) continue
+      this.#remove(entry)
+      if (extended !== undefined) this.#add(key, matcher, extended, unreadAdditions + 1)
+    }
+  }
+
+  dropUnkeyed(): void {
+    for (const reading of this.#readings) reading.isAffected ||= reading.matcher.plan.paths === undefined
+    for (const entry of this.#unkeyed) this.#remove(entry)
+  }
+
+  /** A result that is read during a write to the table is not kept. */
+  async during(write: () => Promise<void>): Promise<void> {
+    this.#writing++
+    for (const reading of this.#readings) reading.isAffected = true
+    try {
+      await write()
+    } finally {
+      this.#writing--
+    }
+  }
+
+  /** @param versions the row's fields before and after a write; null where it is not in the index */
+  changed(
+    id: string,
+    versions: readonly [IndexFields | null, IndexFields | null],
+    compared: readonly string[],
+  ): void {
+    const [before, after] = versions
+    const moved =
+      before && after && new Set(compared.filter((field) => textOf(before[field]) !== textOf(after[field])))
+    for (const fields of versions)
+      for (const entry of fields === null
+        ? []
+        : this.#matchers.including(new MatchedRow(id, fields, compared))) {
+        const { plan } = entry.matcher
+        // A like, for example, changes no count of tags, and only the pages that show its article.
+        const keepsItsPlace =
+          moved !== null && !hasWords(plan) && !usedFields(plan).some((field) => moved.has(field))
+        if (!keepsItsPlace || entry.result.rows.some((row) => row.id === id)) this.#remove(entry)
+      }
+  }
+
+  clear(): void {
+    this.#entries.clear()
+    this.#matchers = new MatcherSet()
+    this.#bytes = 0
+    this.#dependents = undefined
+    this.#unkeyed.clear()
+    for (const reading of this.#readings) reading.isAffected = true
+  }
+
+  #use(key: string): Entry<Result> | undefined {
+    const entry = this.#entries.get(key)
+    if (entry !== undefined) entry.unreadAdditions = 0
+    return entry
+  }
+
+  #add(key: string, matcher: PlanMatcher, result: Result, unreadAdditions = 0): void {
+    const { rows, tallies = [], counted = [] } = result
+    const fixed =
+      overheadBytes.entry +
+      2 * key.length +
+      overheadBytes.dependency * counted.length +
+      overheadBytes.item * (rows.length + tallies.length + matcher.labels.length)
+    const entry = {
+      key,
+      matcher,
+      result,
+      unreadAdditions,
+      bytes: rows.reduce((sum, { data }) => sum + 3 * data.byteLength, fixed),
+    }
+    if (entry.bytes > cachedResultBytesMax / 8) return
+    this.#entries.set(key, entry)
+    this.#matchers.add(entry)
+    this.#bytes += entry.bytes
+    if (matcher.plan.paths === undefined) {
+      this.#unkeyed.add(entry)
+      this.#addDependent(entry)
+    }
+    for (const oldest of this.#entries.values()) {
+      if (this.#bytes <= cachedResultBytesMax) break
+      this.#remove(oldest)
+    }
+  }
+
+  #remove(entry: Entry<Result>): void {
+    if (!this.#entries.delete(entry.key)) return
+    this.#matchers.delete(entry)
+    this.#bytes -= entry.bytes
+    if (!this.#unkeyed.delete(entry) || this.#dependents === undefined) return
+    for (const path of dependenciesOf(entry.result)) {
+      const entries = this.#dependents.get(path)
+      if (entries?.delete(entry) === true && entries.size === 0) this.#dependents.delete(path)
+    }
+  }
+
+  #addDependent(entry: Entry<Result>): void {
+    if (this.#dependents === undefined) return
+    for (const path of dependenciesOf(entry.result))
+      this.#dependents.set(path, (this.#dependents.get(path) ?? new Set<Entry<Result>>()).add(entry))
+  }
+}
+
+function dependenciesOf({ rows, counted }: Cached): string[] {
+  return counted === undefined ? [anyPath] : [...rows.map(({ id }) => id), ...counted]
+}
+
+function textOf(value: unknown): string {
+  return [sortKey(value), ...itemKeys(value)].map((key) => toHex(key)).join()
+}
+
+/** @param shards identifies the shards that the result covers */
+export function resultKey(plan: QueryPlan, shards: string): string {
+  if (plan.text !== undefined) return plan.text
+  const { conditions, paths, orderBy, descending, limit, after, until, count, groupBy, sum } = plan
+  const compared = conditions.map(({ field, operator, keys }) => [
+    field,
+    operator,
+    keys.map((key) => toBase64(key)),
+  ])
+  const bounds = [after, until].map((place) => place && [place.id, toBase64(place.sort)])
+  return JSON.stringify([compared, paths, orderBy, descending, limit, bounds, count, groupBy, sum, shards])
+}

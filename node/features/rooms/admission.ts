@@ -1,0 +1,15 @@
+// Checks that a caller has joined a room.
+import { Fault } from '../../../runtime/fault.ts'
+import { askRoom } from './edge-channel.ts'
+import type { Host } from '../../../runtime/cell.ts'
+
+/** The room checks each message itself. This is for a tell, which has no reply, and an open stream. @throws {Fault} `access-denied` */
+export function checkSeat(host: Host, path: string, { id }: { readonly id: string }): Promise<unknown> {
+  return askRoom(host, path, { type: 'seat', caller: id, isUrgent: true })
+}
+
+export function seatMissing(path: string): Fault {
+  return new Fault('access-denied', `Cannot send to "${path}": the caller has no seat there`, {
+    hint: 'Await caughtUp() of presence() first; without a login, use its send. A message of a rule without "presence" needs no seat.',
+  })
+}

@@ -1,0 +1,114 @@
+// Decides what an aborted run must undo next, and how it ends.
+import { hasCompensation } from './steps/step-request.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { isOpen } from './history.ts'
+import type { Behaviour } from '../../../runtime/compatibility.ts'
+import type { Execution } from './execution.ts'
+import type { StepRequest } from './steps/step-request.ts'
+import type { History, HistoryEvents, StepRecord } from './history.ts'
+import type { RunLog } from './run-log.ts'
+
+/** Whether an aborted run can undo an unrecorded step, or need not. */
+export function needsNoResult(execution: Execution, { key, blocked, kind }: StepRecord): boolean {
+  const { options } = execution.requests.get(key) ?? {}
+  return kind === 'step' && blocked === 'unrecorded' && (options?.compensate?.length ?? 0) === 0
+}
+
+/** A step of a run that is aborted, or whose function has returned, that may or may not need its compensation. A child has settled that itself. */
+export function uncertainStep(
+  { steps, abort }: History,
+  execution: Execution,
+  behaviour: Behaviour,
+): StepRecord | undefined {
+  const { requests, outcome } = execution
+  if (abort === undefined && (outcome === undefined || 'error' in outcome)) return undefined
+  if (abort === undefined && behaviour.completesWithUncertainStep) return undefined
+  const retried = abort === undefined ? execution.unstarted : []
+  return steps.values().find((step) => {
+    if (
+      step.status === 'completed' ||
+      step.status === 'running' ||
+      step.hadEffect !== undefined ||
+      !mayHaveEffect(step, behaviour)
+    )
+      return false
+    const request = requests.get(step.key)
+    return (
+      request !== undefined &&
+      hasCompensation(request) &&
+      request.isChild !== true &&
+      !retried.includes(request)
+    )
+  })
+}
+
+/** An attempt that started may have had its effect, unless it was refused. One without a fault was interrupted. */
+function mayHaveEffect({ attempts, fault }: StepRecord, { stepErrorIsRefusal }: Behaviour): boolean {
+  if (attempts === 0) return false
+  if (fault === undefined || fault.outcome === 'unknown') return true
+  return fault.code === 'workflow-broken' && fault.details?.['hasNoEffect'] !== true && !stepErrorIsRefusal
+}
+
+/** The unfinished compensation of the step that took effect last. A run that completes undoes what its function has not seen. */
+export function nextCompensation(log: RunLog, execution: Execution): StepRequest | undefined {
+  const { steps, finished, abort } = log.history
+  const unrecorded = execution.pending.filter(({ key }) => {
+    const step = steps.get(key)
+    return step?.blocked === 'unrecorded' || step?.hadEffect === true
+  })
+  for (const stepKey of [...finished, ...unrecorded.map(({ key }) => key)].toReversed()) {
+    const key = `compensation:${stepKey}`
+    const [request, step, compensation] = [
+      execution.requests.get(stepKey),
+      steps.get(stepKey),
+      steps.get(key),
+    ]
+    if (request === undefined || step === undefined || !hasCompensation(request)) continue
+    const isKept = abort === undefined && !execution.abandoned.has(stepKey)
+    if ((step.status === 'failed' || isKept) && step.hadEffect !== true) continue
+    if (compensation !== undefined && !isOpen(compensation)) continue
+    const { name, options } = request
+    return {
+      key,
+      name,
+      kind: 'compensation',
+      async run(context) {
+        await (request.undo?.(context, step) ?? options.compensate?.(log.copy(step.result), context))
+      },
+      // A run that completes has no status in which it could owe a compensation.
+      options: {
+        ...options,
+        retry:
+          abort === undefined ? { attemptsMax: Infinity } : { attemptsMax: 10, ...options.compensationRetry },
+      },
+    }
+  }
+  return undefined
+}
+
+/** Includes the children that could not undo their own steps after this run was aborted. */
+export function failedCompensations({ steps, finished, abort }: History): StepRecord[] {
+  return finished
+    .slice(abort?.visible)
+    .map((key) => steps.get(key) as StepRecord)
+    .filter(
+      ({ kind, status, fault }) =>
+        status === 'failed' && (kind === 'compensation' || fault?.code === 'compensation-failed'),
+    )
+}
+
+export function endAfterCompensation(history: History, path: string): HistoryEvents['ended'] {
+  const { abort, fault } = history
+  const failed = failedCompensations(history)
+  if (failed.length === 0) return { status: abort?.isCancelled === true ? 'cancelled' : 'failed', fault }
+  const names = failed.map(({ name }) => `"${name}"`).join(', ')
+  const incomplete = new Fault(
+    'compensation-failed',
+    `Cannot undo ${names} of "${path}": every attempt failed`,
+    {
+      hint: 'Send "retry" once the cause is fixed, or undo these steps manually; the status lists their faults.',
+      details: { reason: fault },
+    },
+  )
+  return { status: 'failed', fault: incomplete.toJSON() }
+}

@@ -1,0 +1,135 @@
+// The limits and faults of workflows, and which errors are bugs in their code.
+import { Fault } from '../../../runtime/fault.ts'
+import { isBug } from '../../../runtime/faults/app-faults.ts'
+import { sourceOf } from '../../../runtime/faults/fault-source.ts'
+import { describeThrown } from '../../../runtime/thrown.ts'
+import { stackHead, thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
+import type { Behaviour } from '../../../runtime/compatibility.ts'
+import type { WorkflowStep } from './types.ts'
+
+/** Steps, sleeps and waits of one workflow run, and also its stored signals. */
+export const workflowStepsMax = 10_000
+/** Characters in the name of a workflow step or signal, and in a signal's id. */
+export const workflowNameMax = 200
+
+export function checkWorkflowName(subject: string, name: unknown): void {
+  if (typeof name === 'string' && name !== '' && name.length <= workflowNameMax && name.isWellFormed()) return
+  throw workflowInvalid(`${subject} is not a string of 1 to ${workflowNameMax} characters`)
+}
+
+/** @param isMistake whether only a bug gives this argument, so that the run pauses instead of failing */
+export function workflowInvalid(problem: string, isMistake = false): Fault {
+  return new Fault('workflow-invalid', `Cannot run the workflow: ${problem}`, {
+    hint: 'See docs/build/workflows.md for the arguments and their limits.',
+    details: isMistake ? { isMistake } : undefined,
+  })
+}
+
+export function workflowFull(items: string): Fault {
+  return new Fault('workflow-full', `Cannot extend the workflow: it has ${workflowStepsMax} ${items}`, {
+    hint: 'Split the work over several runs.',
+  })
+}
+
+export function workflowUnknown(path: string): Fault {
+  return new Fault(
+    'workflow-unknown',
+    `Cannot find the run "${path}": it was never started, or has been deleted`,
+    {
+      hint: 'Check the key, or send "start" first.',
+    },
+  )
+}
+
+export function workflowEnded(attempt: string, path: string, status: string): Fault {
+  return new Fault('workflow-ended', `Cannot ${attempt} "${path}": its status is ${status}`, {
+    hint: 'Start a new run under another key.',
+  })
+}
+
+export function workflowDiverged(path: string, problem: string, place?: string): Fault {
+  return new Fault('workflow-diverged', `Cannot continue "${path}": ${problem}`, {
+    hint: 'Deploy code that matches the history and has all its effects in steps. The run then continues.',
+    details: place === undefined ? undefined : { place },
+  })
+}
+
+export function patchMissing(path: string, name: string): Fault {
+  return workflowDiverged(
+    path,
+    `it has taken the patch "${name}", which the code does not have`,
+    `the patch "${name}"`,
+  )
+}
+
+const brokenHint = 'Roll back or fix the code, and the run continues. To give up and compensate, cancel it.'
+
+/** @param subject the code that failed: `its function` */
+export function workflowBroken(path: string, subject: string, error: unknown): Fault {
+  const { name, message } = describeThrown(error)
+  const problem = Fault.is(error)
+    ? `returned a result that cannot be recorded. ${message}`
+    : `threw ${name}: ${message}`
+  return new Fault('workflow-broken', `Cannot continue "${path}": ${subject} ${problem}`, {
+    hint: brokenHint,
+    details: { stack: Fault.is(error) ? [] : stackHead(error), line: thrownLine(error) },
+    cause: error,
+  })
+}
+
+/** A handler that a step has asked has a bug, or does not exist in the loaded release. */
+export function receiverBroken(path: string, subject: string, fault: Fault): Fault {
+  return new Fault('workflow-broken', `Cannot continue "${path}": ${subject} met a bug. ${fault.message}`, {
+    hint: brokenHint,
+    details: { failure: fault.code, line: fault.details?.['line'], hasNoEffect: fault.outcome === 'known' },
+  })
+}
+
+export function stepUnrecorded(name: string, cause: Fault): Fault {
+  return new Fault(
+    'step-unrecorded',
+    `The step "${name}" took effect, but has no result to record. ${cause.message}`,
+    {
+      hint: 'Send "resume" with { result } to supply one, or fix the step and send "resume" to run it again.',
+      cause,
+    },
+  )
+}
+
+export function stepUncertain({ name, fault }: WorkflowStep): Fault {
+  return new Fault(
+    'step-uncertain',
+    `The step "${name}" may have taken effect, and would then have to be undone. ${fault?.message ?? 'Its last attempt was interrupted'}`,
+    {
+      hint: 'Check its effect. Send "resume" with { result } to compensate it, or with { forget: true } if it had none.',
+    },
+  )
+}
+
+export function runActive(path: string): Fault {
+  return new Fault('delete-conflict', `Cannot delete "${path}": it has not ended`, {
+    hint: 'Cancel it first, so that its steps are compensated.',
+  })
+}
+
+/** Whether what a step or a workflow's function has thrown pauses the run. */
+export function isBugInRun(error: unknown, { badInputFailsRun }: Behaviour): boolean {
+  if (!isBug(error)) return false
+  return !(badInputFailsRun && ['URIError', 'DataCloneError'].includes(describeThrown(error).name))
+}
+
+/** Includes the wrong arguments of `flow` that only a mistake gives, such as an undefined key or a delay of NaN. */
+export function isBugInBody(error: unknown, behaviour: Behaviour): boolean {
+  if (!Fault.is(error)) return isBugInRun(error, behaviour)
+  if (behaviour.badInputFailsRun) return false
+  const isOfArgument = error.code === 'name-invalid' || error.code === 'workflow-invalid'
+  return isOfArgument && sourceOf(error) === 'troupe' && error.details?.['isMistake'] === true
+}
+
+export function askMoved(path: string, name: string): Fault {
+  return workflowDiverged(
+    path,
+    `the code would repeat the step "${name}", because another ask of that name now comes before it`,
+    `the step "${name}"`,
+  )
+}

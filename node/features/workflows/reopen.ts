@@ -1,0 +1,40 @@
+// Decides where a paused or failed run continues.
+import { Fault } from '../../../runtime/fault.ts'
+import { failedCompensations } from './compensation.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { History, HistoryEvents, StepRecord } from './history.ts'
+
+/** The step, due now and with its full number of attempts. */
+export function reopened(step: StepRecord, nowMs: number): StepRecord {
+  return {
+    ...step,
+    status: 'waiting',
+    dueMs: nowMs,
+    blocked: undefined,
+    attemptsBefore: step.attempts,
+    outages: undefined,
+  }
+}
+
+/** @throws {Fault} `retry-conflict` */
+export function retryOf(history: History, path: string, nowMs: number): HistoryEvents['retried'] {
+  const { status, steps, finished, abort, fault } = history
+  if (status === 'cancelled' || abort === undefined) throw retryConflict(path, `its status is ${status}`)
+  const failed = failedCompensations(history)
+  if (failed.length > 0) {
+    const reason = abort.fault ?? (fault?.details?.['reason'] as FaultRecord | undefined)
+    return { status: 'compensating', steps: failed.map((step) => reopened(step, nowMs)), fault: reason }
+  }
+  const undone = steps.values().find(({ kind }) => kind === 'compensation')
+  if (undone !== undefined) throw retryConflict(path, `its step "${undone.name}" was compensated`)
+  // The function failed on the last outcome that it saw, and it has not seen the later ones.
+  const unseen = finished.slice(Math.max(0, abort.visible - 1)).map((key) => steps.get(key) as StepRecord)
+  const again = unseen.filter((step) => step.kind === 'step' && step.status === 'failed')
+  return { status: 'running', steps: again.map((step) => reopened(step, nowMs)), fault: undefined }
+}
+
+function retryConflict(path: string, problem: string): Fault {
+  return new Fault('retry-conflict', `Cannot retry "${path}": ${problem}`, {
+    hint: 'Start a new run under another key.',
+  })
+}

@@ -1,0 +1,425 @@
+// Handles the messages of one workflow run.
+import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { localRef } from '../../../runtime/messaging/ref.ts'
+import { reportedParentsMax } from './child.ts'
+import { uncertainStep } from './compensation.ts'
+import { RunDriver } from './driver.ts'
+import {
+  checkWorkflowName,
+  runActive,
+  workflowEnded,
+  workflowFull,
+  workflowInvalid,
+  workflowStepsMax,
+  workflowUnknown,
+} from './faults.ts'
+import { awaitsFix, hasEnded, isActive, newHistory, signalIdOf } from './history.ts'
+import { reopened, retryOf } from './reopen.ts'
+import { meets, runDetails, runFields, statusOf } from './summary.ts'
+import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
+import { publishSpan } from './steps/step-report.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
+import type { Durable } from '../../../runtime/durable/durable.ts'
+import type { ChildReport } from './child.ts'
+import type { Cell } from '../../../runtime/cell.ts'
+import type { WorkflowCode } from './driver.ts'
+import type { History, WaitingParent, WorkflowSelf } from './history.ts'
+import type { RunCondition } from './summary.ts'
+import type { AttemptResult } from './steps/step-runner.ts'
+import type { RunDetails, WorkflowSignal, WorkflowStatus } from './types.ts'
+
+/** Callers that can wait for the end of one workflow run; the oldest times out. */
+export const workflowWaitersMax = 1_000
+/** Below the default timeout of an ask, whose expiry would count as a failure. */
+const pollMs = 4_000
+
+/** An operator's action on a run that a filter has selected. */
+export interface FilteredAction extends RunCondition {
+  readonly message: 'retry' | 'pause' | 'resume' | 'cancel' | 'signal' | 'delete'
+  readonly payload: unknown
+}
+
+/** Belongs to one incarnation. Its methods run in the actor's handlers, so they never overlap. */
+export class WorkflowRun {
+  readonly #self: WorkflowSelf
+  readonly #code: WorkflowCode
+  #driver: RunDriver
+  readonly #waiters: string[] = []
+  /** Waiters that ask again, and get the current status before their ask would expire. */
+  readonly #pollers: string[] = []
+  /** The key of the ask or transaction for which the run is listed as stuck. */
+  #stuckStep: string | undefined = undefined
+
+  constructor(self: WorkflowSelf, code: WorkflowCode) {
+    this.#self = self
+    this.#code = code
+    this.#driver = new RunDriver(self, code)
+  }
+
+  /** @throws {Fault} `workflow-unknown` */
+  status(): WorkflowStatus {
+    const { state } = this.#self
+    this.#checkKnown()
+    const steps = Array.from(state.steps.values(), ({ name, kind, status, attempts, dueMs, fault }) => ({
+      name,
+      kind,
+      status,
+      attempts,
+      dueMs,
+      fault,
+    }))
+    const obstacle = isActive(state) ? state.divergence : undefined
+    return {
+      status: statusOf(state),
+      result: this.#driver.log.copy(state.result),
+      fault: obstacle ?? state.fault,
+      steps,
+    }
+  }
+
+  async start(input: unknown): Promise<WorkflowStatus> {
+    const self = this.#self
+    const { log } = this.#driver
+    if (self.state.status !== 'new') return this.status()
+    const started = {
+      input: log.copy(input),
+      runId: randomId(localRef(self.ref).host.random),
+      startedMs: self.now(),
+      ...rulesOfNewRun(self.node),
+      ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
+    }
+    return await this.#change(() => log.record('started', started))
+  }
+
+  async signal(signal: WorkflowSignal): Promise<WorkflowStatus> {
+    const { state, path } = this.#self
+    const driver = this.#driver
+    const { name, payload, id } = Object(signal) as WorkflowSignal
+    checkWorkflowName('the name of a signal', name)
+    if (id !== undefined) checkWorkflowName('the id of a signal', id)
+    const ids = id === undefined ? [] : [id, signalIdOf(signal)]
+    if (ids.some((one) => state.signalIds.has(one) || state.formerSignalIds?.has(one) === true))
+      return this.status()
+    if (!takesSignals(state)) throw workflowEnded('signal', path, state.status)
+    if (Math.max(state.signals.length, state.signalIds.size) >= workflowStepsMax)
+      throw workflowFull('signals')
+    const { caller } = this.#self.metadata
+    const stored = driver.log.copy({ name, payload, id, ...(caller !== undefined && { caller }) })
+    let isStored = false
+    await this.advance(async () => {
+      // A timeout that expired while the run was down comes first.
+      await driver.catchUp()
+      isStored = takesSignals(driver.log.history)
+      if (isStored) driver.log.record('signalled', stored)
+    })
+    if (isStored) return this.status()
+    throw workflowEnded('signal', path, this.#self.state.status)
+  }
+
+  async cancel(reason: unknown): Promise<WorkflowStatus> {
+    const { state, path } = this.#self
+    const { log, steps } = this.#driver
+    const fault = new Fault('workflow-cancelled', `Workflow "${path}" was cancelled${suffixOf(reason)}`, {
+      hint: 'Start a new run under another key.',
+    })
+    if (state.status === 'new')
+      return await this.#change(() => log.record('ended', { status: 'cancelled', fault: fault.toJSON() }))
+    if (state.status !== 'running') return this.status()
+    return await this.#change(() => {
+      log.record('aborted', { fault: fault.toJSON(), isCancelled: true })
+      log.afterCommit(() => steps.abort(fault))
+    })
+  }
+
+  async pause(reason: unknown): Promise<WorkflowStatus> {
+    this.#checkActive('pause')
+    const fault = new Fault(
+      'workflow-paused',
+      `Workflow "${this.#self.path}" was paused${suffixOf(reason)}`,
+      {
+        hint: 'Send "resume" to continue it.',
+      },
+    )
+    return await this.#change(() => this.#driver.log.record('pauseChanged', fault.toJSON()))
+  }
+
+  async resume(given: unknown): Promise<WorkflowStatus> {
+    const self = this.#self
+    const { log, replayer } = this.#driver
+    this.#checkActive('resume')
+    const { steps, divergence, pause } = self.state
+    const { forget, result: answer } = Object(given) as { forget?: unknown; result?: unknown }
+    const hasResult = Object.hasOwn(Object(given) as object, 'result')
+    if (forget === true && !hasResult) return await this.#settle(false, undefined)
+    if (divergence?.code === 'step-uncertain' && hasResult) return await this.#settle(true, answer)
+    // Only the step that the status names, so that no effect is repeated unnoticed.
+    const step = steps
+      .values()
+      .find(({ blocked, fault }) => blocked !== undefined && fault?.message === divergence?.message)
+    let changed = step && reopened(step, self.now())
+    if (given !== undefined && given !== null) {
+      if (step === undefined)
+        throw workflowInvalid(`no step has paused "${self.path}", so it takes no result`)
+      if (!hasResult) throw workflowInvalid('"resume" takes nothing, { result } or { forget: true }')
+      const result = log.copy(answer)
+      changed = { ...step, status: 'completed', result, fault: undefined, blocked: undefined }
+    }
+    return await this.#change(() => {
+      if (pause !== undefined) log.record('pauseChanged', undefined)
+      if (changed !== undefined) log.record('stepChanged', changed)
+      replayer.discard()
+    })
+  }
+
+  /** Takes an operator's word on the step that is uncertain, or that the code does not reach. */
+  async #settle(hadEffect: boolean, result: unknown): Promise<WorkflowStatus> {
+    const { log, replayer } = this.#driver
+    return await this.#change(async () => {
+      const execution = await replayer.replay()
+      const code = log.history.divergence?.code
+      const uncertain =
+        code === 'step-uncertain'
+          ? uncertainStep(log.history, execution, behaviourOf(localRef(this.#self.ref).host))
+          : undefined
+      const missing = code === 'workflow-diverged' ? replayer.missingStep(execution) : undefined
+      if (uncertain !== undefined)
+        log.record('stepSettled', { key: uncertain.key, hadEffect, result: log.copy(result) })
+      else if (missing !== undefined) log.record('stepForgotten', missing.key)
+      else throw workflowInvalid(`"${this.#self.path}" has no step to forget`)
+      replayer.discard()
+    })
+  }
+
+  async retry(): Promise<WorkflowStatus> {
+    const self = this.#self
+    this.#checkKnown()
+    const { divergence, abort } = self.state
+    // Nothing has been undone yet, and the step's next attempt has the same idempotency key.
+    const mayRepeat = divergence?.code === 'step-uncertain' && abort?.isCancelled === false
+    if (isActive(self.state) && !mayRepeat) {
+      this.#checkRepeatable()
+      if (divergence !== undefined) return await this.resume(undefined)
+      const delayed = [...self.state.steps.values()].filter(
+        ({ status, fault, ticket }) => status === 'waiting' && fault !== undefined && ticket === undefined,
+      )
+      return await this.#change(() => {
+        for (const step of delayed) this.#driver.log.record('stepChanged', reopened(step, self.now()))
+      })
+    }
+    const retried = retryOf(self.state, self.path, self.now())
+    return await this.#change(() => {
+      this.#driver.log.record('retried', retried)
+      this.#driver.replayer.discard()
+    })
+  }
+
+  /** Returns the final status, or defers the reply until there is one. @throws {Fault} `workflow-unknown` */
+  ended(isPoll: boolean): unknown {
+    this.#checkKnown()
+    if (hasEnded(this.#self.state)) return this.status()
+    const id = this.#self.defer()
+    if (isPoll && this.#pollers.length === 0) this.#self.after(pollMs, 'answerPolls')
+    const waiters = isPoll ? this.#pollers : this.#waiters
+    if (waiters.push(id) > workflowWaitersMax) waiters.shift()
+    return id
+  }
+
+  /** Returns whether the run will tell this parent of its end. */
+  async reportTo(parent: WaitingParent): Promise<boolean> {
+    const { state } = this.#self
+    const others = state.parents?.filter(({ path, key }) => path !== parent.path || key !== parent.key) ?? []
+    if (!isActive(state) || others.length >= reportedParentsMax) return false
+    await this.advance(() => this.#driver.log.record('parentsChanged', [...others, parent]))
+    return true
+  }
+
+  async childEnded(report: ChildReport): Promise<void> {
+    if (!isActive(this.#self.state)) return
+    await this.advance(async () => {
+      await this.#driver.catchUp()
+      this.#driver.steps.childEnded(report)
+    })
+  }
+
+  answerPolls(): void {
+    if (this.#pollers.length > 0) this.#self.cancel('answerPolls')
+    for (const id of this.#pollers.splice(0)) this.#self.reply(id, this.status())
+  }
+
+  details(): RunDetails {
+    this.#checkKnown()
+    return runDetails(this.#self.state)
+  }
+
+  async delete(): Promise<void> {
+    const self = this.#self
+    this.#checkKnown()
+    if (isActive(self.state) || this.#owesReport) throw runActive(self.path)
+    await self.forget()
+    self.state = newHistory(self.state.id)
+    this.#driver = new RunDriver(self, this.#code)
+    const { host, cell } = localRef(self.ref)
+    if (cell !== undefined) host.passivateSoon(cell)
+  }
+
+  /** Returns false, and does nothing, if the run no longer matches the filter. */
+  async actIf(action: FilteredAction): Promise<WorkflowStatus | undefined | false> {
+    const { message, payload } = action
+    if (!meets(runFields(this.#self.state), action)) return false
+    if (message === 'resume' && payload === undefined) this.#checkRepeatable()
+    return (await this[message](payload as never)) ?? undefined
+  }
+
+  /** The durable timer has fired. */
+  async wake(): Promise<void> {
+    const hasExpired = this.#self.now() >= this.#driver.expiresMs
+    if (hasExpired && this.#owesReport) this.#self.after(pollMs, 'advance', undefined, { durable: true })
+    else if (hasExpired) await this.delete()
+    else if (this.#self.state.status !== 'new') await this.advance()
+  }
+
+  queued(id: string): void {
+    this.#driver.steps.tickets.stored(id)
+  }
+
+  /** A queue offers a slot, or asks whether it is still used. */
+  async admitted({ id, queue }: { readonly id: string; readonly queue: string }): Promise<void> {
+    const { tickets } = this.#driver.steps
+    tickets.offered = id
+    try {
+      if (isActive(this.#self.state) && !tickets.isUsed(id)) await this.advance()
+    } finally {
+      tickets.offered = undefined
+    }
+    this.#self.lookup(queue).tell(tickets.isUsed(id) ? 'confirm' : 'release', id)
+  }
+
+  /** An attempt of an earlier incarnation reports that it is still running, or has ended. */
+  async lingering({ key, isOver }: { readonly key: string; readonly isOver: boolean }): Promise<void> {
+    this.#driver.steps.lingering(key, isOver)
+    if (isOver && isActive(this.#self.state)) await this.advance()
+  }
+
+  attemptEnded(result: AttemptResult): Promise<void> {
+    this.#driver.steps.attemptEnded(result)
+    return this.advance()
+  }
+
+  async advance(change?: () => unknown): Promise<void> {
+    const hadFailed = hasFailed(this.#self.state)
+    const hadEnded = hasEnded(this.#self.state)
+    const wasStuck = awaitsFix(this.#self.state) || this.#stuckStep !== undefined
+    await this.#driver.advance(change)
+    const { host, cell } = localRef(this.#self.ref)
+    if (wasStuck || awaitsFix(this.#self.state)) this.#reportStuck()
+    if (!hadFailed && hasFailed(this.#self.state)) countFailure(host, this.#self.path)
+    if (!hadFailed && !hadEnded && cell !== undefined) countRun(cell, this.#self.state)
+    if (!hasEnded(this.#self.state)) return
+    this.answerPolls()
+    for (const id of this.#waiters.splice(0)) this.#self.reply(id, this.status())
+    if (!hadEnded && cell !== undefined) host.passivateSoon(cell)
+  }
+
+  #reportStuck(): void {
+    const { state, ref } = this.#self
+    const { stuck } = localRef(ref).cell?.extras.durable ?? {}
+    if (!awaitsFix(state) || state.divergence === undefined) {
+      // Such a step is attempted every minute, and is stuck until an attempt ends well.
+      if (this.#stuckStep !== undefined && state.steps.get(this.#stuckStep)?.status === 'running') return
+      this.#stuckStep = undefined
+      return stuck?.remove('run', '')
+    }
+    const {
+      key,
+      name = '(function)',
+      target,
+    } = state.steps.values().find(({ blocked }) => blocked !== undefined) ?? {}
+    this.#stuckStep = target === undefined ? undefined : key
+    stuck?.add({
+      kind: 'run',
+      key: '',
+      number: 0,
+      name,
+      receivers: target?.split(', '),
+      fault: stuckFaultOf(Fault.from(state.divergence)),
+    })
+  }
+
+  /** Deleting the run would drop its reliable messages. */
+  get #owesReport(): boolean {
+    const durable = localRef(this.#self.ref).cell?.extras.durable as Durable | undefined
+    return (durable?.deliveryState.unackedCount ?? 0) > 0
+  }
+
+  async #change(change: () => unknown): Promise<WorkflowStatus> {
+    await this.advance(change)
+    return this.status()
+  }
+
+  #checkRepeatable(): void {
+    const { state, path } = this.#self
+    if (state.divergence?.code !== 'step-unrecorded') return
+    throw new Fault('retry-conflict', `Cannot retry "${path}": its step has already taken effect`, {
+      hint: 'Resume this run with a result, or without one to repeat the effect.',
+    })
+  }
+
+  #checkKnown(): void {
+    const { state, path } = this.#self
+    if (state.status === 'new' && state.signals.length === 0) throw workflowUnknown(path)
+  }
+
+  #checkActive(attempt: string): void {
+    const { state, path } = this.#self
+    if (!isActive(state))
+      throw hasEnded(state) ? workflowEnded(attempt, path, state.status) : workflowUnknown(path)
+  }
+}
+
+/** Without either field, every release replays a run as one of 0.3.0. */
+function rulesOfNewRun({
+  formatLevel,
+  behaviour,
+}: WorkflowSelf['node']): Pick<History, 'countsByEntity' | 'mayRefuseDelays'> {
+  if (behaviour.refusesNegativeDelay)
+    return formatLevel >= formatLevels.workflowRefusedDelays
+      ? { countsByEntity: true, mayRefuseDelays: true }
+      : {}
+  return formatLevel >= formatLevels.stepTransactionsByEntity ? { countsByEntity: true } : {}
+}
+
+/** No message is answered with this failure, so a canary would not see it otherwise. */
+function countRun(cell: Cell, history: History): void {
+  const { status, abort, fault, divergence } = history
+  if (status === 'completed') cell.host.operations.runEnded(cell, undefined)
+  else if (hasFailed(history)) {
+    const cause = abort?.fault ?? fault ?? divergence
+    cell.host.operations.runEnded(cell, cause)
+    publishSpan(cell.host, {
+      path: cell.path,
+      name: 'run',
+      tookMs: 0,
+      error: cause?.code ?? 'workflow-failed',
+      metadata: history.metadata,
+    })
+  }
+}
+
+function hasFailed({ status, abort, divergence }: History): boolean {
+  return (
+    status === 'failed' ||
+    abort?.isCancelled === false ||
+    (divergence !== undefined && divergence.code !== 'workflow-paused')
+  )
+}
+
+function takesSignals(history: History): boolean {
+  return !hasEnded(history) && history.abort === undefined
+}
+
+function suffixOf(reason: unknown): string {
+  return typeof reason === 'string' ? `: ${reason}` : ''
+}

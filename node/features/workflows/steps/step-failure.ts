@@ -1,0 +1,136 @@
+// Decides what follows a failed attempt of a step: a retry, a pause of the run, or the step's failure.
+import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
+import { isClusterOutage, isOutage } from '../../../../runtime/messaging/outage.ts'
+import { retryDelayMs } from '../../patterns/retry.ts'
+import { isBugInRun, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { setTextMark, textMarkOf } from '../../../../runtime/faults/text-mark.ts'
+import type { Behaviour } from '../../../../runtime/compatibility.ts'
+import type { FaultCode } from '../../../../runtime/fault.ts'
+import type { StepRecord } from '../history.ts'
+import type { StepRequest } from './step-request.ts'
+
+/** What an attempt has shown about its effect. */
+export interface AttemptEvidence {
+  readonly request: StepRequest
+  readonly controller: AbortController
+  /** Its function has read the idempotency key. */
+  isKeyed?: boolean
+  /** One of its asks has succeeded, so a later Fault does not refuse the whole step. */
+  hasEffect?: boolean
+  /** The step's `isRefusal` has accepted its error, which is therefore no bug, whatever its class. */
+  hasDeclaredRefusal?: boolean
+}
+
+interface RunFacts {
+  readonly path: string
+  readonly nowMs: number
+  readonly codeId: string
+  readonly isAborted: boolean
+  readonly behaviour: Behaviour
+}
+
+/** These faults of an ask say that it has taken effect. */
+const effectCodes: ReadonlySet<string> = new Set(['reply-lost', 'key-reused'])
+const outageRetry = { attemptsMax: Infinity, delayMsMax: 15_000 }
+
+/** The fault for what a step's function has thrown. */
+export function thrownBy(attempt: AttemptEvidence, error: unknown, behaviour: Behaviour): Fault {
+  attempt.hasDeclaredRefusal = isDeclaredRefusal(attempt.request, error)
+  const failure = stepFault(error, attempt.request.name)
+  return isRefusal(attempt, error, behaviour) ? failure : inDoubt(failure)
+}
+
+export function afterFailure(
+  attempt: AttemptEvidence,
+  step: StepRecord,
+  fault: Fault,
+  run: RunFacts,
+): StepRecord {
+  const { request, isKeyed } = attempt
+  if (effectCodes.has(fault.code) && !reportsBug(fault)) return unrecorded(step, fault)
+  // An outage says nothing about the attempts before it.
+  const isInDoubt = step.attempts > 1 && isOutage(fault)
+  const failed = {
+    ...step,
+    status: 'failed',
+    fault: { ...fault.toJSON(), ...(isInDoubt && { outcome: 'unknown' as const }) },
+  } as const
+  if (step.kind !== 'compensation' && run.isAborted) return failed
+  const { attempts, attemptsBefore = 0, outages = 0 } = step
+  // Without a key, each repetition of an unanswered ask could take effect again.
+  if (request.isChild !== true && isClusterOutage(fault) && (isKeyed === true || fault.outcome === 'known')) {
+    const dueMs = run.nowMs + (retryDelayMs(outageRetry, outages + 1, fault) ?? 0)
+    return { ...failed, status: 'waiting', outages: outages + 1, dueMs }
+  }
+  const delayMs = retryDelayMs(request.options.retry, attempts - attemptsBefore - outages, fault)
+  if (delayMs !== undefined) return { ...failed, status: 'waiting', dueMs: run.nowMs + delayMs }
+  const broken = bugBehind(attempt, fault, run)
+  if (broken === undefined) return failed
+  const isUndelivered =
+    step.target !== undefined &&
+    fault.code === 'message-unknown' &&
+    fault.message.includes(`"${step.target}"`)
+  return {
+    ...step,
+    status: 'waiting',
+    fault: broken.toJSON(),
+    blocked: { codeId: run.codeId },
+    ...(isUndelivered && { undelivered: (step.undelivered ?? 0) + 1 }),
+  }
+}
+
+function bugBehind(
+  { request, hasDeclaredRefusal }: AttemptEvidence,
+  fault: Fault,
+  { path, behaviour }: RunFacts,
+): Fault | undefined {
+  if (hasDeclaredRefusal === true) return undefined
+  const subject = `the ${request.kind} "${request.name}"`
+  if (fault.code === 'step-failed' && isBugInRun(fault.cause, behaviour))
+    return workflowBroken(path, subject, fault.cause)
+  // A reused key says that an earlier attempt has taken effect, so the step must not fail.
+  if (behaviour.badInputFailsRun && !effectCodes.has(fault.code)) return undefined
+  // A child that has failed has ended, so no fix would change its result.
+  return request.isChild !== true && reportsBug(fault) ? receiverBroken(path, subject, fault) : undefined
+}
+
+/** A retry would repeat the effect and fail in the same way, and a failure would leave the effect uncompensated. */
+export function unrecorded(step: StepRecord, cause: Fault): StepRecord {
+  return {
+    ...step,
+    status: 'waiting',
+    fault: stepUnrecorded(step.name, cause).toJSON(),
+    blocked: 'unrecorded',
+  }
+}
+
+/** Whether an error says that the attempt had no effect. A dropped connection or an abort leaves the outcome open. */
+function isRefusal(attempt: AttemptEvidence, error: unknown, { stepErrorIsRefusal }: Behaviour): boolean {
+  const { signal } = attempt.controller
+  if (attempt.hasEffect === true || (signal.aborted && error === signal.reason)) return false
+  // Libraries report an abort with errors of their own.
+  return Fault.is(error) || attempt.hasDeclaredRefusal === true || (stepErrorIsRefusal && !signal.aborted)
+}
+
+/** Only `true` counts, so that the promise of an async function does not declare every error a refusal. */
+function isDeclaredRefusal({ options }: StepRequest, error: unknown): boolean {
+  try {
+    return options.isRefusal?.(error) === true
+  } catch {
+    return false
+  }
+}
+
+export function stepFault(error: unknown, name: string): Fault {
+  return Fault.wrap(error, 'step-failed', `Cannot finish the step "${name}"`)
+}
+
+function inDoubt(fault: Fault): Fault {
+  const { code, message, hint, details, cause } = fault
+  // An unknown outcome alone would make the run's callers take it for an outage.
+  const options = { hint, cause, details: { ...details, isTransient: false }, outcome: 'unknown' } as const
+  const copy = new Fault(code as FaultCode, message, options)
+  return setSource(setTextMark(copy, textMarkOf(fault)), sourceOf(fault))
+}

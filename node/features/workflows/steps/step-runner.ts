@@ -1,0 +1,464 @@
+// Runs the individual steps of a workflow: attempts, retries, timeouts and sleeps.
+//
+// An attempt's start is committed before its function runs, so that a recovery knows of every effect that may have
+// happened. Its result waits in memory until the driver records it. A step that the history shows as running, and that
+// has no attempt here, was interrupted by a crash or a move, or waits for its child.
+import { behaviourOf } from '../../../../runtime/compatibility.ts'
+import { classifyAppFault } from '../../../../runtime/faults/look-alikes.ts'
+import { localRef } from '../../../../runtime/messaging/ref.ts'
+import { stepTransact } from './step-transact.ts'
+import { hasCompensation } from './step-request.ts'
+import { stepAsk } from './step-ask.ts'
+import { ancestorsMetadata, childDueMs, parentMetadata } from '../child.ts'
+import { slotLeaseMs } from '../../patterns/queue.ts'
+import { withMetadata } from '../../../../runtime/work/tasks.ts'
+import { withOwner } from '../../../../runtime/context.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { keepingSlot } from '../slot-keeper.ts'
+import { stepFailpoints } from './step-failpoint.ts'
+import { Tickets } from '../tickets.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
+import { brokenRetryMs } from '../../patterns/code-id.ts'
+import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
+import { beginAttempt } from './step-report.ts'
+import { watchingForHang } from './step-hang.ts'
+import type { AttemptEvidence } from './step-failure.ts'
+import type { ChildReport } from '../child.ts'
+import type { StepContext } from '../types.ts'
+import type { Owner } from '../../../../runtime/context.ts'
+import type { StepRequest } from './step-request.ts'
+import type { StepRecord, WorkflowSelf } from '../history.ts'
+import type { RunLog } from '../run-log.ts'
+
+/** The message from a step's task; `context` is the attempt. */
+export interface AttemptResult {
+  readonly key: string
+  readonly context: number
+  readonly value?: unknown
+  readonly fault?: Fault
+}
+
+/** `recorded`: its start is not committed yet. `returned`: its result is not committed yet. */
+type AttemptPhase = 'recorded' | 'running' | 'returned'
+
+/** An attempt that this incarnation has begun. */
+interface Attempt extends AttemptEvidence {
+  phase: AttemptPhase
+  /** See `AttemptFacts.leaveTo`. */
+  child?: string
+  result?: AttemptResult
+  hasQueried?: true
+  /** Unset for a child, which counts as a run of its own. */
+  report?: (fault?: Fault) => void
+  /** One for each ask that has stored a key. */
+  releases?: (() => void)[]
+  /** The same for refusals of entities that may not exist. */
+  refusalReleases?: (() => void)[]
+}
+
+export class StepRunner {
+  readonly #self: WorkflowSelf
+  readonly #log: RunLog
+  readonly #owner: Owner
+  readonly #codeId: string
+  readonly tickets: Tickets
+  readonly #attempts = new Map<string, Attempt>()
+  /** In a run that holds a queue's slot: until when an interrupted attempt counts as still running. */
+  readonly #lingering = new Map<string, number>()
+
+  /** @param codeId differs for each load of the workflow's code */
+  constructor(self: WorkflowSelf, log: RunLog, owner: Owner, codeId: string) {
+    this.#self = self
+    this.#log = log
+    this.#owner = owner
+    this.#codeId = codeId
+    this.tickets = new Tickets(self)
+    for (const key of self.state.steps.keys()) this.lingering(key, false)
+  }
+
+  lingering(key: string, isOver: boolean): void {
+    const { ticket, steps } = this.#log.history
+    const { status, target, dueMs = Infinity } = steps.get(key) ?? {}
+    if (ticket === undefined || status !== 'running' || target !== undefined) return
+    this.#lingering.set(key, isOver ? 0 : Math.min(dueMs, this.#self.now() + slotLeaseMs))
+  }
+
+  /** How long the step must wait before it is repeated, if it has had to. */
+  lingersMs(key: string): number | undefined {
+    const untilMs = this.#lingering.get(key)
+    return untilMs === undefined ? undefined : untilMs - this.#self.now()
+  }
+
+  attemptEnded(result: AttemptResult): void {
+    const attempt = this.#attempts.get(result.key)
+    const step = this.#log.history.steps.get(result.key)
+    if (attempt?.phase !== 'running' || step?.attempts !== result.context) return
+    if (result.fault?.code === 'task-interrupted') this.#attempts.delete(result.key)
+    else {
+      attempt.phase = 'returned'
+      attempt.result = result
+      if (step.ticket !== undefined) this.tickets.finished(step.ticket)
+    }
+  }
+
+  /** Ignores the report for an attempt that has ended otherwise. */
+  childEnded({ runId, key, attempts, result, fault }: ChildReport): void {
+    const { history } = this.#log
+    const step = history.steps.get(key)
+    if (history.runId !== runId || step?.status !== 'running' || step.attempts !== attempts) return
+    const ended = { ...step, dueMs: undefined, ticket: undefined }
+    this.#end(
+      step,
+      fault === undefined ? this.#completed(ended, result) : { ...ended, status: 'failed', fault },
+    )
+  }
+
+  isRunning(key: string): boolean {
+    return this.#attempts.has(key)
+  }
+
+  /** Asks the running attempts to stop; their outcomes are still recorded. */
+  abort(reason: Fault): void {
+    for (const { controller } of this.#attempts.values()) controller.abort(reason)
+  }
+
+  /** Cancels the steps that still run when the function has returned and whose outcome matters, and returns them. */
+  cancelAbandoned(pending: readonly StepRequest[]): StepRequest[] {
+    const { steps } = this.#log.history
+    const children = pending.filter(
+      (one) => (one.isChild === true || hasCompensation(one)) && steps.get(one.key)?.status === 'running',
+    )
+    for (const request of children) {
+      this.#rejoinChild(request)
+      this.#log.afterCommit(() =>
+        this.#attempts.get(request.key)?.controller.abort(parentEnded(this.#self.path)),
+      )
+    }
+    return children
+  }
+
+  cancelAll(): void {
+    for (const key of this.#attempts.keys()) this.#self.cancel(key)
+    this.#attempts.clear()
+  }
+
+  /** Forgets the attempts whose start was not committed. */
+  rollBack(): void {
+    for (const [key, { phase }] of this.#attempts) if (phase === 'recorded') this.#attempts.delete(key)
+  }
+
+  /** Records the end of one attempt that has finished or timed out, and returns whether there was one. */
+  recordAttempt(): boolean {
+    for (const [key, attempt] of this.#attempts) {
+      const { request, result, phase } = attempt
+      const step = this.#log.history.steps.get(key)
+      if (phase === 'recorded' || step?.status !== 'running' || (result === undefined && !this.#isDue(step)))
+        continue
+      if (result !== undefined && attempt.child !== undefined) {
+        this.#log.record('stepChanged', { ...step, child: attempt.child })
+        return this.#attempts.delete(key)
+      }
+      const ended = { ...step, dueMs: undefined, ticket: undefined }
+      const run = {
+        path: this.#self.path,
+        nowMs: this.#self.now(),
+        codeId: this.#codeId,
+        isAborted: this.#log.history.abort !== undefined,
+        behaviour: this.#self.node.behaviour,
+      }
+      const fault = result === undefined ? stepTimeout(request) : result.fault
+      if (result === undefined) attempt.report?.(fault)
+      this.#end(
+        step,
+        fault === undefined
+          ? this.#completed(ended, result?.value)
+          : afterFailure(attempt, ended, fault, run),
+      )
+      return true
+    }
+    return false
+  }
+
+  /** Begins the requests that are new, or whose attempt a crash or move interrupted. Returns whether there were any. */
+  begin(requests: readonly StepRequest[]): boolean {
+    let hasBegun = false
+    for (const request of requests) {
+      const { key, name, kind, run } = request
+      const step = this.#log.history.steps.get(key)
+      if (step?.status === 'running' && step.child !== undefined) {
+        if (this.#log.history.abort?.isCancelled === true || childDueMs(step) <= this.#self.now())
+          this.#rejoinChild(request)
+        continue
+      }
+      const isInterrupted =
+        step?.status === 'running' && !this.#attempts.has(key) && (this.lingersMs(key) ?? 0) <= 0
+      if (step !== undefined && !isInterrupted && !this.#isAdmitted(step)) continue
+      if (run !== undefined) this.#attempt(request, step)
+      else
+        this.#log.record('stepChanged', {
+          key,
+          name,
+          kind,
+          attempts: 0,
+          status: 'waiting',
+          dueMs: this.#deadline(request),
+        })
+      hasBegun = true
+      if (this.#log.isFull) break
+    }
+    return hasBegun
+  }
+
+  /** Ends the sleep, wait or retry delay that was due first, so that downtime does not change a race's winner. */
+  fireDue(requests: readonly StepRequest[]): boolean {
+    let first: { request: StepRequest; step: StepRecord } | undefined
+    for (const request of requests) {
+      const step = this.#log.history.steps.get(request.key)
+      if (step?.status !== 'waiting' || (step.dueMs ?? Infinity) >= (first?.step.dueMs ?? Infinity)) continue
+      first = { request, step }
+    }
+    if (first === undefined || !this.#isDue(first.step)) return false
+    const { request, step } = first
+    if (request.run !== undefined) this.#attempt(request, step)
+    else if (request.kind === 'sleep')
+      this.#log.record('stepChanged', { ...step, status: 'completed', dueMs: undefined })
+    else {
+      const fault = signalTimeout(this.#self.path, request).toJSON()
+      this.#log.record('stepChanged', { ...step, status: 'failed', dueMs: undefined, fault })
+    }
+    return true
+  }
+
+  /** Whether the bug that has blocked the step may be gone. That of an entity can be fixed on another node alone. */
+  mayBeFixed({ blocked, target, atMs = 0 }: StepRecord): boolean {
+    if (typeof blocked !== 'object') return false
+    return (
+      blocked.codeId !== this.#codeId || (target !== undefined && this.#self.now() >= atMs + brokenRetryMs)
+    )
+  }
+
+  #end({ key, ticket }: StepRecord, ended: StepRecord): void {
+    const attempt = this.#attempts.get(key)
+    this.#log.record('stepChanged', { ...ended, ...(attempt?.hasQueried && { hasQueried: true }) })
+    const releases =
+      ended.status === 'completed' && attempt?.releases !== undefined && this.#isJob ? attempt.releases : []
+    const refusals =
+      ended.status === 'completed' || ended.status === 'failed' ? attempt?.refusalReleases : undefined
+    this.#log.afterCommit(() => {
+      for (const release of releases.concat(refusals ?? [])) release()
+      if (ticket !== undefined) this.tickets.finished(ticket)
+      this.#self.cancel(key)
+      if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
+    })
+  }
+
+  /** Continues an attempt that was left to its child, to cancel the child or to check on it. */
+  #rejoinChild(request: StepRequest): void {
+    const step = this.#log.history.steps.get(request.key)
+    if (step?.child === undefined || this.#attempts.has(step.key)) return
+    const attempt: Attempt = { request, controller: new AbortController(), phase: 'recorded' }
+    this.#attempts.set(step.key, attempt)
+    this.#log.afterCommit(() => {
+      if (this.#self.state.steps.get(step.key)?.status === 'running') this.#start(attempt, step.attempts)
+    })
+  }
+
+  #completed(step: StepRecord, value: unknown): StepRecord {
+    try {
+      return { ...step, status: 'completed', result: this.#log.copy(value) }
+    } catch (error) {
+      return unrecorded(step, stepFault(error, step.name))
+    }
+  }
+
+  #attempt(request: StepRequest, previous: StepRecord | undefined): void {
+    const { key, name, kind, target, digest, options } = request
+    const {
+      attemptsBefore,
+      outages,
+      undelivered,
+      fault,
+      sent = this.#recordable(request.sent),
+    } = previous ?? {}
+    const kept = {
+      key,
+      name,
+      kind,
+      ...(target !== undefined && { target }),
+      ...(attemptsBefore !== undefined && { attemptsBefore }),
+      ...(sent && { sent }),
+      ...(digest !== undefined && { digest }),
+      ...(outages !== undefined && { outages }),
+      ...(undelivered !== undefined && { undelivered }),
+    }
+    this.#lingering.delete(key)
+    const ticket = previous !== undefined && this.#isAdmitted(previous) ? previous.ticket : undefined
+    if (options.queue !== undefined && ticket === undefined) {
+      const queued = {
+        attempts: previous?.attempts ?? 0,
+        ticket: this.tickets.issue({ ...options, queue: options.queue }),
+      }
+      this.#log.record('stepChanged', { ...kept, status: 'waiting', fault, ...queued })
+      return
+    }
+    const attempts = (previous?.attempts ?? 0) + 1
+    const attempt: Attempt = { request, controller: new AbortController(), phase: 'recorded' }
+    const dueMs = this.#deadline(request)
+    this.#log.record('stepChanged', {
+      ...kept,
+      status: 'running',
+      attempts,
+      dueMs,
+      ...(ticket && { ticket }),
+    })
+    this.#attempts.set(key, attempt)
+    this.#log.afterCommit(() => this.#start(attempt, attempts))
+  }
+
+  #start(attempt: Attempt, number: number): void {
+    const self = this.#self
+    const { request, controller } = attempt
+    const { key, name, kind, run } = request
+    const { runId, abort, fault } = self.state
+    // The attempt that this one repeats was told of the cancellation.
+    if (kind === 'step' && abort?.isCancelled === true && fault !== undefined)
+      controller.abort(Fault.from(fault))
+    const { path, node, log, state: history } = self
+    const step = history.steps.get(key) as StepRecord
+    const { ticket, dueMs } = step
+    const behaviour = behaviourOf(localRef(self.ref).host)
+    const idempotencyKey = process
+      .getBuiltinModule('node:crypto')
+      .hash('sha256', `${path} ${runId} ${key}`, 'base64url')
+    const body = async (stopped: AbortSignal): Promise<unknown> => {
+      let signal: AbortSignal | undefined
+      const context: StepContext = {
+        get idempotencyKey() {
+          attempt.isKeyed = true
+          return idempotencyKey
+        },
+        get signal() {
+          return (signal ??= AbortSignal.any([stopped, controller.signal]))
+        },
+        attempt: number,
+        node,
+        log,
+        entity: self.entity.bind(self),
+        lookup: self.lookup.bind(self),
+        query(definition, query) {
+          attempt.hasQueried = true
+          return self.query(definition, query)
+        },
+        transact: stepTransact(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
+        ask: stepAsk(self, idempotencyKey, stopped, {
+          tookEffect(release) {
+            attempt.hasEffect = true
+            ;(attempt.releases ??= []).push(release)
+          },
+          wasNotCreated: (release) => void (attempt.refusalReleases ??= []).push(release),
+        }),
+      }
+      if (request.isChild !== true) attempt.report = beginAttempt(self, name)
+      try {
+        stepFailpoints.get(localRef(self.ref).host)?.(path, request)
+        const value = await run?.(context, {
+          path,
+          history,
+          step,
+          behaviour,
+          stopped,
+          leaveTo: (child) => (attempt.child = child),
+        })
+        attempt.report?.()
+        return value
+      } catch (error) {
+        classifyAppFault(error, localRef(this.#self.ref).host, this.#self.path)
+        const failure = thrownBy(attempt, error, behaviour)
+        // A declared refusal is an answer, and an attempt that was told to stop has not failed.
+        if (!stopped.aborted && !controller.signal.aborted)
+          attempt.report?.(attempt.hasDeclaredRefusal === true ? undefined : failure)
+        throw failure
+      }
+    }
+    const slots = {
+      step: ticket,
+      run: history.ticket === undefined || step.target !== undefined ? undefined : key,
+    }
+    const task = (signal: AbortSignal): Promise<unknown> =>
+      keepingSlot(self, slots, { signal, dueMs }, () =>
+        watchingForHang(self, { request, number, stopped: signal }, body),
+      )
+    // Whoever woke the run, it acts as the caller that started it.
+    const { [parentMetadata]: _, [ancestorsMetadata]: __, ...metadata } = history.metadata ?? {}
+    const usedFlow = (call: string): void =>
+      log.warn(
+        `The ${kind} "${name}" has called flow for ${call}, which a replay cannot repeat. Move that call out of the ${kind}, or use its own ask and transact.`,
+      )
+    self.task(
+      (signal) =>
+        withOwner({ ...this.#owner, round: number, step: name, usedFlow }, () =>
+          withMetadata(history.metadata && metadata, () => task(signal)),
+        ),
+      { key, done: 'attemptEnded', failed: 'attemptEnded', context: number },
+    )
+    if (ticket !== undefined) this.tickets.started(ticket)
+    invariant(attempt.phase === 'recorded', 'An attempt of a step started twice')
+    attempt.phase = 'running'
+  }
+
+  /** An ask whose payload cannot be stored fails, or succeeds, by itself. */
+  #recordable(sent: StepRecord['sent']): StepRecord['sent'] {
+    try {
+      return this.#log.copy(sent)
+    } catch {
+      return undefined
+    }
+  }
+
+  /**
+   * A completed step is never repeated, so its keys may expire. Releasing one takes two more writes, which pays only in
+   * a run that would otherwise leave a key in every entity each night.
+   */
+  get #isJob(): boolean {
+    const { generation, steps } = this.#log.history
+    if (this.#self.node.formatLevel < formatLevels.briefKeys) return false
+    return generation !== undefined || steps.values().some(({ hasQueried }) => hasQueried === true)
+  }
+
+  #isAdmitted({ status, ticket }: StepRecord): boolean {
+    return status === 'waiting' && ticket !== undefined && ticket.id === this.tickets.offered
+  }
+
+  #deadline({ options, untilMs }: StepRequest): number | undefined {
+    const nowMs = this.#self.now()
+    return options.timeoutMs === undefined ? undefined : Math.max(nowMs, untilMs ?? nowMs + options.timeoutMs)
+  }
+
+  #isDue({ dueMs = Infinity }: StepRecord): boolean {
+    return dueMs <= this.#self.now()
+  }
+}
+
+function parentEnded(path: string): Fault {
+  return new Fault('workflow-cancelled', `Workflow "${path}" returned before its step or child`, {
+    hint: 'Await it to let it finish.',
+  })
+}
+
+function stepTimeout({ name, options }: StepRequest): Fault {
+  return new Fault('step-timeout', `Step "${name}" timed out after ${options.timeoutMs} ms`, {
+    hint: 'Raise timeoutMs, and make the step idempotent.',
+    outcome: 'unknown',
+  })
+}
+
+function signalTimeout(path: string, { name, options }: StepRequest): Fault {
+  return new Fault(
+    'signal-timeout',
+    `Signal "${name}" did not reach "${path}" within ${options.timeoutMs} ms`,
+    {
+      hint: 'Catch this fault in the workflow, or raise timeoutMs.',
+    },
+  )
+}

@@ -1,0 +1,31 @@
+// A bounded cache of recent root exits, for watchers that subscribe late.
+import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+
+/** Maximum cached exits. */
+export const exitsKeptMax = 1_024
+
+export class LastExits {
+  /** By path, oldest first. */
+  readonly #exits = new Map<string, Exit>()
+
+  at(rootPath: string): Exit | undefined {
+    return this.#exits.get(rootPath)
+  }
+
+  record(rootPath: string, exit: Exit): void {
+    this.#exits.delete(rootPath)
+    this.#exits.set(rootPath, exit)
+    const [oldest] = this.#exits.keys()
+    if (this.#exits.size > exitsKeptMax && oldest !== undefined) this.#exits.delete(oldest)
+  }
+
+  /** Called when a new root takes the path. */
+  forget(rootPath: string): void {
+    this.#exits.delete(rootPath)
+  }
+
+  /** Called when other nodes have taken over the roots, which makes local exits stale. */
+  clear(): void {
+    this.#exits.clear()
+  }
+}

@@ -1,0 +1,17 @@
+// What other parts need of a thread's activation table. It imports types only, so that a worker's bootstrap does not load the kernel.
+import type { Cell, Host } from '../../../runtime/cell.ts'
+import type { PassivationBlocker } from './passivation-policy.ts'
+
+export interface PassivationStatus {
+  readonly idleMs: number
+  readonly reason: PassivationBlocker | undefined
+}
+
+export interface ActiveEntities {
+  readonly count: number
+  cells(): Iterable<Cell>
+  inspect(cell: Cell): PassivationStatus | undefined
+  passivateShare(share: number, pause: () => Promise<unknown>): Promise<void>
+}
+
+export const activeEntities: WeakMap<Host, ActiveEntities> = new WeakMap()

@@ -1,0 +1,147 @@
+// Serves journal requests from worker threads.
+import { threadTable } from '../rpc-table.ts'
+import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
+import type { Fault } from '../../../../runtime/fault.ts'
+import type { Journal, JournalRecord } from '../../../../runtime/contracts/journal.ts'
+import type { JournalRecovery, ThreadCalls } from '../thread-protocol.ts'
+import type { RecordBatch } from './record-batch.ts'
+
+/** Maximum bytes per response. A single record may exceed it. */
+export const journalPageBytesMax = 4_194_304
+/** Maximum records per response. */
+export const journalPageRecordsMax = 1_000
+/** Maximum worker claims tracked for release when their thread is lost. */
+export const remoteOwnersMax = 1_000_000
+
+/** A claim and the last known thread of its holder. */
+interface Owner {
+  readonly epoch: number
+  thread: number
+}
+
+export class JournalServer {
+  readonly #journal: Journal
+  readonly #isAlive: (thread: number) => boolean
+  readonly #owners = new Map<string, Owner>()
+
+  /** @param isAlive whether a thread still runs */
+  constructor(journal: Journal, isAlive: (thread: number) => boolean) {
+    this.#journal = journal
+    this.#isAlive = isAlive
+  }
+
+  readonly #methods = threadTable({
+    'journal-append': (batch) => this.#append(batch),
+    'journal-recover': (request, thread) => this.recover(thread, request),
+    'journal-read': (request) => this.#read(request),
+    'journal-find': (request) => this.#find(request),
+    'journal-feed': (request) => this.#feed(request),
+    'journal-head': async ({ id }) => (await this.#journal.head(id)) ?? null,
+    'journal-heads': ({ after, countMax }) => this.#journal.heads(after ?? undefined, countMax),
+    'journal-wakes': ({ untilMs, countMax, after }) => this.#journal.wakes(untilMs, countMax, after),
+  })
+
+  /** @returns undefined for any other method */
+  handle(thread: number, method: string, input: unknown): unknown {
+    return this.#methods.get(method)?.handle(input, thread)
+  }
+
+  /** Returns only the first page. The client fetches the rest, so nothing is buffered here. */
+  async recover(
+    thread: number,
+    { id, epoch }: ThreadCalls['journal-recover']['input'],
+  ): Promise<JournalRecovery> {
+    const page = new BatchBuilder()
+    let isAll = true
+    const claim = await this.#journal.recover(id, epoch ?? undefined, (records) => {
+      isAll &&= addAll(page, records) === records.length
+    })
+    if (this.#isAlive(thread)) this.#own(id, { epoch: claim.epoch, thread })
+    else this.#journal.release(id, claim.epoch)
+    return { epoch: claim.epoch, seq: claim.seq, page: page.count === 0 ? null : page.take(), isAll }
+  }
+
+  release({ id, epoch }: { readonly id: string; readonly epoch: number }): void {
+    if (this.#owners.get(id)?.epoch === epoch) this.#owners.delete(id)
+    this.#journal.release(id, epoch)
+  }
+
+  /**
+   * Releases a lost thread's claims.
+   * @param homeOf an actor's current thread; an actor that has moved keeps its claim
+   */
+  threadLost(thread: number, homeOf: (id: string) => number | undefined): void {
+    for (const [id, owner] of this.#owners) {
+      if (owner.thread !== thread) continue
+      owner.thread = homeOf(id) ?? thread
+      if (owner.thread === thread) this.release({ id, epoch: owner.epoch })
+    }
+  }
+
+  #append(batch: RecordBatch): Promise<ThreadCalls['journal-append']['answer']> {
+    const appends = appendsOf(batch)
+    const faults: (Fault | null)[] = appends.map(() => null)
+    let left = appends.length
+    return new Promise((resolve) => {
+      // Appends of different actors may complete out of order.
+      for (const [place, append] of appends.entries())
+        this.#journal.append(append, (fault) => {
+          faults[place] = fault ?? null
+          if (--left > 0) return
+          resolve(faults.some((one) => one !== null) ? faults : null)
+        })
+    })
+  }
+
+  #own(id: string, owner: Owner): void {
+    const last = this.#owners.get(id)
+    // Concurrent claims may complete out of order; keep the higher epoch.
+    if (last !== undefined && last.epoch > owner.epoch) return
+    if (last === undefined && this.#owners.size >= remoteOwnersMax) {
+      const [oldest = id] = this.#owners.keys()
+      this.#owners.delete(oldest)
+    }
+    this.#owners.set(id, owner)
+  }
+
+  /** `skip` omits records already read, since a snapshot shares its commit's sequence number. */
+  async #read({ id, fromSeq, countMax, skip }: ThreadCalls['journal-read']['input']): Promise<RecordBatch> {
+    const page = new BatchBuilder()
+    const most = Math.min(countMax, journalPageRecordsMax)
+    const records = await this.#journal.read(id, fromSeq, most + skip)
+    addAll(page, records.slice(skip))
+    return page.take()
+  }
+
+  async #find({ id, tag }: ThreadCalls['journal-find']['input']): Promise<RecordBatch | null> {
+    const record = await this.#journal.find(id, tag)
+    if (record === undefined) return null
+    const page = new BatchBuilder()
+    page.add(record)
+    return page.take()
+  }
+
+  async #feed({
+    from,
+    countMax,
+    tags,
+  }: ThreadCalls['journal-feed']['input']): Promise<ThreadCalls['journal-feed']['answer']> {
+    const page = new BatchBuilder()
+    const most = Math.min(countMax, journalPageRecordsMax)
+    const { records, next } = await this.#journal.feed(from, { countMax: most, tags: tags ?? undefined })
+    const added = addAll(page, records)
+    return { page: page.take(), next: records[added]?.position ?? next }
+  }
+}
+
+/** Adds records as long as the page has room, one at least; returns how many. */
+function addAll(page: BatchBuilder, records: readonly JournalRecord[]): number {
+  let added = 0
+  for (const record of records) {
+    const bytes = page.bytes + record.body.byteLength + recordOverheadBytes
+    if (page.count > 0 && (bytes > journalPageBytesMax || page.count >= journalPageRecordsMax)) break
+    page.add(record)
+    added++
+  }
+  return added
+}

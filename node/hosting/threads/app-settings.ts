@@ -1,0 +1,44 @@
+// Gives actors in any thread their app's configuration and data folder.
+import { Fault } from '../../../runtime/fault.ts'
+import type { Self } from '../../../runtime/actor.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
+
+export interface AppSettings<C = unknown> {
+  /** The validated configuration. */
+  readonly config: C
+  /** The app's folder on this node. It exists, and it is not replicated. */
+  readonly dataDir: string
+  readonly nodeName: string
+  /** With a PostgreSQL store, a secret that all nodes share and that outlives their disks. Derive keys from it. */
+  readonly clusterKey?: string
+}
+
+/** By app name. */
+export type SettingsTable = Record<string, AppSettings>
+
+/** Keyed by the runtime's host, because one thread may run several nodes. */
+const tables = new WeakMap<object, SettingsTable>()
+
+/** Returns the mutable settings of one thread of a node. */
+export function settingsTable(host: object): SettingsTable {
+  const table = tables.get(host) ?? (Object.create(null) as SettingsTable)
+  tables.set(host, table)
+  return table
+}
+
+/**
+ * Returns an app's settings on the node where the actor runs now. Read them again after a move.
+ * @throws {Fault} `app-unknown`
+ */
+export function appSettings<C = unknown>(self: Pick<Self, 'ref'>, name: string): AppSettings<C> {
+  const host = (self.ref as LocalRef).cellOrLast?.host
+  const settings = host === undefined ? undefined : settingsTable(host)[name]
+  if (settings === undefined) throw appNotLoaded(name)
+  return settings as AppSettings<C>
+}
+
+export function appNotLoaded(name: string): Fault {
+  return new Fault('app-unknown', `Cannot use the app "${name}": it is not loaded on this node`, {
+    hint: 'Load it with --app or the "apps" option.',
+  })
+}

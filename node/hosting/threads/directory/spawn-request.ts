@@ -1,0 +1,70 @@
+// The serializable request that spawns a root. The node retains it to respawn the root after a thread loss.
+import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { OnLoss } from '../../../../runtime/cluster/state/home.ts'
+import type { Host } from '../../../../runtime/cell.ts'
+import type { ChildOptions } from '../../../../runtime/supervision.ts'
+
+export interface RootSpawnRequest {
+  /** The full path, generated for anonymous roots. */
+  readonly path: string
+  /** The counter in a generated name. */
+  readonly number?: number
+  readonly definition: string
+  readonly version: number
+  readonly args: readonly unknown[]
+  readonly options: ChildOptions
+  readonly epoch: number
+  /** Entities only: idle time before passivation. */
+  readonly idleMs?: number | undefined
+  /** Cluster only: the policy for the loss of its node. */
+  readonly onLoss?: OnLoss
+  /** Cluster only: spawning an existing root returns that root. */
+  readonly isSingleton?: boolean
+  /** Path of a remote actor whose end stops this root. */
+  readonly owner?: string
+}
+
+/** Builds the request for a root's first incarnation. */
+export function spawnRequestOf(root: {
+  readonly path: string
+  readonly number: number | undefined
+  readonly definition: ActorDefinition
+  readonly args: readonly unknown[]
+  readonly options: ChildOptions
+  readonly epoch: number
+  readonly idleMs?: number | undefined
+  readonly onLoss?: OnLoss | undefined
+  readonly isSingleton?: boolean | undefined
+  readonly owner?: string | undefined
+}): RootSpawnRequest {
+  const { path, number, definition, args, options, epoch, idleMs, onLoss, isSingleton, owner } = root
+  return {
+    path,
+    ...(number === undefined ? {} : { number }),
+    definition: definition.name,
+    version: definition.version,
+    args,
+    options,
+    epoch,
+    ...(idleMs === undefined ? {} : { idleMs }),
+    ...(onLoss === undefined ? {} : { onLoss }),
+    ...(isSingleton === true ? { isSingleton } : {}),
+    ...(owner === undefined ? {} : { owner }),
+  }
+}
+
+/**
+ * Generates the path of an anonymous root.
+ * @param isTaken detects names from an earlier process of this node that are still in use elsewhere
+ */
+export function newName(
+  host: Pick<Host, 'name' | 'totals'>,
+  { name }: ActorDefinition,
+  isTaken: (path: string) => boolean,
+): { readonly path: string; readonly number: number } {
+  for (;;) {
+    const number = ++host.totals.spawned
+    const path = `${host.name}/${name}$${number.toString(36)}`
+    if (!isTaken(path)) return { path, number }
+  }
+}

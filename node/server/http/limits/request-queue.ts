@@ -1,0 +1,91 @@
+// Starts clients' requests in slices, so that a saturated main thread still sends heartbeats and serves other nodes.
+// A burst waits for its turn. New requests are refused only once they keep arriving faster than they can be started.
+import { setImmediate as nextLoopTurn } from 'node:timers/promises'
+import { Fault } from '../../../../runtime/fault.ts'
+
+/** The expected wait for the main thread above which an overloaded node refuses a client's request. */
+export const requestWaitMsMax = 3_000
+/** Clients' requests that wait for the main thread. */
+export const queuedRequestsMax = 100_000
+const sliceMs = 10
+/** A queue whose oldest request is younger is a burst. */
+const standingMs = 1_000
+/** A command runs in later microtasks, so its time shows only after all frames of the same packet were admitted. */
+const unmeasuredCommandsMost = 4
+const newSliceWeight = 0.1
+
+interface Waiting {
+  readonly sinceMs: number
+  readonly start: () => void
+}
+
+export class RequestQueue {
+  /** If it returns false, requests wait however long it takes, and only their number is limited. */
+  refusesLongWaits: () => boolean = () => true
+  /** In order of arrival. */
+  readonly #waiting = new Set<Waiting>()
+  #oldestSinceMs = 0
+  /** When this turn of the event loop started its first request. */
+  #sliceSinceMs: number | undefined
+  #unmeasured = 0
+  /** The time per started request while there is a queue, including the thread's other work. */
+  #paceMs = 0
+  #isDraining = false
+
+  /**
+   * @param isCommand whether it runs an app's code on this thread, and may have arrived together with many others
+   * @returns undefined if the request may start at once
+   * @throws {Fault} `service-unavailable`
+   */
+  admit(isCommand: boolean): Promise<void> | undefined {
+    const nowMs = performance.now()
+    if (!this.#isDraining && this.#fitsInSlice(nowMs, isCommand)) return undefined
+    const { size } = this.#waiting
+    if (size === 0) this.#oldestSinceMs = nowMs
+    const isStanding = nowMs - this.#oldestSinceMs > standingMs
+    const isLongWait = isStanding && size * this.#paceMs > requestWaitMsMax
+    if (size >= queuedRequestsMax || (isLongWait && this.refusesLongWaits())) throw overloaded(size)
+    if (!this.#isDraining) void this.#drain()
+    return new Promise((start) => this.#waiting.add({ sinceMs: nowMs, start }))
+  }
+
+  #fitsInSlice(nowMs: number, isCommand: boolean): boolean {
+    if (this.#sliceSinceMs === undefined) {
+      this.#sliceSinceMs = nowMs
+      setImmediate(() => (this.#sliceSinceMs = undefined))
+    }
+    if (isCommand && this.#unmeasured++ === 0) queueMicrotask(() => (this.#unmeasured = 0))
+    return nowMs - this.#sliceSinceMs < sliceMs && this.#unmeasured <= unmeasuredCommandsMost
+  }
+
+  async #drain(): Promise<void> {
+    this.#isDraining = true
+    await nextLoopTurn()
+    let slice = { sinceMs: performance.now(), started: 0 }
+    for (const waiting of this.#waiting) {
+      this.#waiting.delete(waiting)
+      this.#oldestSinceMs = waiting.sinceMs
+      waiting.start()
+      slice.started++
+      // A tick that is queued from a microtask runs once the request has nothing left to do at once.
+      await new Promise<void>((resolve) => process.nextTick(resolve))
+      if (performance.now() - slice.sinceMs < sliceMs) continue
+      await nextLoopTurn()
+      const nowMs = performance.now()
+      this.#paceMs += newSliceWeight * ((nowMs - slice.sinceMs) / slice.started - this.#paceMs)
+      slice = { sinceMs: nowMs, started: 0 }
+    }
+    this.#isDraining = false
+  }
+}
+
+function overloaded(waiting: number): Fault {
+  return new Fault(
+    'service-unavailable',
+    `Cannot start the request: ${waiting} others wait for the node's main thread`,
+    {
+      hint: 'It had no effect. Retry later, add nodes, or move computation from commands and routes into actors.',
+      details: { isOverload: true, retryAfterMs: Math.round(standingMs * (0.5 + Math.random())) },
+    },
+  )
+}

@@ -1,0 +1,342 @@
+// Serves a client's watches, live queries, presence and event feeds, limited to what the apps expose.
+import { decide, rulesFor } from '../../../apps/access-decision.ts'
+import { hash } from 'node:crypto'
+import { entityPath } from '../../../../runtime/entity-key.ts'
+import { escapeText } from '../../../../runtime/escape.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { toExactJson } from '../../../../transports/codec/exact-json.ts'
+import { liveHubOf } from '../../../features/live-views/live-hub.ts'
+import { clockOf } from '../../../features/live-views/live-node.ts'
+import { liveServerOf } from '../../../features/live-views/live-server.ts'
+import { planQuery, queryInvalid } from '../../../features/queries/query-plan.ts'
+import { presenceCharactersMax } from '../../../client/protocol.ts'
+import { readName } from '../client-message.ts'
+import { requestInvalid } from '../fault-status.ts'
+import { acceptQuery } from '../query-gateway.ts'
+import { decodePayload, encodeReply } from '../value-codec.ts'
+import { acceptRead } from './watched-read.ts'
+import { roomEdgeOf } from '../../../features/rooms/room-edge.ts'
+import { Seat } from '../rooms/seat.ts'
+import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { SelfChecks } from '../../../apps/self-checks.ts'
+import { hasOwnLogin } from '../../../apps/room-doors.ts'
+import type { CheckOccasion } from '../../../apps/self-checks.ts'
+import type { Rule } from '../../../apps/access-rules.ts'
+import type { Presence } from '../../../features/live-views/live-server.ts'
+import type { SeatChannel } from '../rooms/seat.ts'
+import type { Subject } from './delivery-guard.ts'
+import type { Recheck } from '../login/authenticator.ts'
+import type { Caller } from '../../../commands/framework/access.ts'
+import type { JsonObject } from '../json.ts'
+import type { LiveEntity } from '../../../features/live-views/state-replica.ts'
+import type { Node } from '../../../node.ts'
+import type { ServerFrame } from '../../../client/protocol.ts'
+import type { Computed, LiveHub, Watch } from '../../../features/live-views/live-hub.ts'
+import type { Watcher } from '../../../features/live-views/shared-value.ts'
+
+/** Watchers ask the nodes at different moments, so both nodes list a client that moves for this long. */
+const presenceOverlapMs = 2_000
+
+export type LiveType = 'watch' | 'watch-query' | 'watch-read' | 'presence' | 'events'
+
+/** One open operation of a socket. */
+export interface LiveChannel extends SeatChannel {
+  readonly isCompact: boolean
+  /** Whether the client has moved to another socket. */
+  hasMoved(): boolean
+  /** The client's `send` frames for this operation go to the seat. */
+  seated(seat: Seat): void
+  send(frame: ServerFrame): void
+  /** Sends the JSON members of a frame. If the client is behind, it returns false and calls `drained` later. */
+  offer(members: string, drained: () => void): boolean
+  /** Sends records as the client acknowledges them. */
+  stream(records: AsyncIterable<unknown>): Promise<void>
+  /** Makes the client connect to its next node. */
+  redirect(): void
+  /** Repeats the check periodically, and ends the operation if it throws. */
+  recheck(check: Recheck): void
+  /** Like `recheck`, for an operation that delivers one entity's data. */
+  follow(subject: Subject): void
+  /** After `follow`: resolves if the client may get what has been read so far. Otherwise the operation ends. */
+  confirmed(): Promise<void>
+  /** The room has admitted the seat. */
+  admitted(): void
+  onUpdate(listener: (value: unknown) => void): void
+}
+
+export class LiveGateway {
+  readonly #node: Node
+  readonly #hub: LiveHub
+
+  constructor(node: Node) {
+    this.#node = node
+    this.#hub = liveHubOf(node)
+  }
+
+  /** Runs until the operation is aborted. @throws {Fault} `request-invalid` `auth-required` `access-denied` */
+  async serve(type: LiveType, input: JsonObject, channel: LiveChannel): Promise<void> {
+    this.#requireTrust()
+    if (type === 'watch-query') return await this.#watchQuery(input, channel)
+    if (type === 'watch-read') return await this.#watchRead(input, channel)
+    if (type === 'events') return await this.#events(input, channel)
+    const { entity } = await this.#accept(type, input, channel)
+    if (type === 'watch') return await this.#watch(channel, await this.#viewsOf(entity))
+    await this.#presence(entity, input, channel)
+  }
+
+  /** The exact JSON of the first value that a watch would get. @throws {Fault} as `serve`, or the cause of an outage */
+  async readView(caller: Caller, input: JsonObject): Promise<unknown> {
+    this.#requireTrust()
+    const { entity } = await this.#accept('watch', input, { caller, follow() {} })
+    const first = Promise.withResolvers<string>()
+    const watch = (await this.#viewsOf(entity))({
+      viewer: this.#viewerOf(caller),
+      send(members) {
+        first.resolve(members)
+        return true
+      },
+      stalled: first.reject,
+      fail: first.reject,
+    })
+    const members = await first.promise.finally(() => watch.end())
+    return (JSON.parse(`{${members}}`) as { patch: ['set', unknown] }).patch[1]
+  }
+
+  async #viewsOf(entity: LiveEntity): Promise<(watcher: Watcher) => Watch> {
+    if (!hasTransient(entity)) return (watcher) => this.#hub.watchView(entity, watcher)
+    const edge = await roomEdgeOf(this.#node)
+    return (watcher) => edge.watch(entity.path, watcher)
+  }
+
+  #requireTrust(): void {
+    if (this.#node.cluster?.trustedPeers.isTrusted === false && this.#node.cluster.mayAct)
+      throw new Fault('call-forbidden', 'Cannot serve live data: this node is not trusted', {
+        hint: 'Connect to a trusted node.',
+      })
+  }
+
+  #viewerOf(caller: Caller): Watcher['viewer'] {
+    const roles = Object.freeze([...this.#node.apps.access.rolesOf(caller)])
+    return Object.freeze({ id: caller.id, kind: caller.kind, roles })
+  }
+
+  /** `names` are the events that the caller may read. */
+  async #accept(
+    operation: 'watch' | 'events' | 'presence',
+    input: JsonObject,
+    channel: Pick<LiveChannel, 'caller' | 'follow'>,
+  ): Promise<{ entity: LiveEntity; names: string[] }> {
+    const [name, key] = [readName('type', input['type']), input['key'] as string]
+    const path = entityPath({ name }, key)
+    const { definition } = this.#node.entityManager.register.get(name) ?? {}
+    const isSecondDoor =
+      operation === 'presence' &&
+      this.#node.behaviour.guardsRooms &&
+      hasOwnLogin(name, this.#node.apps.running)
+    const offered = rulesFor(this.#node, { caller: channel.caller, operation, path, isSecondDoor })
+    if (definition === undefined || offered.length === 0)
+      throw notExposed(operation, path, isSecondDoor ? 'seats' : operation)
+    const selfChecks = new SelfChecks(this.#node.runtime.host.random)
+    const authorize = (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> =>
+      decide(this.#node, {
+        caller,
+        operation,
+        path,
+        isSecondDoor,
+        onSelfReference: selfChecks.begin(occasion),
+      })
+    const allowing = await authorize(channel.caller)
+    const names = operation === 'events' ? eventsOf(allowing, offered) : []
+    const recheck: Subject['recheck'] =
+      operation !== 'events'
+        ? authorize
+        : async (caller, occasion) => {
+            const now = eventsOf(await authorize(caller, occasion), offered)
+            if (!names.every((one) => now.includes(one))) throw accessChanged()
+          }
+    const entity = { definition, key, path }
+    channel.follow({
+      path,
+      recheck,
+      // The list of present clients is not the entity's data, and changes with every cursor.
+      decidesAccess: selfChecks.isUsed && operation !== 'presence',
+      mayOvertake: operation === 'events' || (operation === 'watch' && !hasTransient(entity)),
+    })
+    return { entity, names }
+  }
+
+  async #events(input: JsonObject, channel: LiveChannel): Promise<void> {
+    const { entity, names } = await this.#accept('events', input, channel)
+    const events = this.#hub.events({
+      entity,
+      names,
+      after: input['after'] ?? 'start',
+      signal: channel.controller.signal,
+      started: (value) => channel.send({ type: 'subscribed', id: channel.id, value }),
+      confirmed: () => channel.confirmed(),
+      stalled: () => this.#leaveIfCutOff(channel),
+    })
+    await channel.stream(encoded(events))
+  }
+
+  async #watchQuery(input: JsonObject, channel: LiveChannel): Promise<void> {
+    const accept = async (
+      caller: Caller,
+    ): Promise<Awaited<ReturnType<typeof acceptQuery>> & { text: string }> => {
+      const accepted = await acceptQuery(this.#node, caller, input)
+      const viewer = accepted.mayShow && JSON.stringify(caller)
+      return {
+        ...accepted,
+        text: JSON.stringify(toExactJson([accepted.query, accepted.scope, accepted.hidden, viewer])),
+      }
+    }
+    const { type, query, scope, hidden, mayShow, redact, text } = await accept(channel.caller)
+    const plan = planQuery(type, query, scope)
+    if (plan.staleMs > 0 || plan.allowIncomplete)
+      throw queryInvalid(
+        'a live query is always current and complete, so it takes no staleMs or allowIncomplete',
+      )
+    const { queries } = this.#node
+    const watched: Computed = {
+      name: `${type} ${text}`,
+      compute: (dependencies) =>
+        dependencies.query(type, plan, (dependsOn) =>
+          queries.query(type, query, { scope, hidden, mayShow, dependsOn }).then(redact),
+        ),
+    }
+    await this.#watch(channel, (watcher) => {
+      const watch = this.#hub.watchComputed(watched, watcher)
+      channel.recheck(async (caller) => {
+        if ((await accept(caller)).text !== text) throw accessChanged()
+        // The answers of `allows` change without a write to this type.
+        if (mayShow !== undefined) watch.refresh()
+      })
+      return watch
+    })
+  }
+
+  async #watchRead(input: JsonObject, channel: LiveChannel): Promise<void> {
+    const read = await acceptRead(this.#node, channel.caller, input)
+    channel.recheck(async (caller) => {
+      await read.authorize(caller)
+      if (JSON.stringify(caller) !== JSON.stringify(channel.caller)) throw accessChanged()
+    })
+    await this.#watch(channel, (watcher) => read.watch(watcher))
+  }
+
+  async #presence(entity: LiveEntity, input: JsonObject, channel: LiveChannel): Promise<void> {
+    const { id: caller } = channel.caller
+    // Other clients see only the digest, so they cannot take the client's place.
+    const id = hash('sha256', `${readName('client', input['client'])} ${caller}`, 'base64url').slice(0, 16)
+    const data = presenceData(input['data'])
+    const { path, definition } = entity
+    if (!definition.isRoom || definition.spec.connections === undefined)
+      return await this.#listPresent(path, { id, caller, data }, channel)
+    const secret = input['secret'] ? readName('secret', input['secret']) : undefined
+    const edge = await roomEdgeOf(this.#node)
+    const { signal } = channel.controller
+    signal.throwIfAborted()
+    const admitted = Promise.withResolvers<void>()
+    const opened = (): void => {
+      // It precedes the messages that `connected` has sent.
+      channel.send({ type: 'subscribed', id: channel.id, value: id, isConnection: true })
+      channel.admitted()
+      admitted.resolve()
+    }
+    const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data, secret, opened })
+    channel.seated(seat)
+    try {
+      await unlessAborted(signal, admitted.promise)
+      await this.#listPresent(path, { id, caller, data }, channel, seat)
+    } finally {
+      seat.leave('lost')
+    }
+  }
+
+  async #listPresent(
+    path: string,
+    { id, caller, data }: Omit<Presence, 'joinedMs'>,
+    channel: LiveChannel,
+    seat?: Seat,
+  ): Promise<void> {
+    const joined = liveServerOf(this.#node).join(path, {
+      id,
+      caller,
+      data,
+      joinedMs: this.#node.runtime.host.clock.wall(),
+    })
+    try {
+      channel.onUpdate((value) => {
+        const updated = presenceData(value)
+        seat?.update(updated)
+        joined.update(updated)
+      })
+      if (seat === undefined) channel.send({ type: 'subscribed', id: channel.id, value: id })
+      await this.#watch(channel, (watcher) => this.#hub.watchPresence(path, watcher))
+    } finally {
+      if (channel.hasMoved()) clockOf(this.#node).after(presenceOverlapMs, () => joined.leave())
+      else joined.leave()
+    }
+  }
+
+  async #watch(channel: LiveChannel, start: (watcher: Watcher) => Watch): Promise<void> {
+    const { id, caller, controller } = channel
+    const { signal } = controller
+    signal.throwIfAborted()
+    const resume = (): void => (signal.aborted ? undefined : watch.resume())
+    const watch = start({
+      viewer: this.#viewerOf(caller),
+      isCompact: channel.isCompact,
+      send: (members) => signal.aborted || channel.offer(members, resume),
+      stalled: (fault) => {
+        channel.send({ type: 'stale', id, error: fault.toJSON() })
+        this.#leaveIfCutOff(channel)
+      },
+      fail: (fault) => controller.abort(fault),
+    })
+    // `once` of node:events would keep several more closures for each open watch.
+    await new Promise((resolve) => signal.addEventListener('abort', resolve))
+    watch.end()
+    signal.throwIfAborted()
+  }
+
+  #leaveIfCutOff(channel: LiveChannel): void {
+    if (this.#node.cluster?.mayAct === false) channel.redirect()
+  }
+}
+
+/** An operator needs no rule, and gets all the events that are offered. */
+function eventsOf(allowing: readonly Rule[], offered: readonly Rule[]): string[] {
+  return (allowing.length > 0 ? allowing : offered).flatMap(({ events = [] }) => events)
+}
+
+function hasTransient({ definition }: LiveEntity): boolean {
+  return definition.isRoom && definition.spec.transient !== undefined
+}
+
+async function* encoded(events: AsyncIterable<unknown>): AsyncGenerator {
+  for await (const event of events) yield encodeReply(event, 'exact')
+}
+
+/** @throws {Fault} `request-invalid` */
+function presenceData(json: unknown): unknown {
+  if (JSON.stringify(json ?? null).length <= presenceCharactersMax) return decodePayload(json, 'exact')
+  throw requestInvalid(`presence data may have ${presenceCharactersMax} characters of JSON`)
+}
+
+function notExposed(action: string, path: string, key: string): Fault {
+  return new Fault(
+    'access-denied',
+    `Cannot run "${action}" on "${escapeText(path, 100)}": no app exposes it`,
+    {
+      hint: `Add "${key}" to a rule for this entity type in the app's "access".`,
+    },
+  )
+}
+
+/** The client opens the operation again, with its new access. */
+function accessChanged(): Fault {
+  return new Fault('access-lost', 'Cannot continue: what the caller may see has changed', {
+    hint: 'Repeat the request.',
+  })
+}

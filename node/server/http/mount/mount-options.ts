@@ -1,0 +1,40 @@
+// The options and the result of `service.mount`.
+import type { UserClient } from '../../../client/user-client.ts'
+import type { IncomingHttpHeaders } from 'node:http'
+import type { AppTypes } from '../../../client/app-types.ts'
+
+export interface MountOptions {
+  /** Such as `/troupe`. Clients connect to this path. */
+  readonly path: string
+  /**
+   * Replaces Troupe's tokens and sessions below the path. Returns nothing for a visitor who is not logged in. Runs
+   * for each request and WebSocket operation, and every 2.5 s for a socket with open operations.
+   */
+  readonly authenticate?: ((request: LoginRequest) => MountUser | Promise<MountUser>) | undefined
+}
+
+/** A WebSocket keeps the headers and cookies with which it connected. */
+interface LoginRequest {
+  readonly headers: IncomingHttpHeaders
+  readonly cookies: Readonly<Record<string, string | undefined>>
+  /** The bearer token, or the client's `token` option. */
+  readonly token: string | undefined
+}
+
+type MountUser =
+  | {
+      readonly id: string
+      readonly roles?: readonly string[] | null | undefined
+      readonly attributes?: Readonly<Record<string, unknown>> | undefined
+    }
+  | false
+  | null
+  | undefined
+
+type RequestHeaders = IncomingHttpHeaders | Iterable<[string, string]>
+
+/** With `typeof app` as `A`, reads have that app's types. */
+export interface Mount<A extends AppTypes = never> {
+  /** Reads and acts as the user of a request. Call it once for each request. */
+  readerFor(headers: RequestHeaders | Promise<RequestHeaders>): UserClient<A>
+}

@@ -1,0 +1,54 @@
+// Runs clients' queries, limited to the entities that an app exposes to the caller.
+import { decideQuery } from '../../apps/access-decision.ts'
+import { runsForUser } from '../../features/workflows/user-status.ts'
+import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
+import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
+import { requestInvalid } from './fault-status.ts'
+import type { QueryAccess } from '../../features/queries/queries.ts'
+import type { Caller } from '../../commands/framework/access.ts'
+import type { JsonObject } from './json.ts'
+import type { Node } from '../../node.ts'
+import type { Query, QueryResult } from '../../../runtime/contracts/query.ts'
+
+/** How long a client's query may wait for an index. */
+export const clientQueryMsMax = 60_000
+
+/** @throws {Fault} `request-invalid` `auth-required` `access-denied`, and those of `node.query` */
+export async function queryFor(node: Node, caller: Caller, request: JsonObject): Promise<unknown> {
+  const { type, query, redact, ...access } = await acceptQuery(node, caller, request)
+  return encodeReply(redact(await node.queries.query(type, query, access)), readCodec(request['codec']))
+}
+
+/** @throws {Fault} `request-invalid` `auth-required` `access-denied` */
+export async function acceptQuery(
+  node: Node,
+  caller: Caller,
+  request: JsonObject,
+): Promise<{ type: string; query: Query; redact: (result: QueryResult) => QueryResult } & QueryAccess> {
+  const { type, query: given = {}, codec: named, ...others } = request
+  const [other] = Object.keys(others)
+  if (other !== undefined) throw requestInvalid(`there is no field "${other.slice(0, 60)}"`)
+  if (typeof type !== 'string') throw requestInvalid('"type" must name an entity type')
+  const codec = readCodec(named)
+  const access = await decideQuery(node, caller, type)
+  const query = decodePayload(given, codec) as Query | null
+  if ((query?.timeoutMs ?? 0) > clientQueryMsMax)
+    throw requestInvalid(`"timeoutMs" must be at most ${clientQueryMsMax}`)
+  const { definition } = node.entityManager.register.get(type) ?? {}
+  const accepted = { type, query: query as Query, ...access }
+  if (
+    definition === undefined ||
+    bodyOfWorkflow(definition) === undefined ||
+    node.apps.access.hasRole(caller, 'view')
+  ) {
+    const hidden = definition?.spec.hiddenFields?.(node.apps.access.rolesOf(caller))
+    return { ...accepted, hidden, redact: (result) => result }
+  }
+  // Groups and cursors contain the values of their fields. The list also keeps users from sharing an operator's watch.
+  const exposesProblem = query?.groupBy === 'problem' || query?.orderBy === 'problem'
+  return {
+    ...accepted,
+    hidden: exposesProblem ? ['problem'] : [],
+    redact: (result) => runsForUser(result, type),
+  }
+}

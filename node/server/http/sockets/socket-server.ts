@@ -1,0 +1,136 @@
+// Accepts WebSocket upgrades for the API and for apps' own endpoints, and drops dead and slow clients.
+import { STATUS_CODES } from 'node:http'
+import { WebSocketServer } from 'ws'
+import { Fault } from '../../../../runtime/fault.ts'
+import { logOf } from '../../../apps/apps.ts'
+import { heartbeatMs, movingQuery, socketPath } from '../../../client/protocol.ts'
+import { requestInvalid, serviceUnavailable, statusOf } from '../fault-status.ts'
+import { limitFrames, limitValues } from '../limits/frame-limits.ts'
+import { bodyBytesMaxDefault } from '../http-options.ts'
+import { socketBufferBytesMax, SocketSession } from './socket-session.ts'
+import { acceptSocket } from './socket-endpoints.ts'
+import { PeriodicCalls } from './periodic-calls.ts'
+import type { IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import type { WebSocket } from 'ws'
+import type { HttpContext } from '../http-context.ts'
+
+/** Open WebSockets of one node. */
+export const socketsMaxDefault = 10_000
+/** Unanswered pings after which a WebSocket is closed. */
+const missedPingsMax = 12
+/** Heartbeat frames keep the API's sockets open, so one that has answered skips this many pings. */
+const skippedPings = 2
+
+export class SocketServer {
+  /** Clients that were disconnected for reading too slowly. */
+  dropped = 0
+  readonly #context: HttpContext
+  readonly #server: WebSocketServer
+  readonly #heartbeats: PeriodicCalls
+  readonly #protocols = new WeakMap<IncomingMessage, string>()
+
+  constructor(context: HttpContext) {
+    const { listener, options } = context
+    this.#context = context
+    this.#heartbeats = new PeriodicCalls(context.node.runtime.host.clock, heartbeatMs)
+    this.#server = new WebSocketServer({
+      noServer: true,
+      handleProtocols: ([first], request) => this.#protocols.get(request) ?? first ?? false,
+      maxPayload: options.bodyBytesMax ?? bodyBytesMaxDefault,
+    })
+    listener.serveUpgrades((request, connection, head) => {
+      this.#route(request)
+        .then((open) => {
+          this.#checkCount()
+          return this.#server.handleUpgrade(request, connection, head, open)
+        })
+        .catch((error: unknown) => refuse(connection, context.report(error)))
+    })
+  }
+
+  get count(): number {
+    return this.#server.clients.size
+  }
+
+  close(): void {
+    this.#server.close()
+    for (const socket of this.#server.clients) {
+      socket.close(1001, 'the node is stopping')
+      setTimeout(() => socket.terminate(), 1_000).unref()
+    }
+  }
+
+  /** Checks an upgrade request and returns the handler of its socket. */
+  async #route(request: IncomingMessage): Promise<(socket: WebSocket) => void> {
+    const { guard, authenticator, listener, tokenOf } = this.#context
+    listener.stopping.throwIfAborted()
+    guard.checkSource(request)
+    const url = URL.parse(request.url ?? '', listener.url)
+    if (url === null) throw requestInvalid('its URL is malformed')
+    const { clients } = this.#context
+    if (listener.phase === 'leaving') throw serviceUnavailable('stopping')
+    if (url.pathname === socketPath) {
+      if (url.searchParams.has(movingQuery) && clients?.welcomesMoves === false)
+        throw serviceUnavailable('not ready')
+      guard.checkRate(await authenticator.authenticate(tokenOf(request), request), request)
+      return (socket) => this.#openApi(socket, request)
+    }
+    const { caller, protocol, open } = await acceptSocket(this.#context, request, url)
+    if (protocol !== undefined) this.#protocols.set(request, protocol)
+    return (socket) => {
+      limitFrames(socket, request.socket, () => Promise.resolve(caller.kind === 'anonymous'))
+      limitValues(socket)
+      this.#monitor(socket)
+      open(socket)
+    }
+  }
+
+  /** @throws {Fault} `sockets-full` */
+  #checkCount(): void {
+    const { socketsMax = socketsMaxDefault } = this.#context.options
+    if (this.count < socketsMax) return
+    throw new Fault('sockets-full', `Cannot open more than ${socketsMax} WebSockets`, {
+      hint: 'Use another node, or raise --sockets-max.',
+    })
+  }
+
+  #openApi(socket: WebSocket, request: IncomingMessage): void {
+    const session = new SocketSession(socket, request, this.#context, () => this.#dropSlow(socket))
+    session.listen()
+    limitFrames(socket, request.socket, () => session.isAnonymous())
+    // Browsers cannot see pings, so the API also sends a frame.
+    const { nodeUrls, clients } = this.#context
+    this.#monitor(socket, () => session.beat())
+    if (nodeUrls !== undefined) session.beat()
+    clients?.sessions.add(session)
+    socket.on('close', () => clients?.sessions.delete(session))
+  }
+
+  #monitor(socket: WebSocket, onHeartbeat?: () => void): void {
+    const answered = onHeartbeat === undefined ? 0 : -skippedPings
+    let missedPings = answered
+    const stop = this.#heartbeats.add(() => {
+      if (socket.bufferedAmount > socketBufferBytesMax) this.#dropSlow(socket)
+      else if (++missedPings > missedPingsMax) socket.terminate()
+      else if (missedPings > 0) socket.ping()
+      onHeartbeat?.()
+    })
+    socket.on('pong', () => (missedPings = answered))
+    socket.on('close', stop)
+    // `ws` has already closed the socket with a code that names the protocol error.
+    socket.on('error', () => undefined)
+  }
+
+  #dropSlow(socket: WebSocket): void {
+    this.dropped++
+    logOf(this.#context.node, 'http').warn(`Dropped a slow client with ${socket.bufferedAmount} unsent bytes`)
+    socket.terminate()
+  }
+}
+
+function refuse(connection: Duplex, error: Fault): void {
+  const status = statusOf(error)
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\nconnection: close`
+  connection.end(`${head}\r\n\r\n${JSON.stringify({ error })}`, () => connection.destroy())
+}

@@ -1,0 +1,41 @@
+// Encodes payloads, replies and topic messages in the codec that a client has chosen.
+import { isRef } from '../../../runtime/messaging/ref.ts'
+import { fromExactJson, toExactJson, unencodable } from '../../../transports/codec/exact-json.ts'
+import { requestInvalid } from './fault-status.ts'
+import { checkDepth } from './json.ts'
+import { toReplyJson } from '../../platform/reply-json.ts'
+import type { Codec } from '../../client/protocol.ts'
+
+/** Undefined is plain JSON. @throws {Fault} `request-invalid` */
+export function readCodec(codec: unknown): Codec | undefined {
+  if (codec === undefined || codec === 'exact') return codec
+  throw requestInvalid('"codec" must be "exact" or absent')
+}
+
+/** @throws {Fault} `request-invalid` */
+export function decodePayload(json: unknown, codec: Codec | undefined): unknown {
+  if (codec === undefined) {
+    checkDepth(json, 1)
+    return json
+  }
+  try {
+    return fromExactJson(json, refuseRef)
+  } catch (error) {
+    throw requestInvalid(`its payload is invalid (${(error as Error).message})`)
+  }
+}
+
+/** @throws {Fault} `payload-unencodable` */
+export function encodeReply(value: unknown, codec: Codec | undefined): unknown {
+  if (codec === undefined) return toReplyJson(value)
+  try {
+    return toExactJson(value, isRef)
+  } catch (error) {
+    throw unencodable('send the reply', error)
+  }
+}
+
+/** A ref would let a client make the receiver send to an actor that is not exposed. */
+function refuseRef(): never {
+  throw new TypeError('a client cannot send a ref')
+}

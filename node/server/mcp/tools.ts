@@ -1,0 +1,48 @@
+// Presents commands as MCP tools, and their outcomes as tool results.
+import { isReadOnly } from '../../commands/framework/signature.ts'
+import { schemaOf } from '../http/openapi/document.ts'
+import { toJson } from '../../platform/to-json.ts'
+import type { Fault } from '../../../runtime/fault.ts'
+import type { AppCommand } from '../../apps/app-command.ts'
+
+/** A tool has one result, so a stream cannot be one. */
+export function isTool({ answers, isHidden }: AppCommand): boolean {
+  return answers === 'once' && isHidden !== true
+}
+
+/** An underscore is doubled, so that two commands never get the same name. */
+export function toolName({ name }: AppCommand): string {
+  return name.replaceAll('_', '__').replaceAll(' ', '_')
+}
+
+export function toolOf(command: AppCommand): object {
+  const parameters = Object.entries(command.parameters)
+  return {
+    name: toolName(command),
+    title: command.name,
+    description: `${command.summary} ${command.details ?? ''}`.trim(),
+    inputSchema: {
+      type: 'object',
+      properties: Object.fromEntries(parameters.map(([name, parameter]) => [name, schemaOf(parameter)])),
+      required: parameters.filter(([, { isRequired }]) => isRequired).map(([name]) => name),
+      additionalProperties: false,
+    },
+    // Clients skip the user's confirmation for a read-only tool.
+    annotations: { readOnlyHint: isReadOnly(command) },
+  }
+}
+
+/** The same JSON as over HTTP. */
+export function toolResult(command: AppCommand, result: unknown): object {
+  const text = toJson(result)
+  return {
+    content: [{ type: 'text', text }],
+    ...(text.startsWith('{') && { structuredContent: JSON.parse(text) as object }),
+    isError: (command.exitCode?.(result) ?? 0) !== 0,
+  }
+}
+
+/** A result instead of a protocol error, so that the model can read the hint and correct its call. */
+export function toolFailure(error: Fault): object {
+  return { content: [{ type: 'text', text: toJson({ error }) }], isError: true }
+}

@@ -1,0 +1,55 @@
+// Checks the records in a copy of a journal folder.
+import { open } from 'node:fs/promises'
+import { Fault } from '../../../runtime/fault.ts'
+import { DamageTracker } from '../../journal/damage-tracker.ts'
+import { frameHeadAt } from '../../journal/log/frame.ts'
+import { frameHeaderBytes, segmentNumber } from '../../journal/log/layout.ts'
+import { isUninitialized, listSegments, supersededSegments } from '../../journal/log/list-segments.ts'
+import { LogWalk } from '../../journal/log/log-walk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
+import { pathInBackup } from './manifest.ts'
+import type { BackupFile } from './manifest.ts'
+
+interface Place {
+  readonly file: string
+  readonly offset: number
+  readonly bytes: number
+}
+
+/** Reads each log as a starting node would. An accepted loss passes. @throws {Fault} `backup-damaged` */
+export async function checkLogs(backup: string, files: readonly Omit<BackupFile, 'sha256'>[]): Promise<void> {
+  const logs = files.filter(({ path }) => path.startsWith('log/'))
+  for (const [node, file] of new Map(logs.map((log) => [log.node, log]))) {
+    const damage = await firstDamage(pathInBackup(backup, file).slice(0, -file.path.length - 1))
+    if (damage === undefined) continue
+    throw new Fault(
+      'backup-damaged',
+      `Cannot use the journal of "${node}": ${damage.file} is damaged at byte ${damage.offset}`,
+      {
+        hint: 'Run "journal compact" on that node, which repairs the file, and make a new backup.',
+      },
+    )
+  }
+}
+
+async function firstDamage(folder: string): Promise<Place | undefined> {
+  const disk = new SystemDurableDisk()
+  const all = await listSegments(disk, `${folder}/log`, undefined)
+  const superseded = supersededSegments(all)
+  const found = all.filter(
+    (one) => !superseded.includes(one) && !(one === all.at(-1) && isUninitialized(one)),
+  )
+  const tails: Place[] = []
+  const torn = (file: string, offset: number, bytes: number): void => void tails.push({ file, offset, bytes })
+  const walk = new LogWalk(disk, `${folder}/log`, { after: 0, frame() {}, progress() {}, torn })
+  for (const [index, one] of found.entries()) await walk.take(one, found[index + 1])
+  const { resolvedUntil } = await DamageTracker.open(disk, folder)
+  const hole = walk.gaps.holes.find(({ toPosition }) => Math.max(1, toPosition - 1) > resolvedUntil)
+  const [tail] = tails
+  if (hole !== undefined || tail === undefined || tail.bytes < frameHeaderBytes) return hole
+  // A write in progress is a valid header with too few bytes after it.
+  await using file = await open(`${folder}/log/${tail.file}`)
+  const { buffer } = await file.read(Buffer.alloc(frameHeaderBytes), { position: tail.offset })
+  const head = frameHeadAt(buffer, 0, segmentNumber(tail.file) ?? 0, tail.offset)
+  return head !== undefined && head.length > tail.bytes ? undefined : tail
+}

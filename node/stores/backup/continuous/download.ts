@@ -1,0 +1,98 @@
+// Turns one cut of a continuous backup into a temporary backup folder, without the actors that were erased since.
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { byteCounter, writeDurably } from '../durable-copy.ts'
+import { openSnapshot } from '../file-snapshot.ts'
+import { appFolderFile, backupDamaged, headerFiles, pathInBackup } from '../manifest.ts'
+import { settleAll } from '../write-backup.ts'
+import { tokenOf } from './archive.ts'
+import { eraseAgain } from './erase-again.ts'
+import { nameOfRange, rangesOf } from './file-ranges.ts'
+import { timeOfCut } from './timeline.ts'
+import type { ByteProgress } from '../durable-copy.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { Contents } from '../manifest.ts'
+import type { Archive, ShippedFile } from './archive.ts'
+import type { FileRange } from './file-ranges.ts'
+
+const objectsAtOnce = 8
+
+export interface DownloadOptions {
+  readonly atMs: number
+  readonly clock: Clock
+  /** Leaves out the other nodes, if the cut has this one. */
+  readonly node?: string | undefined
+  /** Leaves the logs as they were shipped. */
+  readonly keepsErased?: boolean
+  readonly signal?: AbortSignal | undefined
+  readonly progress?: ByteProgress | undefined
+}
+
+export interface Download extends Contents, AsyncDisposable {
+  readonly folder: string
+  /** Folders by node. */
+  readonly journals: ReadonlyMap<string, string>
+  readonly erased: readonly string[]
+}
+
+/** Takes the last cut up to `atMs`, and writes nothing to the backup. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
+export async function download(
+  archive: Archive,
+  { atMs, clock, node, signal, keepsErased, progress }: DownloadOptions,
+): Promise<Download> {
+  const head = await archive.latest()
+  const cut = await archive.cutAt(head, atMs)
+  if (cut.atMs === head.atMs && atMs > timeOfCut(head, head.atMs)) await archive.requireCurrent(head)
+  const erased = keepsErased === true ? [] : await archive.erasedSince(cut)
+  await using cleanup = new AsyncDisposableStack()
+  const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-restore-'))).path
+  const own = cut.files.filter((file) => file.node === node)
+  const wanted = own.length > 0 ? own : cut.files
+  const counted = byteCounter(
+    wanted.reduce((sum, { bytes }) => sum + bytes, 0),
+    progress,
+  )
+  for (const file of wanted)
+    await writeDurably(pathInBackup(folder, file), counted(chunksOf(archive, file)), signal)
+  const headers = wanted.filter(({ path }) => path === headerFiles.journal)
+  const journals = new Map(headers.map((file) => [file.node, dirname(pathInBackup(folder, file))]))
+  const files: Contents['files'][number][] = wanted.filter(({ kind }) => kind === 'cluster')
+  const isCluster = files.length > 0
+  const ofApps = wanted.filter(({ path }) => appFolderFile.test(path))
+  for (const [name, journal] of journals) {
+    if (erased.length > 0) await eraseAgain(journal, { name, clock, isCluster }, erased)
+    const snapshot = await openSnapshot(journal, 'journal', false)
+    await snapshot.close()
+    for (const file of snapshot.files) files.push({ ...file, node: name, kind: 'journal' })
+  }
+  const kept = cleanup.move()
+  const at = new Date(timeOfCut(head, cut.atMs)).toISOString()
+  return {
+    at,
+    files: [...files, ...ofApps],
+    ...(ofApps.length === 0 && {
+      leftOut: ['the files of pipelines and of the academy, if the service had any'],
+    }),
+    identityKey: cut.identityKey,
+    folder,
+    journals,
+    erased,
+    token: tokenOf(head),
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  }
+}
+
+async function* chunksOf(archive: Archive, file: ShippedFile): AsyncGenerator<Uint8Array> {
+  const { prefix, bytes, node, path } = file
+  const ranges = rangesOf(file, (await archive.store.list(prefix)).keys())
+  const gap = ranges.find(({ isMissing }) => isMissing)
+  if (gap !== undefined)
+    throw backupDamaged(
+      archive.store.location,
+      `${prefix}${gap.from}-* is missing, a part of ${path} of "${node}"`,
+    )
+  const read = async (range: FileRange): Promise<Uint8Array> =>
+    (await archive.get(nameOfRange(range))).subarray(0, bytes - range.from)
+  while (ranges.length > 0) yield* await settleAll(ranges.splice(0, objectsAtOnce).map(read))
+}

@@ -1,0 +1,67 @@
+// Keeps a backup's objects below a prefix in S3 or a compatible store.
+import { Fault } from '../../../../../runtime/fault.ts'
+import { S3Client } from '../../../../platform/s3-client.ts'
+import { credentialsFrom } from './s3-credentials.ts'
+import type { ObjectStore } from './contract.ts'
+
+const requestTimeoutMs = 60_000
+const notImplemented = 501
+
+/** @throws {Fault} `argument-invalid` */
+export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): ObjectStore {
+  const [, bucket, path = ''] = /^s3:\/\/([^/]+)\/*(.*?)\/*$/.exec(location) ?? []
+  const region = env['AWS_REGION'] ?? 'us-east-1'
+  const credentials = credentialsFrom(env, region)
+  if (bucket === undefined || credentials === undefined) {
+    throw new Fault(
+      'argument-invalid',
+      `Cannot use the backup: ${bucket === undefined ? 'its URL is not s3://BUCKET/PREFIX' : 'there are no credentials'}`,
+      {
+        hint: 'For S3, set AWS_REGION or AWS_ENDPOINT_URL, and either AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE.',
+      },
+    )
+  }
+  const endpoint = env['AWS_ENDPOINT_URL'] ?? `https://s3.${region}.amazonaws.com`
+  const options = { endpoint, bucket, region, timeoutMs: requestTimeoutMs }
+  const root = path === '' ? '' : `${path}/`
+  const withClient = async <T>(request: (client: S3Client) => Promise<T>): Promise<T> => {
+    try {
+      return await request(new S3Client({ ...options, ...(await credentials()) }, signal))
+    } catch (error) {
+      throw Fault.wrap(error, 'backup-failed', `Cannot reach ${location}`)
+    }
+  }
+  let hasConditions: boolean | undefined
+  return {
+    location,
+    get: (name) => withClient((client) => client.getVersioned(root + name)),
+    put: (name, bytes) => withClient((client) => client.put(root + name, bytes)),
+    putIf: (name, bytes, version) =>
+      withClient(async (client) => {
+        hasConditions ??= await enforcesConditions(client, `${root}probe`)
+        if (hasConditions) return await client.putIf(root + name, bytes, version)
+        // This detects another writer unless both write within the time of one request.
+        if ((await client.getVersioned(root + name))?.version !== version) return undefined
+        await client.put(root + name, bytes)
+        const stored = await client.getVersioned(root + name)
+        return stored !== undefined && Buffer.compare(stored.bytes, bytes) === 0 ? stored.version : undefined
+      }),
+    async list(prefix) {
+      const objects = await withClient((client) => client.objects(root + prefix))
+      return new Map(objects.map(({ name, version }) => [name.slice(root.length), version]))
+    },
+    remove: (name) => withClient((client) => client.remove(root + name)),
+  }
+}
+
+/** Some compatible stores reject the condition of a write, and some ignore it. */
+async function enforcesConditions(client: S3Client, key: string): Promise<boolean> {
+  const bytes = Buffer.from('probe')
+  await client.put(key, bytes)
+  try {
+    return (await client.putIf(key, bytes, `"${'0'.repeat(32)}"`)) === undefined
+  } catch (error) {
+    if (Fault.is(error) && error.details?.['s3Status'] === notImplemented) return false
+    throw error
+  }
+}

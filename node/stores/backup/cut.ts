@@ -1,0 +1,119 @@
+// Takes snapshots of all nodes that together equal one power failure.
+import { isDeepStrictEqual } from 'node:util'
+import { Fault } from '../../../runtime/fault.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import { missingText } from './missing-data.ts'
+import { settleAll } from './write-backup.ts'
+import { cutPauseMsMax } from './backup-server.ts'
+import { appFolderFile } from './manifest.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { ControlRequest } from '../../cluster/recovery/control-protocol.ts'
+import type { OpenedSnapshot } from './backup-server.ts'
+import type { FolderKind } from './manifest.ts'
+import type { Placement } from './placement.ts'
+
+/** Attempts, a second apart, to snapshot all nodes while no data moves between them. */
+export const backupAttemptsMax = 30
+
+const firstPauseMs = 100
+const retryMs = 1_000
+const dataMoved = 'data kept moving between nodes'
+
+export type CutMember = Placement['trusted'][number]
+export type CutPart = NonNullable<OpenedSnapshot> & { readonly member: CutMember; readonly kind: FolderKind }
+
+export interface CutDeps {
+  readonly clock: Clock
+  readonly signal?: AbortSignal | undefined
+  readonly allowPartial?: boolean
+  placement(): Promise<Placement>
+  /** Reaches the member's `BackupServer`. */
+  request(member: CutMember, request: ControlRequest): Promise<unknown>
+}
+
+/**
+ * No journal resumes before all have paused, so no receiver is ahead of its sender. The cut is retaken if a node
+ * resumed by itself, or if data changed hands.
+ * @param use `unpaused` names the nodes that cannot pause and wrote meanwhile, so that the cut is not consistent
+ * @throws {Fault} `backup-incomplete` `backup-failed`
+ */
+export async function withCut<T>(
+  deps: CutDeps,
+  use: (parts: CutPart[], placement: Placement, unpaused: string[]) => Promise<T>,
+): Promise<T> {
+  let ms = firstPauseMs
+  let cause = dataMoved
+  for (let attempt = 0; attempt < backupAttemptsMax && deps.signal?.aborted !== true; attempt++) {
+    const placement = await deps.placement()
+    if (deps.allowPartial !== true) requireComplete(placement)
+    const parts: CutPart[] = []
+    const open = async (member: CutMember, kind: FolderKind): Promise<void> => {
+      const opened = (await deps.request(member, { type: 'backup-open', kind })) as OpenedSnapshot
+      if (opened !== null) parts.push({ ...opened, member, kind })
+    }
+    const askAll = (some: CutPart[], request: ControlRequest): Promise<unknown[]> =>
+      settleAll(some.map(({ member, id }) => deps.request(member, { ...request, id })))
+    try {
+      await settleAll(placement.trusted.map((member) => open(member, 'journal')))
+      const pausing = parts.filter(({ canPause }) => canPause === true)
+      const slowest = await pauseAll(deps, pausing, ms)
+      const cut = (await askAll(pausing, { type: 'backup-resume' })) as OpenedSnapshot[]
+      cause = cut.includes(null)
+        ? `the nodes did not pause together, and "${slowest}" was the slowest${parts.some(hasAppFolders) ? ', or an app kept changing its files' : ''}`
+        : dataMoved
+      if (cut.includes(null)) ms = Math.min(ms * 2, cutPauseMsMax)
+      else {
+        for (const [index, part] of pausing.entries()) Object.assign(part, cut[index])
+        const unpaused = await unpausedWriters(deps, parts)
+        await settleAll(placement.trusted.map((member) => open(member, 'cluster')))
+        if ((await deps.placement()).version === placement.version)
+          return await use(parts, placement, unpaused)
+      }
+    } finally {
+      // A node closes an abandoned snapshot by itself.
+      await askAll(parts, { type: 'backup-close' }).catch(() => undefined)
+    }
+    await pause(deps.clock, retryMs)
+  }
+  throw new Fault('backup-failed', `Cannot back up the cluster: ${cause}`, {
+    hint: 'Retry when the drain, rebalance, failover or overload has ended.',
+  })
+}
+
+/** @returns the name of the node that paused last */
+async function pauseAll(deps: CutDeps, parts: readonly CutPart[], ms: number): Promise<string> {
+  let slowest = ''
+  const pauses = parts.map(async ({ member, id }) => {
+    await deps.request(member, { type: 'backup-pause', ms, id })
+    slowest = member.name
+  })
+  await settleAll(pauses)
+  return slowest
+}
+
+/** A journal that has not grown since before the others paused is as good as paused. */
+async function unpausedWriters(deps: CutDeps, parts: readonly CutPart[]): Promise<string[]> {
+  const checks = parts.map(async ({ member, kind, files, canPause }) => {
+    if (canPause === true) return []
+    const again = (await deps.request(member, { type: 'backup-open', kind })) as OpenedSnapshot
+    await deps.request(member, { type: 'backup-close', id: again?.id })
+    return isDeepStrictEqual(again?.files, files) ? [] : [member.name]
+  })
+  return (await settleAll(checks)).flat().toSorted()
+}
+
+function requireComplete({ missing = [] }: Placement): void {
+  if (missing.length === 0) return
+  throw new Fault(
+    'backup-incomplete',
+    `Cannot back up the whole cluster: no running trusted node has a current copy of ${missingText(missing)}`,
+    {
+      hint: 'Start that node, or run "accept-loss" if it is gone for good. --allow-partial backs up the rest.',
+      details: { missing },
+    },
+  )
+}
+
+function hasAppFolders({ files }: CutPart): boolean {
+  return files.some(({ path }) => appFolderFile.test(path))
+}

@@ -1,0 +1,22 @@
+// Once a restarted node's copies are complete, the cluster can lose any node.
+import { expect, test } from 'vitest'
+import { pendingCopiesOf } from '../../../../../node/cluster/mirrors/in-sync/initial-copies.ts'
+import { Bank } from '../../membership/bank.ts'
+
+test('a rolling restart without any drain strands no shard if it waits for the copies', async () => {
+  await using bank = new Bank('embedded', 1, { latencyMs: 20 })
+  await bank.open()
+  const load = [new URL('../../releases/v1.ts', import.meta.url).pathname]
+  await bank.until(() => bank.running.every(({ cluster }) => pendingCopiesOf(cluster) === undefined))
+  for (const name of bank.names) {
+    bank.kill(name)
+    await bank.until(() => bank.running.every(({ cluster }) => cluster.facts.memberCount === 2))
+    expect(bank.running.map(({ cluster }) => pendingCopiesOf(cluster))).toEqual([undefined, undefined])
+    expect(await bank.deposit(bank.running[0].name, 5_000)).toBe(1)
+    const { cluster } = await bank.start(name, { load })
+    const { done, all } = pendingCopiesOf(cluster)
+    expect(done).toBeLessThan(all)
+    await bank.until(() => pendingCopiesOf(cluster) === undefined)
+  }
+  expect(await bank.wrongAccounts('b')).toEqual([])
+})

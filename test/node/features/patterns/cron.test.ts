@@ -1,0 +1,59 @@
+// Cron schedules: time zones, downtime and retries.
+import { expect, test } from 'vitest'
+import { defineCron, nextCronTime } from '../../../../index.ts'
+import { MemoryJournal } from '../../../../node/journal/memory-journal.ts'
+import { ManualClock, startTestNode } from '../../../../scenarios/testing/index.ts'
+
+const hourMs = 3_600_000
+
+test.each([
+  ['2026-03-28T12:00Z', '2026-03-29T01:00Z'],
+  ['2026-10-24T12:00Z', '2026-10-25T00:30Z'],
+  ['2026-10-25T00:30Z', '2026-10-26T01:30Z'],
+  ['2026-10-25T01:10Z', '2026-10-26T01:30Z'],
+])('02:30 in Berlin after %s is %s', (after, next) => {
+  const nextMs = nextCronTime({ pattern: '30 2 * * *', timeZone: 'Europe/Berlin' }, Date.parse(after))
+  expect(new Date(nextMs!)).toEqual(new Date(next))
+})
+
+test.each([
+  ['once', 1],
+  ['each', 3],
+  ['skip', 0],
+] as const)('catchUp %s runs %s of three missed times', async (catchUp, count) => {
+  const times = new Set()
+  const cron = defineCron('cron', { run: (_, { scheduledMs }) => times.add(scheduledMs) })
+  const journal = new MemoryJournal(new ManualClock())
+  const job = { pattern: '@hourly', catchUp }
+  const { nextMs } = await (await startTestNode({ journal })).entity(cron, 'a').ask('schedule', job)
+  await using node = await startTestNode({ journal })
+  await node.advance(nextMs! - node.clock.wall() + 2.5 * hourMs)
+  await node.entity(cron, 'a').ask('schedule', job)
+  await node.advance(5_000)
+  expect(times.size).toBe(count)
+  await node.advance(hourMs)
+  await node.entity(cron, 'a').ask('cancel')
+  await node.advance(2 * hourMs)
+  expect(await node.entity(cron, 'a').ask('status')).toMatchObject({ runs: count + 1, nextMs: undefined })
+})
+
+test('failed runs and invalid requests leave the schedule in place', async () => {
+  let calls = 0
+  const cron = defineCron('cron', {
+    run() {
+      if (++calls <= 4) throw new Error('down')
+    },
+  })
+  await using node = await startTestNode()
+  const ref = node.entity(cron, 'a')
+  await ref.ask('schedule', { pattern: '@hourly' })
+  for (const job of [
+    null,
+    { pattern: '61 * * * *' },
+    { pattern: '0 0 30 2 *' },
+    { pattern: '@daily', timeZone: 'Mars' },
+  ])
+    await expect(ref.ask('schedule', job)).rejects.toMatchObject({ code: 'cron-invalid' })
+  await node.advance(2 * hourMs + 10_000)
+  expect(await ref.ask('status')).toMatchObject({ runs: 1, failures: 1, lastFault: { code: 'cron-failed' } })
+})

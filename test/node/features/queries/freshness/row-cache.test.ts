@@ -1,0 +1,96 @@
+// The row cache against a table whose reads and checks interleave with writes in a seeded order.
+import { expect, test } from 'vitest'
+import { BodyCodec } from '../../../../../node/journal/commit-codec.ts'
+import { aggregate } from '../../../../../node/features/queries/aggregates.ts'
+import { RowCache } from '../../../../../node/features/queries/freshness/row-cache.ts'
+import { RowSets } from '../../../../../node/features/queries/freshness/row-sets.ts'
+import { meetsConditions, placeOf } from '../../../../../node/features/queries/plan-matcher.ts'
+import { planQuery } from '../../../../../node/features/queries/query-plan.ts'
+import { encodeFields } from '../../../../../node/features/queries/indexes/row-data.ts'
+import { seededRandom } from '../../../../../runtime/contracts/random.ts'
+import { card } from './cards-app.ts'
+
+const codec = new BodyCodec(() => expect.unreachable())
+
+/** @param count the cards, each of which always has the rank 0, 1 or 2 */
+function storeOf(seed, count) {
+  const random = seededRandom(seed)
+  const below = (end) => Math.floor(random.next() * end)
+  const rows = Array.from({ length: count }, (_, key) => ({ id: `card/${key}`, fields: { rank: 0 } }))
+  const unreported: any[] = []
+  const counts = { checks: 0, reads: 0, writes: 0 }
+  function write() {
+    const row = rows[below(count)]!
+    row.fields = { rank: below(3) }
+    unreported.push({ path: row.id, seq: ++counts.writes, fields: below(8) === 0 ? undefined : row.fields })
+  }
+  function check() {
+    const writes = unreported.splice(0)
+    if (seed > 0 && below(20) === 0) cache.reset()
+    else for (const one of writes) cache.written(one)
+    counts.checks++
+    return Promise.resolve(true)
+  }
+  async function meanwhile() {
+    for (let steps = below(4); steps > 0; steps--) await (below(2) === 0 ? check() : Promise.resolve(write()))
+  }
+  const afterRead =
+    (before = counts.checks) =>
+    () =>
+      counts.checks > before
+  const cache = new RowCache({
+    definition: card,
+    codec,
+    follower: { check, covers: () => true, afterRead },
+    async readTable(plan) {
+      counts.reads++
+      await meanwhile()
+      const found = rows
+        .filter(({ id, fields }) => plan.paths?.includes(id) !== false && meetsConditions(plan, fields))
+        .map((row) => Object.assign(placeOf(plan, row), { data: encodeFields(codec, row.id, row.fields) }))
+      await meanwhile()
+      return { rows: found.slice(0, plan.limit + 1), total: 0, fields: ['rank'], backlog: null }
+    },
+  })
+  async function query(given) {
+    const plan = planQuery('card', { ...given, count: true, sum: 'rank' })
+    await check()
+    const found = await cache.find(plan)
+    return found && { total: found.total, ...aggregate(plan, found.tallies!, undefined) }
+  }
+  return { rows, counts, below, write, query }
+}
+
+test.each([1, 2, 3])('counts each entity once, and sees every earlier write: seed %i', async (seed) => {
+  const { rows, counts, below, write, query } = storeOf(seed, 4)
+  const everyCard = [{ where: { rank: { in: [0, 1, 2, 2] } } }, { keys: ['0', '1', '2', '3', 'none'] }]
+  const [results, expected]: any[][] = [[], []]
+  for (let step = 0; step < 1_000; step++) {
+    write()
+    await Promise.all([query({ where: { rank: below(3) } }), query({ keys: [String(below(4))] })])
+    const { writes } = counts
+    const result = await query(everyCard[below(2)])
+    if (result === undefined) continue
+    results.push(result)
+    const sum = rows.reduce((before, { fields }) => before + fields.rank, 0)
+    expected.push({ total: 4, ...(writes === counts.writes && { sum }) })
+  }
+  expect(results).toMatchObject(expected)
+  expect(results.length).toBeGreaterThan(800)
+})
+
+test('leaves a value with many rows to the table after one attempt', async () => {
+  const { counts, query } = storeOf(0, 300)
+  for (let turn = 0; turn < 3; turn++) expect(await query({ where: { rank: 0 } })).toBeUndefined()
+  expect(counts.reads).toBe(1)
+})
+
+test('drops the oldest sets whole when its memory is full', () => {
+  const [sets, data] = [new RowSets(), new Uint8Array(3_000_000)]
+  const names = ['a', 'b', 'c', 'd']
+  for (const name of names) {
+    sets.open(name, 'value', () => true)
+    for (const path of ['card/1', 'card/2']) sets.addRow(name, path, data)
+  }
+  expect(names.map((name) => sets.get(name)?.rows.size)).toEqual([undefined, undefined, 2, 2])
+})

@@ -1,0 +1,35 @@
+// Actors that leave rejections behind or end their thread, and a neighbour that must not notice.
+import { defineActor, defineWorkflow } from '../../../../../index.ts'
+
+const fail = () => Promise.reject(new Error('stray'))
+
+export const room = defineActor('room', {
+  state: () => ({ count: 0 }),
+  on: { join: (self) => ++self.state.count },
+})
+
+export const careless = defineActor('careless', {
+  state: () => ({ count: 0 }),
+  on: {
+    count: (self) => ++self.state.count,
+    rejectAsync: async () => void fail(),
+    rejectSync: () => void fail(),
+    throwLater: async () => {
+      setImmediate(() => {
+        throw new Error('fatal')
+      })
+    },
+    spin() {
+      for (;;);
+    },
+    exit: () => process.exit(3),
+  },
+})
+
+export const trip = defineWorkflow('trip', async (flow) => {
+  const book = async () =>
+    await flow.step('hotel', () => (void fail(), fail()), { retry: { attemptsMax: 1 } })
+  const hotel = book()
+  await flow.sleep('wait', 200)
+  return await hotel.catch(() => 'no hotel')
+})

@@ -1,0 +1,208 @@
+// What an app's users learn about a failure: the text of a refusal, and only a reference for a bug.
+import { defineApp, defineEntity, defineRead, defineWorkflow, Fault } from 'troupe'
+import { expect, test } from 'vitest'
+import { quotesBug } from '../../../../runtime/faults/bug-text.ts'
+import { serveInProcess } from '../../../support/serve.ts'
+
+const secret = 'hidden@example.test'
+const throwers = {
+  type: () => undefined[secret],
+  syntax: () => BigInt(secret),
+  json: () => JSON.parse(secret),
+  caught() {
+    throw new Fault('fund-closed', 'The fund is closed', { cause: new TypeError(secret) })
+  },
+  own() {
+    throw new Fault('ticket-exists', 'There is a ticket "TypeError: no cart"', {
+      hint: 'Correct it.',
+      details: { field: 'title' },
+    })
+  },
+  quoted() {
+    try {
+      throwers.syntax()
+    } catch (cause) {
+      throw new Fault('fund-closed', `It failed: ${cause.message}`, { cause })
+    }
+  },
+  detailed() {
+    const cause = new TypeError(secret)
+    throw new Fault('fund-closed', 'It failed', { cause, details: { why: cause.message } })
+  },
+  plain() {
+    throw new Error(`It failed with TypeError: ${secret}`)
+  },
+  purpose() {
+    throw new RangeError('The amount is too large')
+  },
+}
+function fail(how) {
+  if (how?.includes('-')) throw new Fault(how, 'Please renew')
+  return throwers[how]?.() ?? 'content'
+}
+const fund = defineEntity('fund', {
+  state: () => ({}),
+  view: ({ how }) => fail(how),
+  accepts: { vet: { '~standard': { version: 1, vendor: 'test', validate: throwers.type } } },
+  on: {
+    vet() {},
+    spoil: ({ state }) => void (state[secret] = () => {}),
+    fail: (_, how) => fail(how),
+    set: ({ state }, how) => void (state.how = how),
+  },
+})
+const job = defineWorkflow('job', (flow, how = 'type') => flow.ask(fund, 'one', 'fail', how), {
+  view: (run) => run,
+})
+const app = defineApp({
+  name: 'funds',
+  compatibility: '0.5',
+  entities: [fund, job],
+  commands: [
+    defineRead({
+      name: 'total',
+      role: 'user',
+      run: async (_, { get }) => fail((await get(fund, 'one'))?.how),
+    }),
+  ],
+  access: {
+    fund: { role: 'user', messages: ['fail', 'vet', 'spoil'], watch: true },
+    job: { role: 'user', messages: ['status', 'details'], watch: true, query: true },
+  },
+  auth: () => ({ authenticate: (id) => ({ id, roles: id === 'operator' ? ['view'] : [], kind: 'user' }) }),
+})
+
+async function settled(watch) {
+  await expect.poll(() => watch.state.status).not.toBe('loading')
+  return watch.state.error ?? watch.state.value
+}
+
+async function failuresOf(service, user, how) {
+  const client = service.client(user)
+  await service.node.entity(fund, 'one').ask('set', how)
+  const headers = { authorization: `Bearer ${user}`, 'content-type': 'application/json' }
+  const response = await fetch(`${service.url}/api/v1/commands/total`, {
+    method: 'POST',
+    headers,
+    body: '{}',
+  })
+  return [
+    (await response.json()).error,
+    await client.call('total', {}).catch((fault) => fault),
+    await client
+      .entity('fund', 'one')
+      .ask('fail', how)
+      .catch((fault) => fault),
+    await settled(client.watchRead('total')),
+    await settled(client.entity('fund', 'one').watch()),
+  ]
+}
+
+test.each(['type', 'syntax', 'json'])('a user gets a reference to the log for a %s error', async (how) => {
+  const lines = []
+  const log = { level: 'error', sink: (line) => void lines.push(JSON.stringify(line)) }
+  await using service = await serveInProcess({ apps: [app], log })
+  for (const fault of await failuresOf(service, 'ada', how)) {
+    expect(JSON.stringify(fault)).not.toContain(secret)
+    await expect.poll(() => lines.find((line) => line.includes(fault.details.reference))).toContain(secret)
+  }
+  for (const { message } of await failuresOf(service, 'operator', how)) expect(message).toContain(secret)
+})
+
+test.each([
+  ['purpose', 'The amount is too large'],
+  ['caught', 'The fund is closed'],
+])('an error that is thrown on purpose keeps its text: %s', async (how, text) => {
+  await using service = await serveInProcess({ apps: [app] })
+  for (const fault of await failuresOf(service, 'ada', how)) {
+    expect(fault.message).toContain(text)
+    expect(JSON.stringify(fault)).not.toContain(secret)
+  }
+})
+
+test.each(['0.4', '0.5', '0.6'])(
+  "with %s, the mark tells an app's own text from a bug's",
+  async (compatibility) => {
+    await using service = await serveInProcess({ apps: [app], compatibility, http: { showsBugs: false } })
+    async function faultsOf(how) {
+      await service.node.entity(job, how).ask('start', how)
+      await service.node.entity(job, how).ask('ended')
+      const { fault } = await service.client('ada').entity('job', how).ask('status')
+      return [fault, ...(await failuresOf(service, 'ada', how))].map((one) => Fault.from(one).toJSON())
+    }
+    const whole = {
+      message: 'There is a ticket "TypeError: no cart"',
+      hint: 'Correct it.',
+      details: { field: 'title' },
+    }
+    for (const fault of await faultsOf('own')) {
+      expect(fault).toMatchObject(
+        compatibility === '0.5' ? { details: { reference: expect.any(String) } } : whole,
+      )
+      expect(fault).not.toHaveProperty('textMark')
+    }
+    for (const how of ['quoted', 'detailed', 'plain'])
+      expect(JSON.stringify(await faultsOf(how))).not.toContain(secret)
+  },
+)
+
+test('a record without the mark is judged by its wording, also after it is copied', () => {
+  const { textMark, ...stored } = new Fault('ticket-exists', 'TypeError: no cart').toJSON()
+  const records = [{ ...stored, textMark }, stored].map((record) => Fault.from(record).toJSON())
+  expect(records.map((record) => quotesBug(record))).toEqual([false, true])
+})
+
+test("a schema's bug, an unstorable state and the cause of a run's refusal stay hidden", async () => {
+  await using service = await serveInProcess({ apps: [app] })
+  await service.node.entity(job, 'one').ask('start', 'caught')
+  await service.node.entity(job, 'one').ask('ended')
+  for (const user of ['operator', 'ada']) {
+    const client = service.client(user)
+    const asks = ['vet', 'spoil'].map((message) =>
+      client
+        .entity('fund', message)
+        .ask(message)
+        .catch((fault) => fault),
+    )
+    const answers = await Promise.all([...asks, client.entity('job', 'one').ask('status')])
+    expect(answers.map((answer) => JSON.stringify(answer).includes(secret))).toEqual(
+      answers.map(() => user === 'operator'),
+    )
+  }
+})
+
+test('a paused run shows its bug only to operators', async () => {
+  await using service = await serveInProcess({ apps: [app] })
+  await service.node.entity(job, 'one').ask('start')
+  await expect.poll(async () => (await service.node.entity(job, 'one').ask('status')).status).toBe('paused')
+  for (const user of ['operator', 'ada']) {
+    const client = service.client(user)
+    const run = client.entity('job', 'one')
+    const answers = [
+      await run.ask('status'),
+      await run.ask('details'),
+      await settled(run.watch()),
+      await client.query('job', {}),
+      await settled(client.watchQuery('job', {})),
+      await client.query('job', { groupBy: 'problem' }).catch(({ code }) => code),
+    ]
+    expect(answers.map((answer) => JSON.stringify(answer).includes('TypeError'))).toEqual(
+      answers.map(() => user === 'operator'),
+    )
+  }
+})
+
+test.each(['subscription-expired', 'offer-expired', 'token-expired', 'seat-unavailable'])(
+  'the refusal %s clears a watched value without any setting',
+  async (code) => {
+    await using service = await serveInProcess({ apps: [app], compatibility: '0.4' })
+    const client = service.client('ada')
+    const watches = [client.watchRead('total'), client.entity('fund', 'one').watch()]
+    for (const watch of watches) expect(await settled(watch)).toBe('content')
+    await service.node.entity(fund, 'one').ask('set', code)
+    for (const watch of watches)
+      await expect
+        .poll(() => watch.state)
+        .toMatchObject({ status: 'failed', value: undefined, error: { code } })
+  },
+)
