@@ -23,7 +23,6 @@ import { SystemDurableDisk } from './platform/system/system-durable-disk.ts'
 import { machineName } from './platform/system/machine-name.ts'
 import { systemUsage } from './platform/system/system-usage.ts'
 import { Trust } from './cluster/trust/trust.ts'
-import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { ClusterDeps } from './cluster/cluster-deps.ts'
@@ -32,21 +31,10 @@ import type { EventKind } from '../runtime/diagnostics/event-log.ts'
 import type { Libp2pTransport } from '../transports/libp2p/libp2p-transport.ts'
 import type { Random } from '../runtime/contracts/random.ts'
 import type { TrustFolder } from './cluster/trust/trust-folder.ts'
+import type { ClusterNodeDeps } from './cluster/node-deps.ts'
 
 /** Default listen address: any free loopback port. */
 const localAddresses: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
-
-/** The dependencies that come from the node itself. */
-export type ClusterNodeDeps = Pick<
-  ClusterDeps,
-  'name' | 'runtime' | 'coordinator' | 'definitions' | 'entityManager' | 'journalProblem' | 'syncTimes'
-> & {
-  readonly clock: Clock
-  readonly random: Random
-  readonly journalUpkeep?: JournalMaintenance | undefined
-  /** Joins a PostgreSQL cluster as a node without database credentials. */
-  openUntrusted(deps: ClusterDeps): Promise<Cluster>
-}
 
 /**
  * Opens the transport and the council replica. Resolves once the node is a member and up.

@@ -12,8 +12,8 @@ import { TrustFolder, trustMissing } from './cluster/trust/trust-folder.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
-import type { ClusterNodeDeps } from './cluster-system.ts'
 import type { Node } from './node.ts'
+import type { ClusterNodeDeps } from './cluster/node-deps.ts'
 
 /** The return type is inferred from the module. */
 const loadCluster = () => import('./cluster-system.ts')

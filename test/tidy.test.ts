@@ -1,7 +1,7 @@
 // Checks the source against the architecture rules, and that each rule detects a violation.
 import { expect, test } from 'vitest'
 import { readSources, SourceFile } from '../scripts/source-tree.ts'
-import { cycles, determinism, layers } from './tidy/rules.ts'
+import { cycles, determinism, isInLayer, layers, nodeLayers } from './tidy/rules.ts'
 
 const sources = readSources()
 const rules = { layers, cycles, determinism }
@@ -9,6 +9,10 @@ const rules = { layers, cycles, determinism }
 test.each(Object.entries(rules))('the source keeps the rule: %s', (_, rule) => {
   expect(sources.length).toBeGreaterThan(500)
   expect(rule(sources)).toEqual([])
+})
+
+test('the picture of the layers names only what exists', () => {
+  expect(nodeLayers.flat().filter((name) => !sources.some(({ path }) => isInLayer(path, name)))).toEqual([])
 })
 
 test.each([
@@ -20,7 +24,9 @@ test.each([
   ['layers', 'node/journal/a.ts', `import '../console/b.ts'`],
   ['layers', 'node/commands/a.ts', `import type { Node } from '../node.ts'`],
   ['layers', 'node/apps/a.ts', `type Node = import('../node.ts').Node`],
-  ['layers', 'node/cluster/a.ts', `await import('../postgres/b.ts')`],
+  ['layers', 'node/cluster/a.ts', `await import('../stores/b.ts')`],
+  ['layers', 'node/commands/framework/a.ts', `import '../admin/b.ts'`],
+  ['layers', 'node/commands/admin/a.ts', `import '../built-in/b.ts'`],
   ['layers', 'node/unranked/a.ts', ''],
   ['layers', 'node/unranked.ts', ''],
   ['layers', 'actors/graph/a.ts', `import '../../runtime/fault.ts'`],

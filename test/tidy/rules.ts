@@ -1,4 +1,6 @@
 // Architecture rules: layers, import cycles and determinism. Each returns its violations as `path:line: problem`.
+import { posix } from 'node:path'
+import { readText } from '../../scripts/source-tree.ts'
 import type { Import, SourceFile } from '../../scripts/source-tree.ts'
 
 const topLayers = [
@@ -10,32 +12,30 @@ const topLayers = [
   'scenarios',
   'troupe.ts',
 ]
-/** Every folder and file of `node/`. Each may import only from its own line and those above. */
-const nodeLayers = [
-  'platform logging modules plain.ts version.ts',
-  'journal trust',
-  'threads entities watches migration handoff rpc',
-  'cluster mirrors backup projections queries',
-  'postgres patterns workflows live rooms node-options.ts node-compatibility.ts shutdown',
-  'handler-api operator.ts sampler.ts',
-  'commands',
-  'apps',
-  'release',
-  'node.ts start-node.ts enter-cluster.ts worker-thread.ts',
-  'console',
-  'http client telemetry inspector service front-end mcp',
-  'dev thread-entry.ts',
-  'cli',
-]
+/** The picture of the architecture page is the list of layers, so it cannot fall behind. Its first column has the names. */
+const [, picture = ''] = /## The layers of `node\/`.*?```text\n(.*?)```/s.exec(
+  readText('docs/internals/architecture.md'),
+)!
+/** Lowest first. Each layer may import only from itself and the layers before it. */
+export const nodeLayers: readonly (readonly string[])[] = picture
+  .trimEnd()
+  .split('\n')
+  .map((line) => line.trim().split(/ {2,}/)[0]!.split(' '))
+  .toReversed()
+
+export const isInLayer = (path: string, name: string): boolean =>
+  name.endsWith('/') ? path.startsWith(`node/${name}`) : posix.matchesGlob(path, `node/${name}`)
+
+const nodeRank = (path: string) =>
+  nodeLayers.findIndex((names) => names.some((name) => isInLayer(path, name)))
 
 const rank = (order: string[], name = '') => order.findIndex((names) => names.split(' ').includes(name))
 
 /** Type imports and lazy imports count like any other. */
 export function layers(files: readonly SourceFile[]): string[] {
   return files.flatMap((file) => {
-    const [top, part] = file.path.split('/')
-    if (top === 'node' && rank(nodeLayers, part) < 0)
-      return [`${file.path}:1: node/${part} has no rank in test/tidy/rules.ts`]
+    if (file.path.startsWith('node/') && nodeRank(file.path) < 0)
+      return [`${file.path}:1: it is in no layer of docs/internals/architecture.md`]
     return file.imports.flatMap((one) => {
       const problem = layerProblem(file.path, one)
       return problem === undefined ? [] : [`${file.locate(one.node)}: ${problem}: ${one.specifier}`]
@@ -53,7 +53,7 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
     return isUserCode && specifier.startsWith('.') ? 'the import bypasses the public API' : undefined
   }
   if (target.startsWith('runtime/cluster/') && from[1] !== 'cluster') return 'the kernel imports the cluster'
-  const goesUp = from[0] === 'node' && rank(nodeLayers, to[1]) > rank(nodeLayers, from[1])
+  const goesUp = from[0] === 'node' && nodeRank(target) > nodeRank(path)
   return goesUp ? 'the import goes up inside node/' : undefined
 }
 
@@ -84,7 +84,7 @@ export function cycles(files: readonly SourceFile[]): string[] {
 
 /** Code that the simulator runs. It gets time, randomness, disk, threads and sockets through interfaces. */
 const simulated =
-  /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster|entities|handoff|journal|live|migration|mirrors|projections|rooms|rpc|shutdown|threads|watches)\/)/
+  /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster(?!\/trust)|hosting|journal|features\/(live-views|projections|rooms))\/|node\/(cluster-system|control-server))/
 /** The academy, apart from its pages, its files, its uploads and the modules that draw IDs or seeds. */
 const simulatedAcademy =
   /^actors\/academy\/(?!web\/|avatar\/signing|course\/(built-in|scene)|service\/(entity-files|service|upstream)|world\/(avatars|classes|supply))/

@@ -21,13 +21,13 @@ import { JournalProxy } from './untrusted/journal-proxy.ts'
 import { peerListenAddresses } from './peer-address.ts'
 import { compactCouncil, deleteObsoleteRecords } from './housekeeping.ts'
 import { attachSequences } from './online-ddl.ts'
-import type { ClusterNodeDeps } from '../../cluster-system.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
 import type { ClusterKeys } from './cluster-keys.ts'
 import type { Leaf } from '../../cluster/trust/leaf.ts'
 import type { Database } from './database.ts'
 import type { PostgresJournal } from './journal/postgres-journal.ts'
 import type { StoreOptions } from '../../store-options.ts'
+import type { ClusterNodeDeps } from '../../cluster/node-deps.ts'
 
 const maintenanceEveryMs = 15_000
 

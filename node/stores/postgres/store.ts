@@ -8,10 +8,10 @@ import { checkClock, openDatabase } from './schema.ts'
 import { openStoreCluster } from './store-cluster.ts'
 import { conflictsWithStore, parseStoreUrl, readClusterSecret, storeStopMsMax } from '../../store-options.ts'
 import { attachSequences } from './online-ddl.ts'
-import type { ClusterNodeDeps } from '../../cluster-system.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { NodeContracts, NodeOptions } from '../../node-options.ts'
 import type { StoreOptions } from '../../store-options.ts'
+import type { ClusterNodeDeps } from '../../cluster/node-deps.ts'
 
 export interface OpenStore {
   /** Unique, for a node without a name. */

@@ -2,9 +2,9 @@
 import { down } from '../../../../runtime/cell-flags.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { getHeapStatistics } from 'node:v8'
-import { mirrorsOf } from '../../built-in/mirrors/mirrors.ts'
 import { queryNodes, threadTimeoutMs } from './node-query.ts'
 import { systemUsage } from '../../../platform/system/system-usage.ts'
+import { mirrorsOf } from './mirror-lines.ts'
 import type { Cell } from '../../../../runtime/cell.ts'
 import type {
   DefinitionStatistics,

@@ -1,15 +1,15 @@
 // cluster: reports the council, lease and replicated state as seen by this node.
 import { newestFormatLevel } from '../../../../runtime/format-level.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
-import { mirrorsOf } from '../mirrors/mirrors.ts'
 import { rejectionCounts } from '../../../cluster/rejection-counts.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { defineCommand } from '../../framework/define.ts'
+import { mirrorsOf } from '../../admin/statistics/mirror-lines.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { CouncilRole } from '../../../../runtime/cluster/council/council.ts'
-import type { MirrorLine } from '../mirrors/mirrors.ts'
 import type { MemberStatus } from '../../../../runtime/cluster/state/member.ts'
 import type { Command } from '../../framework/define.ts'
+import type { MirrorLine } from '../../admin/statistics/mirror-lines.ts'
 
 export type ClusterInput = Readonly<Record<string, never>>
 

@@ -4,8 +4,9 @@ import { tableLines } from '../../framework/format/columns.ts'
 import { timeText } from '../../framework/format/units.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { ReplicaRow } from '../../admin/statistics/replica-status.ts'
-import type { MirrorLine, mirrors as command } from './mirrors.ts'
+import type { mirrors as command } from './mirrors.ts'
 import type { ViewOf } from '../../framework/define.ts'
+import type { MirrorLine } from '../../admin/statistics/mirror-lines.ts'
 
 const columns: readonly Column<MirrorLine>[] = [
   { title: 'NODE', field: 'node', tint: 'strong' },
