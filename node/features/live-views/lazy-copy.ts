@@ -18,7 +18,7 @@ export function lazyCopy<T>(root: T, { isFrozen }: { readonly isFrozen: boolean 
   const items = isFrozen ? frozenItemsOf(root) : undefined
   const copy = (value: unknown, mayDefer: boolean = false): unknown => {
     if (typeof value !== 'object' || value === null) return value
-    const known = items?.copyOf(value) ?? copies.get(value)
+    const known = copies.get(value) ?? items?.copyOf(value)
     if (known !== undefined) return known
     const made = shellOf(value)
     if (made === undefined) return value
@@ -39,9 +39,11 @@ export function lazyCopy<T>(root: T, { isFrozen }: { readonly isFrozen: boolean 
 
 /** In a frozen object the getter stays, and an assignment throws a TypeError. */
 function defer(owner: Fields, name: string, copyField: () => unknown): void {
+  let value: unknown
   Object.defineProperty(owner, name, {
     get(): unknown {
-      const value = copyField()
+      // Finding an earlier copy can cost the whole field, and a view may read the field once for each item.
+      value ??= copyField()
       Reflect.defineProperty(owner, name, { value, writable: true })
       return value
     },

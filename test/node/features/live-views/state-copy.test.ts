@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { isolatedView } from '../../../../node/features/live-views/state-copy.ts'
+import { lazyCopy } from '../../../../node/features/live-views/lazy-copy.ts'
 
 const initial = () => ({ list: [3, 1, 2], players: { ada: {}, bo: {} }, seen: new Set(), hands: new Map() })
 
@@ -16,3 +17,20 @@ test.each<[string, (state: any, viewer: string) => unknown]>([
   for (const viewer of ['ada', 'bo', 'ada']) expect(valueFor(viewer)).toEqual(view(initial(), viewer))
   expect(state).toEqual(initial())
 })
+
+test.each([{ isDone: false }, 1])(
+  'looking up each of many items like %o does not scan them again',
+  (item) => {
+    let scans = 0
+    const order = Array.from({ length: 1_000 }, (_, index) => `t${index}`)
+    const tasks = new Proxy(Object.fromEntries(order.map((id) => [id, item])), {
+      ownKeys: (target) => (scans++, Reflect.ownKeys(target)),
+    })
+    const state = { order, tasks }
+    for (let version = 0; version < 3; version++) {
+      const copy = lazyCopy(state, { isFrozen: true })
+      expect(copy.order.map((id) => copy.tasks[id])).toEqual(order.map(() => item))
+    }
+    expect(scans).toBeLessThan(20)
+  },
+)
