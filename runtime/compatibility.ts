@@ -1,10 +1,10 @@
 // The defaults in which releases contradict each other. docs/reference/compatibility.md describes the same table.
 
 /** The release whose defaults apply. `current` means `0.4`, also in later releases. */
-export type Compatibility = '0.2' | '0.3' | '0.4' | 'current' | '0.5' | '0.6'
+export type Compatibility = '0.2' | '0.3' | '0.4' | 'current' | '0.5' | '0.6' | '0.7'
 
 /** Oldest first. */
-export const compatibilities: readonly Compatibility[] = ['0.2', '0.3', '0.4', 'current', '0.5', '0.6']
+export const compatibilities: readonly Compatibility[] = ['0.2', '0.3', '0.4', 'current', '0.5', '0.6', '0.7']
 
 /** A behaviour applies `until` a value or `since` a value, including that value. A changed default needs a new row. */
 const table = {

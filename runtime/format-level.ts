@@ -4,11 +4,11 @@ import { Fault } from './fault.ts'
 /** The oldest level that this release can write, that of 0.2.0. */
 export const oldestFormatLevel = 3
 /** The level of this release. A lone node and a new cluster have it, and `cluster finalize` raises a cluster to it. */
-export const newestFormatLevel = 7
+export const newestFormatLevel = 8
 
 /**
  * The format level from which each feature of Troupe may store its data. Level 4 came with release 0.3.0, level 5 with
- * 0.4.0, level 6 with 0.5.0, and level 7 with 0.6.0. Compare `node.formatLevel` with an entry,
+ * 0.4.0, level 6 with 0.5.0, level 7 with 0.6.0, and level 8 with 0.7.0. Compare `node.formatLevel` with an entry,
  * or pass the entry to `requireFormatLevel`.
  */
 export const formatLevels = {

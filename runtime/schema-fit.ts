@@ -5,7 +5,7 @@ import type { Definition } from './actor.ts'
 export type Unwrapped<E> = E extends { readonly definition: infer D } ? D : E
 
 /** The compatibilities with which schemas type a client, and are compared with their handlers. */
-export type Checked = '0.6'
+export type Checked = '0.6' | '0.7'
 
 /** A schema without a known output is not compared. */
 type Misfits<D> =

@@ -4,7 +4,7 @@ import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../platform/modules/loadable-app.ts'
-import type { IfSchemasFit } from '../../runtime/schema-fit.ts'
+import type { IfSchemasFit, Checked } from '../../runtime/schema-fit.ts'
 import type { AppSettings } from '../hosting/threads/app-settings.ts'
 import type { AppFolder } from '../stores/backup/app-folders.ts'
 import type { AppMove } from '../platform/modules/loadable-app.ts'
@@ -228,7 +228,7 @@ export class App<E = unknown, K = unknown, V = unknown> extends LoadableApp {
  * Defines an app. Export it, and run the module with `troupe serve --app FILE`, `--load FILE` or `startNode`.
  * @throws {Fault} `app-invalid` `definition-invalid` `name-invalid`
  * @example
- * export const app = defineApp({ name: 'bank', compatibility: '0.6', entities: [account] })
+ * export const app = defineApp({ name: 'bank', compatibility: '0.7', entities: [account] })
  */
 export function defineApp<
   D extends ConfigSpec = ParameterTable,
@@ -242,7 +242,7 @@ export function defineApp<
     readonly commands?: readonly K[]
     readonly compatibility?: IfSchemasFit<V, E>
   },
-): App<E, K, [V] extends ['0.6'] ? V : unknown> {
+): App<E, K, [V] extends [Checked] ? V : unknown> {
   const spec = given as AppSpec
   if (typeof spec.name !== 'string' || !/^[a-z][a-z\d-]{0,63}$/.test(spec.name))
     throw appInvalid(spec.name, 'the name must be lower-case letters, digits and dashes')
@@ -250,7 +250,7 @@ export function defineApp<
   if (unknown !== undefined)
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
   if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
-    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.6".')
+    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.7".')
   for (const [path, endpoint] of Object.entries(spec.sockets ?? {})) {
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)

@@ -14,7 +14,7 @@ export function chosenCompatibility(option: string | undefined): Compatibility |
   if (isCompatibility(value)) return canonicalCompatibility(value)
   const shown = escapeText(JSON.stringify(value), 40)
   throw new Fault('argument-invalid', `Cannot start a node: the compatibility ${shown} is unknown`, {
-    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5" or "0.6".',
+    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5", "0.6" or "0.7".',
   })
 }
 

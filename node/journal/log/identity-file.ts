@@ -11,8 +11,8 @@ import type { LogIdentity } from './segment-header.ts'
 const identityBytesMax = 65_536
 const name = 'identity.json'
 const firstFormat = 1
-/** Formats 2 to 5 are the same files, with records of format levels 4 to 7. Earlier releases refuse them. */
-const newestFormat = 5
+/** Formats 2 to 6 are the same files, with records of format levels 4 to 8. Earlier releases refuse them. */
+const newestFormat = 6
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
