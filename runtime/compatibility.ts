@@ -62,6 +62,10 @@ const table = {
   generatesReports: { since: '0.6' },
   /** `pipeline save` refuses a new key that the rows of the target do not fit. */
   refusesUnfitKeys: { since: '0.6' },
+  /** A new pipeline fails on every sign that an API's data is incomplete, and a generated series has `fileColumn`. */
+  createsStrictPipelines: { since: '0.7' },
+  /** Overlapping or unread files alert in one run, and are only a warning in later runs. */
+  alertsOnceOfFiles: { since: '0.7' },
   /** Backups have the files of pipelines and of the academy. */
   backsUpAppFolders: { since: '0.6' },
   /** An overload proposes no node of healing's local provider while that machine's CPU is full. */

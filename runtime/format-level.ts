@@ -101,6 +101,7 @@ export const formatLevels = {
   pipelineAuditPosition: 4,
   pipelineSupervisedReplicas: 4,
   pipelineReports: 7,
+  pipelineSourceOptions: 8,
   appFoldersInBackups: 7,
 } as const
 
