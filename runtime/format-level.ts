@@ -25,6 +25,9 @@ export const formatLevels = {
   heldPlacement: 7,
   visitorEnds: 7,
   keptHandoffMail: 7,
+  queuedStarts: 8,
+  releaseQueries: 8,
+  carriedWatches: 8,
 
   // Backup
   backupPassphraseChange: 5,
