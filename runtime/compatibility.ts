@@ -56,6 +56,10 @@ const table = {
   endsDeletedRooms: { since: '0.6' },
   /** A socket of another protocol keeps its room's resources open, and closes when they end. */
   tiesSocketsToResources: { since: '0.6' },
+  /** A watch that a room's `close` has ended tries again, so that a member who is invited again gets it back. */
+  reopensClosedWatches: { since: '0.7' },
+  /** A request's trace reaches its messages without a collector too, and is the active context of a registered SDK. */
+  activatesTraces: { since: '0.7' },
   /** A request for a pipeline has `full` and `explore` unless it turns them off. */
   generatesFullDefinitions: { since: '0.5' },
   /** A generated pipeline has series, all sheets and its request's time zone. Without `explore`, no value is sent. */

@@ -1,5 +1,6 @@
 // The `Fault` that Troupe's own code imports. It makes instances of the public class, but accepts only the codes of the
 // fault table, and records that Troupe made them. An app's fault with the same code is therefore not mistaken for one.
+import { publishIfBug } from './faults/bug-reports.ts'
 import { Fault } from './faults/fault-class.ts'
 import { markAsTroupes } from './faults/fault-source.ts'
 import type { FaultOptions } from './faults/fault-class.ts'
@@ -18,9 +19,13 @@ function construct(...args: ConstructorParameters<typeof Fault>): Fault {
   return markAsTroupes(Reflect.construct(Fault, args, new.target) as Fault)
 }
 
-function wrap(...args: Parameters<typeof Fault.wrap>): Fault {
-  const [error] = args
-  return Fault.is(error) ? error : markAsTroupes(Fault.wrap(...args))
+/** What an app's code throws becomes a fault here, so this is also where its bugs are published. */
+function wrap(...[error, code, attempted, details]: Parameters<typeof Fault.wrap>): Fault {
+  if (Fault.is(error)) return error
+  const reference = publishIfBug(error, code)
+  return markAsTroupes(
+    Fault.wrap(error, code, attempted, reference === undefined ? details : { ...details, reference }),
+  )
 }
 
 const DeclaredFault = Object.assign(construct, {

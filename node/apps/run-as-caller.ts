@@ -1,5 +1,5 @@
-// Makes the messages that an app's command sends carry the command's caller.
-import { withErrand } from '../../runtime/context.ts'
+// Makes the messages that an app's command sends carry the command's caller and its request's trace.
+import { contextErrand, withErrand } from '../../runtime/context.ts'
 import { system } from '../commands/framework/access.ts'
 import type { Errand } from '../../runtime/context.ts'
 import type { Caller } from '../commands/framework/access.ts'
@@ -9,7 +9,12 @@ export async function runAsCaller(
   isStream: boolean,
   run: () => unknown,
 ): Promise<unknown> {
-  const errand = { metadata: caller === system ? undefined : { caller: caller.id }, idempotencyKey }
+  const { traceparent, tracestate, baggage } = contextErrand()?.metadata ?? {}
+  const trace =
+    traceparent === undefined
+      ? undefined
+      : { traceparent, ...(tracestate && { tracestate }), ...(baggage && { baggage }) }
+  const errand = { metadata: caller === system ? trace : { caller: caller.id, ...trace }, idempotencyKey }
   if (isStream) return readWithin(errand, (await withErrand(errand, run)) as AsyncIterable<unknown>)
   try {
     return await withErrand(errand, run)

@@ -5,12 +5,15 @@ import { entityPath } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Connection } from './connection.ts'
+import { AskLanes } from './operations/ask-lanes.ts'
+import { requestCancelled } from './service-urls.ts'
 import { Live } from './live.ts'
 import { Presence } from './presence.ts'
 import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
 import { LivePages } from './live-pages.ts'
 import { withResolvers } from './platform.ts'
+import type { Author } from './operations/author.ts'
 import type { Receiver } from './operations/open-operation.ts'
 import type { PresenceOptions, Seat } from './presence.ts'
 import type { PageWatch, PageBounds } from './live-pages.ts'
@@ -18,7 +21,7 @@ import type { AnyProtocol, Ref, RetryOptions } from '../../runtime/actor.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
 import type { ClientStatus, ConnectOptions } from './connection.ts'
-import type { MessageRequest, Operation, ServerFrame } from './protocol.ts'
+import type { MessageOperation, MessageRequest, Operation, ServerFrame } from './protocol.ts'
 
 const codec = 'exact'
 
@@ -26,6 +29,10 @@ const codec = 'exact'
 export interface RequestOptions {
   readonly signal?: AbortSignal | undefined
   readonly progress?: ((done: number, all: number) => void) | undefined
+}
+
+interface AttemptOptions extends RequestOptions {
+  readonly author?: Author | undefined
 }
 
 export interface CommandOptions extends RequestOptions {
@@ -44,7 +51,8 @@ export interface MessageOptions {
   readonly idempotencyKey?: string
   /**
    * Repeats an ask through lost connections and failovers, for 30 s by default. An entity of `defineEntity` handles it
-   * once; for another actor, the message must be idempotent or have an `idempotencyKey`.
+   * once; for another actor, the message must be idempotent or have an `idempotencyKey`. It keeps its user, and a
+   * client of `connect` keeps the order of such asks to one entity.
    */
   readonly retry?: boolean | Pick<RetryOptions, 'forMs'>
 }
@@ -124,17 +132,37 @@ export class Client {
   loginCount = 0
   readonly #connection: Connection
   readonly #router: MessageRouter | undefined
+  readonly #lanes: AskLanes
+  readonly #pendingListeners = new Set<(count: number) => void>()
+  #pendingWrites = 0
   readonly #decode = (json: unknown): unknown => fromExactJson(json, (path) => this.actor(path))
 
   constructor(urls: readonly string[] | undefined, options: ConnectOptions) {
     this.#connection = new Connection(urls, options)
     this.#connection.loginListeners.add(() => this.loginCount++)
+    this.#lanes = new AskLanes(this.#connection.platform)
     const isRouted = urls !== undefined && urls.length > 1 && options.sendsToOwner !== false
     this.#router = isRouted ? new MessageRouter(this.#connection) : undefined
   }
 
   get status(): ClientStatus {
     return this.#connection.status
+  }
+
+  /** The asks, tells and calls that have no outcome yet. A client cannot tell which of them only read. */
+  get pendingWrites(): number {
+    return this.#pendingWrites
+  }
+
+  /** Returns a function that removes the listener. */
+  onPendingWrites(listener: (count: number) => void): () => void {
+    this.#pendingListeners.add(listener)
+    return () => void this.#pendingListeners.delete(listener)
+  }
+
+  /** Whether what was read for this user may be shown. @internal */
+  mayBe(user: string): boolean {
+    return this.#connection.mayBe(user)
   }
 
   /** The node that is connected, or that is tried next. */
@@ -213,9 +241,12 @@ export class Client {
       retry,
       idempotencyKey = retry ? this.#connection.platform.randomKey() : undefined,
     } = options
-    return this.#retrying(
-      () => this.#request({ type: 'call', name, input, render, idempotencyKey }, options),
-      options,
+    const attempt = { ...options, author: retry ? this.#connection.author() : undefined }
+    return this.#counted(
+      this.#retrying(
+        () => this.#request({ type: 'call', name, input, render, idempotencyKey }, attempt),
+        options,
+      ),
     ) as Promise<T>
   }
 
@@ -238,9 +269,12 @@ export class Client {
       events: (options) => this.#events(entity, options),
       presence: <D>(data?: D, options?: PresenceOptions) =>
         new Presence(this.#connection, { ...entity, secret: options?.secret }, data as D, this.#decode),
-      async result({ signal } = {}) {
+      result: async ({ signal } = {}) => {
+        const options = { signal, retry: { forMs: timeoutMsMax }, author: this.#connection.author() }
         for (;;) {
-          const reply = await actor.ask('ended', 'poll', { signal, retry: { forMs: timeoutMsMax } })
+          // A poll is no write, so it is neither counted nor ordered.
+          const input = { path: type, key, message: 'ended', payload: 'poll' }
+          const reply = await this.#retrying(() => this.#ask({ input }, options), options)
           const { status, result, fault } = reply as { status: string; result: unknown; fault: FaultRecord }
           if (status === 'completed') return result
           if (status === 'failed' || status === 'cancelled') throw Fault.from(fault)
@@ -315,11 +349,13 @@ export class Client {
         return fullPath()
       },
       tell: async (name, payload, options) => {
-        await this.#request({ type: 'tell', input: inputOf(name, payload, options) }, options)
+        await this.#counted(this.#request({ type: 'tell', input: inputOf(name, payload, options) }, options))
       },
       ask: async (name, payload, options) => {
         const input = inputOf(name, payload, options)
-        return await this.#retrying(() => this.#ask(input, options), options)
+        return await this.#counted(
+          options?.retry ? this.#askInOrder(input, options) : this.#ask({ input }, options),
+        )
       },
       stream: (name, payload, options) =>
         this.#stream({ type: 'ask-stream', input: inputOf(name, payload, options), codec }, options),
@@ -363,10 +399,42 @@ export class Client {
     return frame.codec === codec ? this.#decode(frame.value) : frame.value
   }
 
-  /** A node of 0.2.0 refuses `retryKey` before it delivers anything. It has no `defineEntity`, which alone uses it. */
-  async #ask(input: MessageRequest, options?: RequestOptions): Promise<unknown> {
+  async #counted(request: Promise<unknown>): Promise<unknown> {
+    this.#addPending(1)
     try {
-      return await this.#request({ type: 'ask', input, codec }, options)
+      return await request
+    } finally {
+      this.#addPending(-1)
+    }
+  }
+
+  #addPending(change: number): void {
+    const count = (this.#pendingWrites += change)
+    // A listener that throws must not change a request's outcome.
+    for (const listener of this.#pendingListeners) queueMicrotask(() => listener(count))
+  }
+
+  async #askInOrder(input: MessageRequest, options: MessageOptions): Promise<unknown> {
+    const author = this.#connection.author()
+    const ask = this.#lanes.add(
+      input,
+      (order, signal) => this.#ask({ input, order }, { signal, author }),
+      options.signal,
+    )
+    try {
+      return await this.#retrying(() => ask.attempt(), options)
+    } finally {
+      ask.end()
+    }
+  }
+
+  /** A node of 0.2.0 refuses `retryKey` before it delivers anything. It has no `defineEntity`, which alone uses it. */
+  async #ask(
+    { input, order }: Pick<MessageOperation, 'input' | 'order'>,
+    options?: AttemptOptions,
+  ): Promise<unknown> {
+    try {
+      return await this.#request({ type: 'ask', input, codec, order }, options)
     } catch (error) {
       const isKeyUnknown =
         Fault.is(error) && error.code === 'request-invalid' && error.message.endsWith('no field "retryKey"')
@@ -383,7 +451,7 @@ export class Client {
     })
   }
 
-  async #request(operation: Operation, options?: RequestOptions): Promise<unknown> {
+  async #request(operation: Operation, options?: AttemptOptions): Promise<unknown> {
     const end = await this.#stream(operation, options).next()
     return end.value as unknown
   }
@@ -403,11 +471,11 @@ export class Client {
   /** Yields the operation's records and returns its result. */
   async *#stream(
     operation: Operation | (() => Operation),
-    { signal, progress }: RequestOptions = {},
+    { signal, progress, author }: AttemptOptions = {},
     received?: (frame: ServerFrame) => void,
   ): AsyncGenerator {
     const isCancelled = (): boolean => signal?.aborted === true
-    if (isCancelled()) throw cancelled()
+    if (isCancelled()) throw requestCancelled()
     const queue: (ServerFrame | Fault)[] = []
     let arrival = withResolvers()
     const push = (item: (typeof queue)[number]): void => {
@@ -415,6 +483,7 @@ export class Client {
       arrival.resolve()
     }
     const started = this.#start(operation, {
+      author,
       receive(frame) {
         received?.(frame)
         if (frame.type === 'progress') progress?.(frame.done, frame.all)
@@ -431,14 +500,14 @@ export class Client {
       for (let consumed = 1; !isCancelled(); consumed++) {
         arrival = withResolvers()
         if (queue.length === 0) await arrival.promise
-        const item = queue.shift() ?? cancelled()
+        const item = queue.shift() ?? requestCancelled()
         if (Fault.is(item)) throw item
         if (item.type === 'result') return this.#valueOf(item)
         yield this.#valueOf(item)
         if (consumed % (streamWindow / 2) === 0)
           started.connection.send({ type: 'ack', id: started.id, count: streamWindow / 2 })
       }
-      throw cancelled()
+      throw requestCancelled()
     } finally {
       signal?.removeEventListener('abort', cancel)
       cancel()
@@ -455,11 +524,4 @@ export function encodePayload(message: string, value: unknown): Pick<MessageRequ
   } catch (error) {
     throw unencodable(`send "${message}"`, error)
   }
-}
-
-function cancelled(): Fault {
-  return new Fault('command-cancelled', 'The request was cancelled', {
-    hint: 'It may have taken effect already.',
-    outcome: 'unknown',
-  })
 }

@@ -1,4 +1,6 @@
 // Chooses a node, keeps a socket to it, and passes frames, losses and moves to the open operations.
+import { Author } from './operations/author.ts'
+import { heartbeatMs } from './protocol.ts'
 import { CookieLogin } from './cookie-login.ts'
 import { Credentials } from './credentials.ts'
 import { openNextSocket } from './next-socket.ts'
@@ -78,6 +80,13 @@ export class Connection implements Carrier {
   /** Who the server says that this client is. */
   #caller: string | undefined
   #lastCaller: string | undefined
+  /** The user of the page's cookies, until the server has named the caller of an operation. */
+  #greetedCaller: string | undefined
+  /** Whether an earlier login of this client was somebody's. */
+  #hadUser = false
+  /** Attempts in a row that have used up their time to open a socket. */
+  #slowOpens = 0
+  readonly #stopWaking: (() => void) | undefined
   /** The last operation that was started before the current login. */
   #lastIdBeforeLogin = 0
   #index = 0
@@ -108,7 +117,26 @@ export class Connection implements Carrier {
         tryReconnect: () => this.#tryReconnect(),
         schedule: (run, delayMs) => this.schedule(run, delayMs),
       })
-    if (this.#idlePath === undefined) this.#connect()
+    if (this.#idlePath !== undefined) return
+    this.#connect()
+    this.#stopWaking = this.platform.onWake?.(() => this.#check())
+  }
+
+  #check(): void {
+    if (this.socket !== undefined) return this.socket.check()
+    this.#reconnection?.cancel()
+    this.#connect()
+  }
+
+  /** The current user, for something that takes several operations. */
+  author(): Author {
+    return new Author({ caller: this.#caller ?? this.#greetedCaller, token: this.credentials.token })
+  }
+
+  /** While the caller is unknown, only a client that has had no user before assumes that a page's data is its user's. */
+  mayBe(user: string): boolean {
+    const known = this.#lastCaller ?? this.#greetedCaller
+    return known === undefined ? !this.#hadUser : known === user
   }
 
   /** Present in a page whose cookies say who the caller is. */
@@ -178,8 +206,8 @@ export class Connection implements Carrier {
 
   /** Later operations use this token. Undefined makes the client anonymous. */
   setLogin(token: string | undefined): void {
-    this.credentials.replace(token)
     this.#forgetCaller()
+    this.credentials.replace(token)
     // The socket may have the token of a cookie.
     this.#authenticate()
     for (const sibling of this.#siblings) sibling.setLogin(token)
@@ -203,6 +231,8 @@ export class Connection implements Carrier {
   }
 
   #forgetCaller(): void {
+    this.#hadUser ||= (this.#lastCaller ?? this.#greetedCaller ?? this.credentials.token) !== undefined
+    this.#greetedCaller = undefined
     this.#caller = undefined
     this.#lastCaller = undefined
     this.#lastIdBeforeLogin = this.#lastId
@@ -239,6 +269,7 @@ export class Connection implements Carrier {
   close(): void {
     // This code tells entities that the client has left, and is not about to reconnect.
     this.#dropSocket(1000)
+    this.#stopWaking?.()
     this.loginListeners.clear()
     for (const operation of this.#operations.values()) operation.fail(clientClosed())
     for (const previous of this.previous) previous.close()
@@ -257,13 +288,26 @@ export class Connection implements Carrier {
       if (refreshing === undefined) opened()
       else refreshing.then(opened, failed)
     }
-    const socket = new ServiceSocket(this.platform, this.url, { ...this.#listener, connected })
+    // A handshake on a slow link gets more time, once every node has missed the usual limit twice.
+    const openMs = heartbeatMs * (this.#slowOpens < 2 * this.#urls.length ? 1 : 3)
+    const slowMs = this.platform.now() + openMs / 2
+    const lost = (reason: string): void => {
+      this.#slowOpens = this.platform.now() > slowMs ? this.#slowOpens + 1 : 0
+      this.#lost(reason)
+    }
+    const socket = new ServiceSocket(
+      this.platform,
+      this.url,
+      { ...this.#listener, connected, lost },
+      { openMs },
+    )
     this.socket = socket
   }
 
   #opened(): void {
     this.sentToken = undefined
     this.#problem = undefined
+    this.#slowOpens = 0
     for (const operation of this.#operations.values()) operation.resume()
     this.socket?.use(this.#listener)
     this.#setStatus('open')
@@ -329,6 +373,8 @@ export class Connection implements Carrier {
   }
 
   #receive(frame: ServerFrame): void {
+    if (frame.type === 'heartbeat' && frame.greeting !== undefined)
+      return this.#greeted(frame.greeting.caller)
     this.#failures = 0
     if (frame.type !== 'heartbeat') return this.find(frame.id)?.receive(frame)
     this.#discover(frame.nodes ?? [])
@@ -336,11 +382,16 @@ export class Connection implements Carrier {
     else this.#lost('the node has sent its clients away', { started: frame.started })
   }
 
+  #greeted(caller: string | undefined): void {
+    if (this.credentials.usesCookies) this.#greetedCaller = caller
+  }
+
   /** The server has said for whom it runs an operation. */
   identified(id: number, caller: string | undefined): void {
     if (id <= this.#lastIdBeforeLogin) return
     const previous = this.#lastCaller
     this.#caller = caller
+    this.#greetedCaller = undefined
     // An expired token may be renewed for the same user.
     if (caller === undefined) return
     this.#lastCaller = caller

@@ -18,6 +18,11 @@ export class Credentials {
     else this.token = given
   }
 
+  /** Undefined with a callback, whose last token may have expired long ago. */
+  get fixedToken(): string | undefined {
+    return this.#callback === undefined ? this.token : undefined
+  }
+
   /** A login or logout replaces the callback. */
   replace(token: string | undefined): void {
     this.token = token

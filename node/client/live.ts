@@ -1,9 +1,11 @@
 // A value that the server keeps current: an entity's view, a query's result or a list of present clients.
 import { hasTrait } from '../../runtime/faults/declaration.ts'
+import { sourceOf } from '../../runtime/faults/fault-source.ts'
 import { applyPatch, sharingDecoder } from './patch.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { watchWindow } from './protocol.ts'
 import { withResolvers } from './platform.ts'
+import type { JoinCode } from './operations/join-code.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClientStatus, Connection } from './connection.ts'
 import type { Operation, ServerFrame } from './protocol.ts'
@@ -42,16 +44,28 @@ export class Live<T> {
   #nextTry: Alarm | undefined
   #refusals = 0
   #patches = 0
-  /** Callers of `caughtUp` that the next snapshot answers, and those that came after it was requested. */
+  /** Whether the server answers `mark` for the open operation. */
+  #isMarkable = false
+  /** Callers of `caughtUp` that the next snapshot answers, that the next marker answers, and that came after the request. */
   readonly #answered: (() => void)[] = []
+  readonly #marking: (() => void)[] = []
   readonly #later: (() => void)[] = []
+  readonly #joinCode: JoinCode | undefined
 
   /** @internal */
-  constructor(connection: Connection, operation: () => Operation, decode: (json: unknown) => unknown) {
+  constructor(
+    connection: Connection,
+    operation: () => Operation,
+    decode: (json: unknown) => unknown,
+    joinCode?: JoinCode,
+  ) {
     this.#connection = connection
+    this.#joinCode = joinCode
     this.#operation = () => {
       this.#patches = 0
-      return { ...operation(), acks: true }
+      this.#isMarkable = false
+      this.#answered.push(...this.#marking.splice(0), ...this.#later.splice(0))
+      return { ...operation(), acks: true, marks: true }
     }
     this.#decode = sharingDecoder(decode)
     this.#start()
@@ -67,14 +81,31 @@ export class Live<T> {
 
   /**
    * Resolves once `state` reflects every write that was acknowledged before this call, or the watch has failed or closed.
-   * It asks for a new snapshot, and keeps the current value meanwhile.
+   * It costs one round trip, and keeps the current value meanwhile.
    */
   caughtUp(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#isClosed || this.#connection.status === 'closed') return resolve()
       this.#later.push(resolve)
-      if (this.#answered.length === 0) this.#open()
+      this.#catchUp()
     })
+  }
+
+  #catchUp(): void {
+    if (this.#later.length === 0 || this.#answered.length + this.#marking.length > 0) return
+    // A snapshot that is on its way is not requested twice.
+    if (this.#patches === 0 && this.state.error === undefined) return
+    if (!this.#isMarkable || this.state.status !== 'live') return this.#open()
+    this.#marking.push(...this.#later.splice(0))
+    this.#connection.send({ type: 'mark', id: this.#id })
+  }
+
+  #marked({ isCurrent, version }: ServerFrame & { readonly type: 'marked' }): void {
+    if (!isCurrent) return this.#open()
+    const marking = this.#marking.splice(0)
+    if (version !== undefined && version > (this.state.version ?? 0)) this.#set({ version })
+    for (const resolve of marking) resolve()
+    this.#catchUp()
   }
 
   /** Yields the latest value whenever there is a new one. Leaving the loop closes the watch. @throws its failure */
@@ -129,6 +160,13 @@ export class Live<T> {
     this.#connection.send({ type: 'update', id: this.#id, value })
   }
 
+  /** Whether to try again. An app's refusal depends on its data, whatever its code. @internal */
+  protected mayPass(fault: Fault): boolean {
+    return (
+      !hasTrait(fault, 'lasting') || sourceOf(fault) !== 'troupe' || fault.details?.['mayReopen'] === true
+    )
+  }
+
   /** The server no longer has the operation. @internal */
   protected dropped(): void {}
 
@@ -138,16 +176,17 @@ export class Live<T> {
   }
 
   readonly #start = (): void => {
+    this.#joinCode?.loginChanged()
     this.#open()
     // The previous user's value must not stay visible.
     if (this.state !== loading) this.#set(loading)
   }
 
   #open(): void {
-    this.#answered.push(...this.#later.splice(0))
     this.#nextTry?.cancel()
     this.#connection.cancel(this.#id)
     this.#id = this.#connection.start(this.#operation, {
+      author: this.#joinCode?.author,
       receive: (frame) => this.#receive(frame),
       interrupted: (error) => {
         this.dropped()
@@ -155,10 +194,10 @@ export class Live<T> {
       },
       fail: (error) => {
         this.dropped()
+        if (this.#joinCode?.withdrawAfter(error) === true) return this.#open()
         // The user may be invited, or a check that threw may work again. Each refusal is audited, so the tries become rarer.
         const delayMs = Math.min(refusedDelayMs.first * 1.5 ** this.#refusals++, refusedDelayMs.longest)
-        if (!hasTrait(error, 'lasting'))
-          this.#nextTry = this.#connection.schedule(() => this.#open(), delayMs)
+        if (this.mayPass(error)) this.#nextTry = this.#connection.schedule(() => this.#open(), delayMs)
         const { cookieLogin } = this.#connection
         if (error.code === 'auth-required' && cookieLogin !== undefined)
           this.#nextTry = this.#connection.schedule(() => (this.#nextTry = cookieLogin.poll()), delayMs)
@@ -183,17 +222,20 @@ export class Live<T> {
   #receive(frame: ServerFrame): void {
     if (frame.type === 'subscribed') this.accepted(frame.value, frame.isConnection)
     else if (frame.type === 'data') this.delivered(frame.value)
+    else if (frame.type === 'markable') this.#isMarkable = true
+    else if (frame.type === 'marked') this.#marked(frame)
     else if (frame.type === 'stale') this.#stall(Fault.from(frame.error))
     else if (frame.type === 'patch') {
       const answered = this.#answered.splice(0)
       this.#refusals = 0
+      this.#joinCode?.accepted()
       const count = watchWindow / 2
       if (++this.#patches % count === 0) this.#connection.send({ type: 'ack', id: this.#id, count })
       this.#json = applyPatch(this.#json, frame.patch)
       const value = this.#decode(this.#json) as T
       this.#set({ status: 'live', value, version: frame.version, error: undefined })
       for (const resolve of answered) resolve()
-      if (this.#later.length > 0 && this.#answered.length === 0) this.#open()
+      this.#catchUp()
     }
   }
 
@@ -205,6 +247,11 @@ export class Live<T> {
     this.state = { ...this.state, ...changes }
     for (const listener of this.#listeners) listener(this.state)
     if (this.#isClosed || this.state.status === 'failed')
-      for (const resolve of [...this.#answered.splice(0), ...this.#later.splice(0)]) resolve()
+      for (const resolve of [
+        ...this.#answered.splice(0),
+        ...this.#marking.splice(0),
+        ...this.#later.splice(0),
+      ])
+        resolve()
   }
 }

@@ -42,6 +42,7 @@ export class MessageRouter {
     const number = ++pin.sent
     const isLast = (): boolean => bucket.pins.get(path) === pin && pin.sent === number
     const id = connection.start(operation, {
+      author: receiver.author,
       receive(frame) {
         if (frame.type === 'result' && operation.type !== 'tell' && isLast()) bucket.pins.delete(path)
         receiver.receive(frame)

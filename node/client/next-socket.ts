@@ -1,5 +1,4 @@
 // Opens a socket to another node while the current one stays in use, and keeps trying until one accepts.
-import { movingQuery } from './protocol.ts'
 import { ServiceSocket } from './service-socket.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { Platform } from './platform.ts'
@@ -27,7 +26,7 @@ export function openNextSocket(
       platform,
       url.href,
       { connected: () => opened(socket, url), lost },
-      `?${movingQuery}`,
+      { isMoving: true },
     )
   }
   attempt(0)

@@ -10,6 +10,8 @@ export interface Platform extends Timers {
   openSocket(url: string): Pick<WebSocket, 'addEventListener' | 'close' | 'readyState' | 'send'>
   /** Only in a page: whether its cookies belong to a user of the service. False if that cannot be found out. */
   readonly isSignedIn?: (url: string) => Promise<boolean>
+  /** Only in a page: reports that the browser is online or the tab is visible again. Returns a function that stops it. */
+  readonly onWake?: (listener: () => void) => () => void
 }
 
 export const systemPlatform: Platform = {
@@ -24,7 +26,20 @@ export const systemPlatform: Platform = {
   randomKey: () =>
     Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join('-'),
   openSocket: (url) => new WebSocket(url),
-  ...('document' in globalThis && { isSignedIn }),
+  ...('document' in globalThis && { isSignedIn, onWake }),
+}
+
+function onWake(listener: () => void): () => void {
+  const page = globalThis as Partial<EventTarget> & {
+    document?: Partial<EventTarget> & { visibilityState?: string }
+  }
+  const ifVisible = (): void => (page.document?.visibilityState === 'hidden' ? undefined : listener())
+  page.addEventListener?.('online', listener)
+  page.document?.addEventListener?.('visibilitychange', ifVisible)
+  return () => {
+    page.removeEventListener?.('online', listener)
+    page.document?.removeEventListener?.('visibilitychange', ifVisible)
+  }
 }
 
 async function isSignedIn(url: string): Promise<boolean> {

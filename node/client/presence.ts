@@ -1,4 +1,6 @@
 // A client's presence at an entity. If the entity has `connections`, messages travel through it in both directions.
+import { hasTrait } from '../../runtime/faults/declaration.ts'
+import { JoinCode } from './operations/join-code.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Live } from './live.ts'
@@ -19,7 +21,7 @@ export interface PresentClient<D = unknown> {
 }
 
 export interface PresenceOptions {
-  /** Such as a join code. Only the entity's `connected` gets it, whereas all members see `data`. */
+  /** Such as a join code. Only the entity's `connected` gets it, whereas all members see `data`. It is never sent for another user. */
   readonly secret?: string | undefined
 }
 
@@ -43,7 +45,8 @@ export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   ) {
     const client = connection.platform.randomKey()
     const input = { ...entity, client, data: encodeData(data) }
-    super(connection, () => ({ type: 'presence', input }), decode)
+    const code = entity.secret ? new JoinCode(entity.secret, connection.author()) : undefined
+    super(connection, () => ({ type: 'presence', input: { ...input, secret: code?.secret } }), decode, code)
     this.#input = input
     this.#connection = connection
     this.#decode = decode
@@ -95,6 +98,11 @@ export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   protected override delivered(json: unknown): void {
     const message = this.#decode(json)
     for (const listener of this.#listeners) listener(message as never)
+  }
+
+  /** A join runs the room's code, so an invalid one is not repeated. @internal */
+  protected override mayPass(fault: Fault): boolean {
+    return !hasTrait(fault, 'lasting')
   }
 
   /** @internal */

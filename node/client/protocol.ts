@@ -1,10 +1,15 @@
 // The JSON frames of the WebSocket API. The version is part of its path.
+import type { AskOrder } from '../../runtime/messaging/call-message.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { Patch } from '../features/live-views/json-diff.ts'
 
 export const socketPath = '/api/v1/ws'
 /** Marks the socket of a client that is leaving another node. A node that is stopping or unhealthy refuses it. */
 export const movingQuery = 'moving'
+/** Marks the socket of a client that reads parts. A server that knows it sends a greeting, and answers `ping`. */
+export const partsQuery = 'parts'
+/** Begins a message with a part of a large frame. A browser reports only whole messages, so parts show progress. */
+export const partPrefix = { more: '+', last: '.' } as const
 /** Stream records that the server sends ahead of the client's acknowledgements. */
 export const streamWindow = 64
 /** Patches that the server sends ahead of the acknowledgements. After that it skips changes, and then sends a snapshot. */
@@ -37,6 +42,8 @@ export interface MessageOperation {
   readonly input: MessageRequest
   /** Of the reply alone. Unlike the input's, a node that does not know it ignores it. */
   readonly codec?: Codec
+  /** Of an ask with `retry`. A node that does not know it ignores it. */
+  readonly order?: AskOrder | undefined
 }
 
 export type Operation =
@@ -82,7 +89,15 @@ export type ClientFrame =
       readonly as?: string | null
       /** The client acknowledges the patches of this watch, and understands positional ones. */
       readonly acks?: boolean
+      /** The client understands `marked`. */
+      readonly marks?: boolean
+      /** The token with which the operation was made, if the client has not learned whose it is. It replaces `as`. */
+      readonly madeWith?: string
     })
+  /** Asks for a heartbeat. Only after a greeting. */
+  | { readonly type: 'ping' }
+  /** Asks for `marked` once the watch has sent all earlier writes. Only after `markable`, and one at a time. */
+  | { readonly type: 'mark'; readonly id: number }
   | { readonly type: 'auth'; readonly token: string | undefined }
   /** The client has another socket now, and uses this one only to finish its requests in order. */
   | { readonly type: 'moved' }
@@ -98,6 +113,8 @@ export type ServerFrame =
   | {
       readonly type: 'heartbeat'
       readonly nodes?: readonly string[] | undefined
+      /** See `partsQuery`. It names the user of the socket's cookies. */
+      readonly greeting?: { readonly caller: string | undefined }
       /** The client should move to another node. This one keeps serving meanwhile. */
       readonly isLeaving?: true | undefined
       /** The socket closes now. Any unanswered operation that is not listed has not started, and may be sent again. */
@@ -117,6 +134,14 @@ export type ServerFrame =
   | { readonly type: 'caller'; readonly id: number; readonly caller: string | null }
   /** Of a seat whose client has `moved`: the room has all its messages, and then: the room uses another socket. */
   | { readonly type: 'flushed' | 'replaced'; readonly id: number }
+  | { readonly type: 'markable'; readonly id: number }
+  /** Unless `isCurrent`, the client has to open the watch again. */
+  | {
+      readonly type: 'marked'
+      readonly id: number
+      readonly isCurrent: boolean
+      readonly version?: number | undefined
+    }
   | { readonly type: 'progress'; readonly id: number; readonly done: number; readonly all: number }
   | { readonly type: 'patch'; readonly id: number; readonly version?: number; readonly patch: Patch }
   | { readonly type: 'error' | 'stale'; readonly id: number; readonly error: FaultRecord }

@@ -47,6 +47,13 @@ export function clientClosed(): Fault {
   })
 }
 
+export function requestCancelled(): Fault {
+  return new Fault('command-cancelled', 'The request was cancelled', {
+    hint: 'It may have taken effect already.',
+    outcome: 'unknown',
+  })
+}
+
 /** Safari has `URL.parse` only from version 18. */
 function parseUrl(text: string): URL | null {
   try {

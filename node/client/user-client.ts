@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { fromExactJson, toExactJson } from '../../transports/codec/exact-json.ts'
 import { encodePayload } from './client.ts'
-import { subjectOf } from './initial-value.ts'
+import { callerHeader, subjectOf } from './initial-value.ts'
 import { systemPlatform } from './platform.ts'
 import { connectionLost, serviceUrl } from './service-urls.ts'
 import { timeoutMsDefault, timeoutMsMax } from '../../runtime/messaging/ask.ts'
@@ -53,6 +53,8 @@ export interface UserRequest {
   readonly signal?: AbortSignal | undefined
   /** How long the service may work on it. Undefined for a command, which has no limit. */
   readonly timeoutMs?: number | undefined
+  /** Is told the user, if the service names one. */
+  readonly identified?: (caller: string) => void
 }
 
 export interface FetchClientOptions {
@@ -75,7 +77,7 @@ export function fetchClient<A extends AppTypes = never>(
   const { href } = serviceUrl(typeof url === 'string' ? url : '')
   checkHeaders({ token, cookie })
   const login = { ...(token && { authorization: `Bearer ${token}` }), ...(cookie && { cookie }) }
-  return userClient(async ({ route, json: body, idempotencyKey, signal, timeoutMs }) => {
+  return userClient(async ({ route, json: body, idempotencyKey, signal, timeoutMs, identified }) => {
     checkHeaders({ idempotencyKey })
     signal?.throwIfAborted()
     const headers = {
@@ -91,6 +93,8 @@ export function fetchClient<A extends AppTypes = never>(
       // A redirection leads to another server's answer, such as a login page.
       const request = { method: 'POST', headers, body, redirect: 'manual', signal: either } as const
       const response = await fetch(`${href}api/v1/${route}`, request).catch(lost)
+      const caller = response.headers.get(callerHeader)
+      if (caller !== null) identified?.(decodeURIComponent(caller))
       const unreadable = (): never =>
         lost(either.reason ?? `a response with the status ${response.status} is not Troupe's`)
       const result = (await response.json().catch(unreadable)) as { error?: FaultRecord } | null
@@ -139,14 +143,26 @@ export function userClient(send: (request: UserRequest) => Promise<unknown>): Us
       retry,
       signal,
       ...rest
-    }: Pick<CommandOptions, 'retry' | 'signal'> & Pick<UserRequest, 'idempotencyKey' | 'timeoutMs'> = {
-      timeoutMs: readMs,
-    },
+    }: Pick<CommandOptions, 'retry' | 'signal'> &
+      Pick<UserRequest, 'idempotencyKey' | 'timeoutMs' | 'identified'>,
   ): Promise<T> {
     const request = { route, json: JSON.stringify(body), signal, ...rest }
     return (await (retry
       ? retryOn(systemPlatform, () => send(request), { ...(retry !== true && retry), signal })
       : send(request))) as T
+  }
+  async function initial<T>(
+    subject: string,
+    kind: 'view' | 'query' | 'read',
+    body: object,
+    timeoutMs = readMs,
+  ): Promise<InitialValue<T>> {
+    const user: { caller?: string } = {}
+    const result = await post(`entities/${kind}`, body, {
+      timeoutMs,
+      identified: (caller) => (user.caller = caller),
+    })
+    return { subject, value: decode(kind === 'query' ? result : result.value) as T, ...user }
   }
   return {
     entity: (path, key) => ({
@@ -179,24 +195,16 @@ export function userClient(send: (request: UserRequest) => Promise<unknown>): Us
         ...options,
         idempotencyKey: options?.idempotencyKey ?? (options?.retry ? systemPlatform.randomKey() : undefined),
       }),
-    view: async (type, key) => ({
-      subject: subjectOf(type, key),
-      value: decode((await post('entities/view', { type, key, codec })).value),
-    }),
-    query: async (type, query = {}) => ({
-      subject: subjectOf(type, query),
-      value: decode(
-        await post(
-          'entities/query',
-          { type, query: toExactJson(query), codec },
-          { timeoutMs: query.timeoutMs ?? readMs },
-        ),
-      ) as QueryResult,
-    }),
-    read: async (name, input = {}) => ({
-      subject: subjectOf(`read ${name}`, input),
-      value: decode((await post('entities/read', { name, input })).value),
-    }),
+    view: async (type, key) => await initial(subjectOf(type, key), 'view', { type, key, codec }),
+    query: async (type, query = {}) =>
+      await initial(
+        subjectOf(type, query),
+        'query',
+        { type, query: toExactJson(query), codec },
+        query.timeoutMs,
+      ),
+    read: async (name, input = {}) =>
+      await initial(subjectOf(`read ${name}`, input), 'read', { name, input }),
   }
 }
 

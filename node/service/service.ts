@@ -21,6 +21,7 @@ import { namesPerLogLine } from '../cluster/shutdown/shutdown.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
 import { temporaryFolder } from './temporary-folder.ts'
+import { ServerSpans } from '../server/telemetry/server-spans.ts'
 import type { HttpServer } from '../server/http/http-server.ts'
 import type { Node } from '../node.ts'
 import type { TraceExport } from '../server/telemetry/trace-export.ts'
@@ -131,7 +132,7 @@ export async function openService(
       authenticator,
       origins,
       frontEnd,
-      observe: traces && ((routes) => traces.traceRequests(routes)),
+      traces: new ServerSpans(node.runtime.host, traces),
       nodeUrls: frontEnd && (() => nodeOrigins.all),
     }),
     (open) => open.close(),

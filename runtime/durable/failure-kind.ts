@@ -1,7 +1,8 @@
 // Decides whether a failure is a refusal, an outage or a bug. Stored work ends with a refusal, and waits through the others.
-import { thrownLine } from '../diagnostics/stack-head.ts'
+import { stackHead, thrownLine } from '../diagnostics/stack-head.ts'
 import { Fault } from '../fault.ts'
 import { isBug } from '../faults/app-faults.ts'
+import { publishBug } from '../faults/bug-reports.ts'
 import { declaredKindOf, hasTrait } from '../faults/declaration.ts'
 import { sourceOf } from '../faults/fault-source.ts'
 import { isOutage } from '../messaging/outage.ts'
@@ -18,6 +19,16 @@ export function failureKind(error: unknown, directive: Directive): FaultKind {
 /** Whether the answer to an ask reports a bug. A handler may also refuse an ask with a plain Error. */
 export function reportsBug(fault: Fault): boolean {
   return hasBugCode(fault) && (fault.code !== 'handler-failed' || fault.details?.['isBug'] === true)
+}
+
+/** Publishes the bugs that `Fault.wrap` cannot recognize: a misuse of Troupe, and a plain error that answers nobody. */
+export function publishHandlerBug(error: unknown, directive: Directive, hasCaller: boolean): void {
+  if (!Fault.is(error)) {
+    if (!hasCaller && directive !== 'resume') publishBug(error, 'handler-failed')
+    return
+  }
+  // A fault without frames wraps another error, or comes from another actor.
+  if (reportsBug(error) && !isBug(error.cause) && stackHead(error).length > 0) publishBug(error, error.code)
 }
 
 function hasBugCode(fault: Fault): boolean {

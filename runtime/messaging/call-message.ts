@@ -30,7 +30,34 @@ export interface AccessCheckHeader {
   readonly mayRepeatReply: boolean
 }
 
+/** The place of an ask among those that one client sends to one actor with `retry`; see `durable/keys/ask-order.ts`. */
+export interface AskOrder {
+  /** Random, and known only to that client. */
+  readonly client: string
+  /** Rises with each request, and is equal in all of its attempts. */
+  readonly number: number
+  /** The first request that is still unanswered, which may be this one. */
+  readonly oldest: number
+  /** The last unanswered request before this one. */
+  readonly after?: number | undefined
+  readonly afterKey?: readonly [message: string, retryKey: string] | undefined
+  /** An earlier attempt may still be on its way. */
+  readonly isInDoubt?: boolean | undefined
+}
+
+export function isAskOrder(value: unknown): value is AskOrder {
+  const { client, number, oldest, after = 0, afterKey = ['', ''] } = Object(value) as Record<string, unknown>
+  return (
+    isCallId(client) &&
+    [number, oldest, after].every((one) => Number.isSafeInteger(one)) &&
+    Array.isArray(afterKey) &&
+    afterKey.length === 2 &&
+    afterKey.every((part) => typeof part === 'string')
+  )
+}
+
 export interface CallHeader {
+  readonly order?: AskOrder | undefined
   readonly accessCheck?: AccessCheckHeader | undefined
   /** The receiving room must have a connection of the caller in the metadata. */
   readonly needsSeat?: boolean | undefined
@@ -106,9 +133,10 @@ export function accessCheckIn(call: unknown): AccessCheckHeader | undefined {
 
 /** Validates an untrusted `$call` payload. */
 export function parseCall(payload: unknown): CallMessage | undefined {
-  const { name, metadata, id, window } = Object(payload) as Record<string, unknown>
+  const { name, metadata, id, window, order } = Object(payload) as Record<string, unknown>
   if (typeof name !== 'string' || name === callName) return undefined
   if (metadata !== undefined && metadataProblem(metadata) !== undefined) return undefined
+  if (order !== undefined && !isAskOrder(order)) return undefined
   if (id !== undefined && !isCallId(id)) return undefined
   if (window !== undefined && (id === undefined || !isWindow(window))) return undefined
   return payload as CallMessage

@@ -66,6 +66,8 @@ export interface Receipt {
   stage(): void
   /** Adds the reply to an entity's record, just before that is appended. */
   stageReply?(reply: unknown): void
+  /** Called instead of `stageReply` if an optional receipt's handler has answered without an effect. */
+  hadNoEffect?(reply: unknown, entityHasData: boolean): void
   /** Settles with the handler's outcome once its effects are durable. */
   complete(outcome: Outcome): Promise<unknown>
   /** The handler of an actor without a journal has failed. */

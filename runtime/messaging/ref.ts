@@ -496,12 +496,14 @@ export function keepsKeys(cause: Envelope | undefined): boolean {
 
 function headerFor(
   cause: Envelope | undefined,
-  options: (MessageOptions & Pick<CallHeader, 'accessCheck' | 'needsSeat'>) | undefined,
+  options: (MessageOptions & Pick<CallHeader, 'accessCheck' | 'needsSeat' | 'order'>) | undefined,
 ): CallHeader {
   const metadata = mergeMetadata(inheritedMetadata(cause), options?.metadata)
   const isExternal = options?.isExternal
   const accessCheck = options?.accessCheck
   if (accessCheck !== undefined && isExternal !== true) return { metadata, accessCheck }
+  if (options?.order !== undefined)
+    return { metadata, isExternal, isUntrusted: true, needsSeat: options.needsSeat, order: options.order }
   if (options?.needsSeat === true) return { metadata, isExternal, isUntrusted: true, needsSeat: true }
   return isExternal === true ? { metadata, isExternal, isUntrusted: true } : { metadata, isExternal }
 }

@@ -20,7 +20,7 @@ import {
 import { inNewContextOf, outOfContext } from '../context.ts'
 import { endIncarnation } from '../lifecycle/termination.ts'
 import { noteGate } from '../durable/gate-of.ts'
-import { handlerFault } from '../durable/failure-kind.ts'
+import { handlerFault, publishHandlerBug } from '../durable/failure-kind.ts'
 import { afterStoredWrites } from '../messaging/late-fault.ts'
 import { admitOffers } from '../messaging/offer.ts'
 import { deadLetterFault, drop, sendReply } from '../messaging/router.ts'
@@ -340,6 +340,11 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const hasFatalFault = cell.extrasIfAny?.durable?.fatalFault !== undefined
   const directive = hasFatalFault ? 'restart' : host.supervision.directive(cell, error)
   const fault = handlerFault(error, envelope.name, cell.path)
+  publishHandlerBug(
+    error,
+    directive,
+    envelope.origin?.isAsk === true && envelope.origin.receipt?.willBeRedelivered !== true,
+  )
   flushReplies(cell, fault)
   undoDeferral(cell, envelope)
   envelope.origin?.receipt?.failed(error, directive)

@@ -1,4 +1,5 @@
 // Handles the reserved messages of calls, tasks, deferred replies and subscriptions.
+import { checkOrder } from '../durable/keys/ask-order.ts'
 import { withRetryKey } from '../durable/keys/key-lookup.ts'
 import { dispatchSystemMessage } from '../durable/system-dispatch.ts'
 import {
@@ -20,7 +21,7 @@ import { findCall, IncomingCall, streamInterrupted } from './incoming-call.ts'
 import { deferredName, holdReply } from './replies.ts'
 import { resubscribe, resubscribeName } from './subscriptions.ts'
 import { takeTaskResult } from './tasks.ts'
-import { pingName } from '../durable/system-messages.ts'
+import { onceName, parseOnce, pingName } from '../durable/system-messages.ts'
 import { roomName } from '../durable/room-context.ts'
 import type { Cell } from '../cell.ts'
 import type { Postponed } from '../messaging/envelope.ts'
@@ -80,17 +81,26 @@ function keepSource<T extends string>(cell: Cell, envelope: Envelope, inner: Env
   return isFromPeer ? new Envelope(cell, name, payload, from, origin, isFromPeer) : inner
 }
 
-function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
+function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'taken' | 'dropped' {
   const message = parseCall(wrapper.payload)
   if (message === undefined) {
     drop(cell, wrapper, 'message-unknown')
     return 'dropped'
   }
-  const { id, window } = message
+  const { id, window, order } = message
+  if (order !== undefined) {
+    const inner = message.name === onceName ? parseOnce(message.payload) : undefined
+    const refusal = checkOrder(cell, message, (inner ?? message).name)
+    if (refusal !== undefined) {
+      wrapper.origin?.refuse(refusal)
+      return 'taken'
+    }
+  }
   const { name, payload } = withRetryKey(cell, message)
   const { from, origin, isFromPeer } = wrapper
   const context = {
     wrapper,
+    order,
     accessCheck: wrapper.call?.isUntrusted === true ? undefined : accessCheckIn(message),
     needsSeat: message.needsSeat,
     metadata: message.metadata && Object.freeze(message.metadata),

@@ -1,4 +1,6 @@
 // Calls a handler through payload validation, interceptors and stream production.
+import { inTrace } from '../diagnostics/active-trace.ts'
+import { noteStarted } from '../durable/keys/ask-order.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
@@ -24,6 +26,7 @@ interface Invocation {
 /** Stays synchronous if the schema, the interceptors and the handler are. */
 export function invoke(invocation: Invocation): unknown {
   const { cell, envelope, handler, self } = invocation
+  if (!handler.isReadOnly) noteStarted(cell, envelope.call)
   const run = (): unknown => validateAndRun(invocation)
   const check = handler.isReadOnly ? undefined : envelope.call?.accessCheck
   const result = inContextOf(
@@ -78,7 +81,17 @@ function withPeerWarning(
   return { '~standard': { version: 1, vendor: standard.vendor, validate } }
 }
 
-function intercept(invocation: Invocation, payload: unknown, chain: readonly Interceptor[]): unknown {
+/** @param activeParent the `traceparent` that is active already. An interceptor may pass on another. */
+function intercept(
+  invocation: Invocation,
+  payload: unknown,
+  chain: readonly Interceptor[],
+  activeParent?: string,
+): unknown {
+  const metadata = invocation.envelope.call?.metadata
+  const parent = metadata?.['traceparent']
+  if (parent !== activeParent)
+    return inTrace(invocation.cell.host, metadata, () => intercept(invocation, payload, chain, parent))
   const { self, envelope } = invocation
   const [interceptor, ...inner] = chain
   if (interceptor === undefined) return runHandler(invocation, payload)
@@ -87,7 +100,7 @@ function intercept(invocation: Invocation, payload: unknown, chain: readonly Int
     { self, name, payload, metadata: call?.metadata ?? noMetadata, sender: from?.path },
     (added) => {
       if (call !== undefined) call.metadata = mergeMetadata(call.metadata, added?.metadata)
-      return intercept(invocation, payload, inner)
+      return intercept(invocation, payload, inner, parent)
     },
   )
 }

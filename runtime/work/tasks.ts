@@ -1,4 +1,5 @@
 // Background tasks: asynchronous work whose result returns to the actor as a message.
+import { inTrace } from '../diagnostics/active-trace.ts'
 import { invariant } from '../invariant.ts'
 import { contextMessage, inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
@@ -51,7 +52,11 @@ export function reportInterrupted(cell: Cell, options: TaskOptions): void {
 export function withMetadata<T>(metadata: Metadata | undefined, run: () => T): T {
   const task = contextMessage()
   invariant(task?.call !== undefined, 'Metadata was replaced outside a task')
-  return inContextOf(new CallEnvelope(task, { ...task.call, metadata }), run, undefined)
+  return inContextOf(
+    new CallEnvelope(task, { ...task.call, metadata }),
+    () => inTrace((task.to as Cell).host, metadata, run),
+    undefined,
+  )
 }
 
 export function cancelTask(cell: Cell, key: string): boolean {
@@ -108,7 +113,13 @@ class Task implements Activity {
     const marker = new Envelope(cell, taskName, this.key, cell, undefined)
     const context = new CallEnvelope(marker, { wrapper: marker, metadata: this.#metadata, signal })
     try {
-      this.outcome = { reply: await inContextOf(context, () => body(signal), undefined) }
+      this.outcome = {
+        reply: await inContextOf(
+          context,
+          () => inTrace(cell.host, this.#metadata, () => body(signal)),
+          undefined,
+        ),
+      }
     } catch (error) {
       this.outcome = { error }
     }

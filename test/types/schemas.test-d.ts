@@ -1,6 +1,7 @@
 // Schemas against their handlers and clients, and entities that return each other's replies.
-import { defineApp, defineEntity } from 'troupe'
+import { defineApp, defineCommand, defineEntity, defineRead, defineWorkflow, param } from 'troupe'
 import { connect, fetchClient } from 'troupe/client'
+import { useEntity, useRoom } from 'troupe/react'
 import { expectTypeOf } from 'vitest'
 import { z } from 'zod'
 
@@ -37,3 +38,48 @@ expectTypeOf(await connect<typeof earlier>().entity('cart', 'a').ask('pay', 5)).
 expectTypeOf(await fetchClient<typeof checked>('').entity('cart', 'a').ask('owner')).toBeString()
 // @ts-expect-error the schema takes text
 await connect<typeof checked>().entity('cart', 'a').ask('pay', 5)
+
+const accepts = { start: z.object({ cents: z.string().transform(Number) }), cancel: z.string() }
+const fitting = defineWorkflow('fitting', async (_, { cents }: { cents: number }) => cents, { accepts })
+const lacking = defineWorkflow('lacking', async (_, { to }: { cents: number; to: string }) => to, { accepts })
+const ignoring = defineWorkflow('ignoring', async () => 1, { accepts })
+const commands = [
+  defineRead({
+    name: 'due',
+    role: 'user',
+    input: z.object({ days: z.array(z.date()), any: z.json().optional() }),
+    run: () => 1,
+  }),
+  defineCommand({
+    name: 'plan',
+    summary: 'Plan.',
+    role: 'user',
+    parameters: { day: param.json('the day', z.coerce.date()) },
+    run: ({ day }) => day.getDay(),
+  }),
+]
+const lenient = defineApp({ name: 'a', compatibility: '0.6', entities: [fitting, lacking], commands })
+const strict = defineApp({ name: 'a', compatibility: '0.7', entities: [fitting, ignoring], commands })
+// @ts-expect-error the schema lacks "to"
+defineApp({ name: 'a', compatibility: '0.7', entities: [fitting, lacking] })
+
+const [before, client] = [connect<typeof lenient>(), connect<typeof strict>()]
+await before.entity('fitting', 'a').ask('start', { cents: 5 })
+await before.call('due', { days: [new Date()] })
+await before.call('plan', { day: new Date() })
+await client.entity('fitting', 'a').ask('start', { cents: '5' })
+await client.call('due', { days: [], any: { deep: [1] } })
+await client.call('plan', { day: '2026-01-01' })
+// @ts-expect-error the read would get text
+client.watchRead('due', { days: [new Date()] })
+// @ts-expect-error the same for a call
+await client.call('due', { days: [new Date()] })
+// @ts-expect-error the command would get text
+await client.call('plan', { day: new Date() })
+
+export function useKey(key: string | undefined): void {
+  useEntity(client, 'fitting', key, { skip: key === undefined })
+  useRoom(client, 'fitting', key, { skip: key === undefined })
+  // @ts-expect-error only with skip
+  useEntity(client, 'fitting', key)
+}

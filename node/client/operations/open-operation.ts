@@ -1,6 +1,6 @@
 // What all operations of a client share: their frame, their caller, and another attempt with a newer token.
 import { Fault } from '../../../runtime/fault.ts'
-
+import { Author } from './author.ts'
 import type { SeatMove } from './seat-move.ts'
 import type { CookieLogin } from '../cookie-login.ts'
 import type { Credentials } from '../credentials.ts'
@@ -10,6 +10,8 @@ import type { PreviousSocket } from '../previous-socket.ts'
 import type { ClientFrame, SendFrame, ServerFrame } from '../protocol.ts'
 
 export interface Receiver {
+  /** Given if several operations are attempts at one thing. */
+  readonly author?: Author | undefined
   receive(frame: ServerFrame): void
   fail(fault: Fault): void
   /** A resumable operation will be sent again. */
@@ -52,8 +54,8 @@ export interface SocketLoss {
 
 export abstract class OpenOperation {
   readonly id: number
-  /** For whom it was started. It never runs as anybody else. */
-  caller: string | undefined
+  /** For whom it was started. Undefined if it may run as anybody. */
+  protected author: Author | undefined
   /** The server has it. */
   isSent = false
   timer: Alarm | undefined
@@ -68,7 +70,8 @@ export abstract class OpenOperation {
     this.id = connection.nextId()
     this.connection = connection
     this.receiver = receiver
-    this.caller = connection.caller
+    this.author =
+      receiver.author ?? new Author({ caller: connection.caller, token: connection.credentials.fixedToken })
   }
 
   /** The client moves to another socket, after it has sent this operation. */
@@ -102,15 +105,17 @@ export abstract class OpenOperation {
   takeFrame(): string {
     this.isSent = true
     this.#token = this.connection.sentToken
-    return `${this.text().slice(0, -1)},"id":${this.id},"as":${JSON.stringify(this.caller ?? null)}}`
+    const claim = this.author?.claim(this.#token) ?? { as: null }
+    return `${this.text().slice(0, -1)},"id":${this.id},${JSON.stringify(claim).slice(1)}`
   }
 
   receive(frame: ServerFrame): void {
     if (frame.type === 'caller') {
-      this.caller ??= frame.caller ?? undefined
+      this.author?.identified({ caller: frame.caller ?? undefined, token: this.#token })
       this.connection.identified(this.id, frame.caller ?? undefined)
     } else if (frame.type === 'error') {
       this.isSent = false
+      if (frame.error.code === 'auth-required') this.author?.forgetToken(this.#token)
       void this.refused(Fault.from(frame.error))
     } else this.deliver(frame)
   }

@@ -14,7 +14,7 @@ export class Request extends OpenOperation {
     super(connection, receiver)
     this.#operation = operation
     this.#text = JSON.stringify(operation)
-    if (operation.type === 'call' && /^(login|register)$/.test(operation.name)) this.caller = undefined
+    if (operation.type === 'call' && /^(login|register)$/.test(operation.name)) this.author = undefined
   }
 
   /** The receiver, if it is a message. */

@@ -18,7 +18,7 @@ export class Subscription extends Watch {
 
   override takeFrame(): string {
     // A topic's messages are the same for all callers.
-    this.caller = undefined
+    this.author = undefined
     return super.takeFrame()
   }
 

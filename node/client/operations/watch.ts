@@ -33,6 +33,8 @@ export class Watch extends OpenOperation {
   previousLost(_fault: Fault): void {}
 
   lost({ cause }: SocketLoss): void {
+    // Nothing was delivered if the user is still unknown, so a watch may continue with any later token.
+    if (this.receiver.author === undefined) this.author?.forgetToken(this.connection.sentToken)
     this.interrupt(cause)
   }
 

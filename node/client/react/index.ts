@@ -35,6 +35,10 @@ interface Skippable {
   readonly skip?: boolean | undefined
 }
 
+interface WithSkip {
+  readonly skip: boolean
+}
+
 interface HookOptions<T> extends Skippable {
   /** What the server has read for this entity or query. It is shown, with the status `stale`, until the watch is live. */
   readonly initial?: InitialValue<T> | undefined
@@ -58,7 +62,29 @@ export function useConnection({ untyped: client }: AnyClient): ClientStatus {
   )
 }
 
-/** Watches an entity's view while the component is mounted. */
+/** The number of asks, tells and calls that have no outcome yet, as for a "Saving…" label. */
+export function usePendingWrites({ untyped: client }: AnyClient): number {
+  const subscribe = useCallback((changed: () => void) => client.onPendingWrites(changed), [client])
+  return useSyncExternalStore(
+    subscribe,
+    () => client.pendingWrites,
+    () => 0,
+  )
+}
+
+/** Watches an entity's view while the component is mounted. With `skip`, the key may be undefined. */
+export function useEntity<A extends AppTypes, K extends EntityName<A>>(
+  client: TypedClient<A>,
+  type: K,
+  key: string | undefined,
+  options: HookOptions<ViewOf<A, K>> & WithSkip,
+): Watched<ViewOf<A, K>>
+export function useEntity<V = unknown>(
+  client: Client,
+  type: string,
+  key: string | undefined,
+  options: HookOptions<V> & WithSkip,
+): Watched<V>
 export function useEntity<A extends AppTypes, K extends EntityName<A>>(
   client: TypedClient<A>,
   type: K,
@@ -74,10 +100,16 @@ export function useEntity<V = unknown>(
 export function useEntity(
   { untyped: client }: AnyClient,
   type: string,
-  key: string,
+  key: string | undefined,
   options: HookOptions<unknown> = {},
 ): Watched<unknown> {
-  return useShared(client, subjectOf(type, key), () => client.entity(type, key).watch(), options)
+  // Without `skip`, the server refuses a missing key.
+  return useShared(
+    client,
+    { subject: subjectOf(type, key ?? '') },
+    () => client.entity(type, key as string).watch(),
+    options,
+  )
 }
 
 /** Watches a query's result. The query is compared by value, so it can be written inline. */
@@ -99,7 +131,7 @@ export function useQuery(
   query: Query = {},
   options: HookOptions<unknown> = {},
 ): Watched<unknown> {
-  return useShared(client, subjectOf(type, query), () => client.watchQuery(type, query), options)
+  return useShared(client, { subject: subjectOf(type, query) }, () => client.watchQuery(type, query), options)
 }
 
 /** Watches the result of a read. The input is compared by value, so it can be written inline. */
@@ -121,7 +153,8 @@ export function useRead(
 ): Watched<unknown> {
   return useShared(
     client,
-    subjectOf(`read ${name}`, input as object),
+    // A read can see the order of its input's keys.
+    { subject: subjectOf(`read ${name}`, input as object), identity: textOf([`read ${name}`, input]) },
     () => client.watchRead(name, input as object),
     options as HookOptions<unknown>,
   )
@@ -173,7 +206,19 @@ export interface Room<D, P> extends LiveState<readonly PresentClient<D>[]> {
   readonly send: Seat<D, P>['send']
 }
 
-/** Connects to an entity with `connections` while the component is mounted. */
+/** Connects to an entity with `connections` while the component is mounted. With `skip`, the key may be undefined. */
+export function useRoom<A extends AppTypes, K extends EntityName<A>, D = undefined, M = unknown>(
+  client: TypedClient<A>,
+  type: K,
+  key: string | undefined,
+  options: RoomOptions<D, M> & WithSkip,
+): Room<D, MessagesOf<A, K>>
+export function useRoom<D = undefined, M = unknown>(
+  client: Client,
+  type: string,
+  key: string | undefined,
+  options: RoomOptions<D, M> & WithSkip,
+): Room<D, AnyProtocol>
 export function useRoom<A extends AppTypes, K extends EntityName<A>, D = undefined, M = unknown>(
   client: TypedClient<A>,
   type: K,
@@ -189,7 +234,7 @@ export function useRoom<D = undefined, M = unknown>(
 export function useRoom(
   { untyped: client }: AnyClient,
   type: string,
-  key: string,
+  key: string | undefined,
   options: RoomOptions<unknown, unknown> = {},
 ): Room<unknown, AnyProtocol> {
   const presence = useRef<Presence<unknown>>(undefined)
@@ -197,7 +242,7 @@ export function useRoom(
   useEffect(() => void (latest.current = options))
   useEffect(() => presence.current?.update(options.data), [textOf(options.data)])
   const join = useCallback(() => {
-    presence.current = client.entity(type, key).presence(latest.current.data, latest.current)
+    presence.current = client.entity(type, key as string).presence(latest.current.data, latest.current)
     presence.current.onMessage((message) => latest.current.onMessage?.(message))
     return presence.current
   }, [client, type, key, options.secret])
@@ -210,11 +255,11 @@ export function useRoom(
 
 function useShared(
   client: Client,
-  subject: string,
+  { subject, identity = subject }: { readonly subject: string; readonly identity?: string },
   watch: () => Source<LiveState<unknown>>,
   { initial, skip }: HookOptions<unknown>,
 ): Watched<unknown> {
-  const open = useCallback(() => shareWatch(client, subject, watch), [client, subject])
+  const open = useCallback(() => shareWatch(client, identity, watch), [client, identity])
   return useInitial(
     client,
     useLive(skip === true ? undefined : open),
@@ -261,19 +306,17 @@ function useSource<State extends LiveState<unknown>, S extends Source<State>>(
 }
 
 /** A value that was read for one user is never shown after the login has changed, or after the watch was refused. */
-function useInitial<T>(
-  { loginCount }: Client,
-  state: Watched<T>,
-  initial: InitialValue<T> | undefined,
-): Watched<T> {
+function useInitial<T>(client: Client, state: Watched<T>, initial: InitialValue<T> | undefined): Watched<T> {
+  const { loginCount } = client
+  const isForeign = initial?.caller !== undefined && !client.mayBe(initial.caller)
   return useMemo(() => {
-    if (initial === undefined) return state
+    if (initial === undefined || isForeign) return state
     const use = initialUses.get(initial) ?? { loginCount, wasRefused: false }
     initialUses.set(initial, use)
     use.wasRefused ||= state.status === 'failed'
     const isShown = state.status === 'loading' && use.loginCount === loginCount && !use.wasRefused
     return isShown ? { ...state, status: 'stale', value: initial.value } : state
-  }, [state, initial, loginCount])
+  }, [state, initial, loginCount, isForeign])
 }
 
 function textOf(value: unknown): string {

@@ -1,4 +1,5 @@
 // Counts the outcome of each call of an entity's view.
+import { withholdBug } from '../../../runtime/faults/bug-reports.ts'
 import { logFailure } from '../../../runtime/diagnostics/log-failure.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { asRefusal } from '../../../runtime/faults/look-alikes.ts'
@@ -19,6 +20,7 @@ export function countedView<V>(
       operation.end()
       return value
     } catch (error) {
+      if (isLogged) withholdBug(error)
       const fault = Fault.wrap(error, 'view-failed', `Cannot compute the view of "${path}"`)
       operation.end(fault)
       if (fault !== error && !isLogged) {

@@ -21,7 +21,7 @@ import type { FeedEvent, FeedRequest } from './event-feed.ts'
 import type { CommittedState, LiveEntity } from './state-replica.ts'
 import type { LiveNode } from './live-node.ts'
 import type { Presence } from './live-server.ts'
-import type { Source, Watcher } from './shared-value.ts'
+import type { Reached, Source, Watcher } from './shared-value.ts'
 
 const presenceIntervalMs = 30
 
@@ -30,6 +30,8 @@ export interface Watch {
   resume(): void
   /** Reads the value again, and sends what has changed. */
   refresh(): void
+  /** Resolves once the watcher has been sent all writes so far, or with undefined if it needs a new snapshot. */
+  readonly catchUp: () => Promise<Reached | undefined>
   end(): void
 }
 
@@ -189,6 +191,7 @@ export class LiveHub implements ChangeSources {
     return {
       resume: () => entry.value.add(watcher),
       refresh: () => entry.value.invalidate(),
+      catchUp: () => entry.value.catchUp(watcher),
       end: () => {
         entry.value.remove(watcher)
         if (--entry.watchers > 0) return

@@ -33,6 +33,10 @@ export interface Watcher {
   fail(fault: Fault): void
 }
 
+export interface Reached {
+  readonly version: number | undefined
+}
+
 export class SharedValue {
   readonly #source: Source
   readonly #clock: Clock
@@ -40,6 +44,8 @@ export class SharedValue {
   readonly #current = new Map<Watcher, Shown>()
   /** They get a snapshot from a read that starts later, so it is no older than anything they have seen elsewhere. */
   readonly #joining = new Set<Watcher>()
+  /** Answered after a read that starts later. */
+  readonly #marks = new Map<Watcher, (reached: Reached | undefined) => void>()
   #version: number | undefined
   /** The value, if it does not depend on the viewer. */
   #common: Shown | undefined
@@ -61,6 +67,17 @@ export class SharedValue {
   remove(watcher: Watcher): void {
     this.#current.delete(watcher)
     this.#joining.delete(watcher)
+    this.#marks.get(watcher)?.(undefined)
+    this.#marks.delete(watcher)
+  }
+
+  /** See `Watch.catchUp`. One watcher's calls must not overlap. */
+  catchUp(watcher: Watcher): Promise<Reached | undefined> {
+    return new Promise((resolve) => {
+      if (!this.#current.has(watcher) && !this.#joining.has(watcher)) return resolve(undefined)
+      this.#marks.set(watcher, resolve)
+      this.invalidate()
+    })
   }
 
   invalidate(): void {
@@ -75,8 +92,13 @@ export class SharedValue {
     while (this.#isDirty && this.#current.size + this.#joining.size > 0) {
       this.#isDirty = false
       const [joining, startMs] = [[...this.#joining], this.#clock.now()]
+      const marks = [...this.#marks]
       try {
         await this.#publish(await this.#source.read(), joining)
+        for (const [watcher, answer] of marks) {
+          if (this.#marks.get(watcher) === answer) this.#marks.delete(watcher)
+          answer({ version: this.#version })
+        }
         this.#hasBeenRead = true
         if (outageSinceMs !== undefined) for (const watcher of joining) warned.delete(watcher)
         outageSinceMs = undefined

@@ -80,13 +80,14 @@ export class RoomEdge {
 
   /** Watches a view that the entity's own thread computes. */
   watch(path: string, watcher: Watcher): Watch {
-    let end = this.linkTo(path).watch(watcher)
+    let current = this.linkTo(path).watch(watcher)
     const resume = (): void => {
-      const endPrevious = end
-      end = this.linkTo(path).watch(watcher)
-      endPrevious()
+      const previous = current
+      current = this.linkTo(path).watch(watcher)
+      previous.end()
     }
-    return { resume, refresh: resume, end: () => end() }
+    const catchUp: Watch['catchUp'] = () => current.catchUp()
+    return { resume, refresh: resume, catchUp, end: () => current.end() }
   }
 
   receive(batch: Batch): EdgeId {

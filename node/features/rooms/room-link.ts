@@ -1,4 +1,5 @@
 // This node's sockets and watchers of one room. If any output may be missing, they all end, and their clients return.
+import { transientViewMsMin } from './room-views.ts'
 import { outOfContext } from '../../../runtime/context.ts'
 import { roomName } from '../../../runtime/durable/room-context.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -7,6 +8,7 @@ import { liveUnavailable } from '../live-views/live-node.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import { askRoom, reportGone } from './edge-channel.ts'
 import { LinkOrder } from './link-order.ts'
+import type { Watch } from '../live-views/live-hub.ts'
 import type { Ref } from '../../../runtime/actor.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Watcher } from '../live-views/shared-value.ts'
@@ -50,8 +52,9 @@ export class RoomLink {
   /** By socket number. */
   readonly #places = new Map<number, Place>()
   readonly #watchers = new Map<number, Watcher>()
-  readonly #syncs = new Map<number, PromiseWithResolvers<void>>()
+  readonly #syncs = new Map<number, PromiseWithResolvers<number | undefined>>()
   /** A sync that has not been sent yet, which any number of callers can share. */
+  #nextViewSync: Promise<number | undefined> | undefined
   #nextSync: Promise<void> | undefined
   #lastNumber = 0
   #leaving = 0
@@ -127,12 +130,29 @@ export class RoomLink {
   }
 
   /** Returns a function that ends the watch. It also ends when the watcher refuses a frame. */
-  watch(watcher: Watcher): () => void {
+  watch(watcher: Watcher): Pick<Watch, 'end' | 'catchUp'> {
     const watch = ++this.#lastNumber
     this.#watchers.set(watch, watcher)
     if (this.order.isRunning) this.#sendWatches([[watch, watcher]])
     else this.probe()
-    return () => this.#unwatch(watch)
+    return {
+      end: () => this.#unwatch(watch),
+      catchUp: async () => {
+        const version = await this.#syncViews()
+        return version !== undefined && this.#watchers.has(watch) ? { version } : undefined
+      },
+    }
+  }
+
+  /** Clients share a request, so that they cannot make the room compute its views at their own rate. */
+  #syncViews(): Promise<number | undefined> {
+    this.#nextViewSync ??= new Promise<void>((resolve) =>
+      this.#clock.after(transientViewMsMin, resolve),
+    ).then(() => {
+      this.#nextViewSync = undefined
+      return this.#requestSync(true, { withViews: true })
+    })
+    return this.#nextViewSync
   }
 
   /** Activates the room, and resolves once all that it has committed so far has been delivered. */
@@ -184,7 +204,7 @@ export class RoomLink {
         for (const [watch, members] of output.patches) this.#show(watch, members)
         return
       case 'synced':
-        return this.#syncs.get(output.token)?.resolve()
+        return this.#syncs.get(output.token)?.resolve(output.viewVersion)
       default:
         return this.#changePlace(output)
     }
@@ -249,14 +269,20 @@ export class RoomLink {
 
   async #startSync(isUrgent: boolean): Promise<void> {
     if (isUrgent) this.#nextSync = undefined
+    await this.#requestSync(isUrgent)
+  }
+
+  async #requestSync(isUrgent: boolean, options?: { readonly withViews: true }): Promise<number | undefined> {
     if (this.#fault !== undefined) throw this.#fault
-    const [token, synced] = [++this.#lastNumber, Promise.withResolvers<void>()]
+    const [token, synced] = [++this.#lastNumber, Promise.withResolvers<number | undefined>()]
     const expectOutput = (): void => {
       if (this.#syncs.has(token)) this.#clock.after(outputMs, () => this.#syncs.has(token) && this.end())
     }
     this.#syncs.set(token, synced)
-    this.#request({ type: 'sync', token }, isUrgent).then(expectOutput, (error: unknown) => this.end(error))
-    await synced.promise.finally(() => this.#syncs.delete(token))
+    this.#request({ type: 'sync', token, ...options }, isUrgent).then(expectOutput, (error: unknown) =>
+      this.end(error),
+    )
+    return await synced.promise.finally(() => this.#syncs.delete(token))
   }
 
   #endIfUnused(): void {

@@ -50,8 +50,8 @@ export type LinkRequest =
   | { readonly type: 'data'; readonly socket: number; readonly id: string; readonly data: unknown }
   | { readonly type: 'watch'; readonly watches: readonly WatchRequest[] }
   | { readonly type: 'unwatch'; readonly watch: number }
-  /** Answered by the output `synced`, which follows all earlier outputs. */
-  | { readonly type: 'sync'; readonly token: number }
+  /** Answered by the output `synced`, which follows all earlier outputs, and with `withViews` also the pending patches. */
+  | { readonly type: 'sync'; readonly token: number; readonly withViews?: true }
   /** All of the link's sockets and watches are lost. */
   | { readonly type: 'gone' }
 
@@ -79,7 +79,8 @@ export type RoomOutput =
       readonly type: 'patches'
       readonly patches: readonly (readonly [watch: number, members: string | Fault])[]
     }
-  | { readonly type: 'synced'; readonly token: number }
+  /** `viewVersion` confirms `withViews`, which an earlier release ignores. */
+  | { readonly type: 'synced'; readonly token: number; readonly viewVersion?: number }
 
 /** An output with its place in a session, which lasts while the room runs in one thread. Numbers begin at 0. */
 export type Parcel = readonly [

@@ -37,6 +37,10 @@ export class RoomViews {
     return this.#watchers.size > 0
   }
 
+  has(link: LinkId): boolean {
+    return this.#watchers.has(link)
+  }
+
   add(link: LinkId, watches: readonly WatchRequest[]): void {
     const watchers = this.#watchers.get(link) ?? new Map<number, RemoteWatcher>()
     for (const request of watches) watchers.set(request.watch, { ...request, shown: undefined })

@@ -344,9 +344,17 @@ class Room implements RoomContext, ConnectionOwner {
       case 'unwatch':
         this.#views.remove(request.link, request.watch)
         break
-      case 'sync':
-        this.#emit(request.link, { type: 'synced', token: request.token })
+      case 'sync': {
+        // After a move, the link may not have registered its watches yet.
+        const hasViews = request.withViews === true && this.#views.has(request.link) && this.#atomic.mayRead
+        if (hasViews) this.#views.publish()
+        this.#emit(request.link, {
+          type: 'synced',
+          token: request.token,
+          ...(hasViews && { viewVersion: this.#seq }),
+        })
         break
+      }
       case 'gone':
         this.#dropLink(request.link)
         break

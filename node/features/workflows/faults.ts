@@ -1,4 +1,5 @@
 // The limits and faults of workflows, and which errors are bugs in their code.
+import { publishIfBug } from '../../../runtime/faults/bug-reports.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
@@ -66,13 +67,18 @@ const brokenHint = 'Roll back or fix the code, and the run continues. To give up
 
 /** @param subject the code that failed: `its function` */
 export function workflowBroken(path: string, subject: string, error: unknown): Fault {
+  const reference = publishIfBug(error, 'workflow-broken')
   const { name, message } = describeThrown(error)
   const problem = Fault.is(error)
     ? `returned a result that cannot be recorded. ${message}`
     : `threw ${name}: ${message}`
   return new Fault('workflow-broken', `Cannot continue "${path}": ${subject} ${problem}`, {
     hint: brokenHint,
-    details: { stack: Fault.is(error) ? [] : stackHead(error), line: thrownLine(error) },
+    details: {
+      stack: Fault.is(error) ? [] : stackHead(error),
+      line: thrownLine(error),
+      ...(reference && { reference }),
+    },
     cause: error,
   })
 }

@@ -7,6 +7,7 @@ import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
 import { statusForUser } from './user-status.ts'
+import type { RunSchemas } from '../../../runtime/schema-fit.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ChildReport } from './child.ts'
 import type { Definition, Viewer } from '../../../runtime/actor.ts'
@@ -38,6 +39,8 @@ export function defineWorkflow<
   N extends string = string,
   F = unknown,
   V = unknown,
+  Given = unknown,
+  Parsed = unknown,
 >(
   name: N,
   body: (flow: Flow<S>, input: I) => Promise<R>,
@@ -48,8 +51,24 @@ export function defineWorkflow<
     index,
     indexVersion,
     ...options
-  }: WorkflowOptions<NoInfer<I>, NoInfer<R>, F, V> = {},
-): Definition<[key: string], unknown, WorkflowHandlers<I, R, S>, unknown, RunFields & F, N, V | null> {
+  }: WorkflowOptions<NoInfer<I>, NoInfer<R>, F, V> & {
+    readonly accepts?: {
+      readonly start?: StandardSchemaV1<Given, Parsed>
+      readonly signal?: unknown
+      readonly cancel?: unknown
+    }
+  } = {},
+): Definition<
+  [key: string],
+  unknown,
+  WorkflowHandlers<I, R, S>,
+  unknown,
+  RunFields & F,
+  N,
+  V | null,
+  unknown,
+  RunSchemas<Given, Parsed>
+> {
   if (typeof body !== 'function') throw workflowInvalid(`"${name}" has no function`)
   const unknown = Object.keys(options).find((one) => !['queue', 'key', 'priority', 'retainMs'].includes(one))
   if (unknown !== undefined) throw workflowInvalid(`"${name}" has the unknown option "${unknown}"`)

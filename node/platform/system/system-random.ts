@@ -1,5 +1,6 @@
 // The unseeded `Random` implementation. Its numbers are suitable for jitter and selection, not for secrets.
 import { invariant } from '../../../runtime/invariant.ts'
+import { setReferenceSource } from '../../../runtime/faults/bug-reports.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 
 /** There is no seed, so `fork` returns the same instance. */
@@ -25,3 +26,6 @@ export class SystemRandom implements Random {
     return this
   }
 }
+
+// Every real thread loads this module, and a fault is made without access to its thread's runtime.
+setReferenceSource(() => new SystemRandom().integer(Number.MAX_SAFE_INTEGER).toString(36))

@@ -11,6 +11,7 @@ import { requestInvalid } from './fault-status.ts'
 import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { IncomingHttpHeaders } from 'node:http'
+import type { AskOrder } from '../../../runtime/messaging/call-message.ts'
 import type { Ref } from '../../../runtime/actor.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { MessageRequest } from '../../client/protocol.ts'
@@ -25,6 +26,7 @@ export const requestNameLengthMax = 4_096
 export interface AcceptedMessage extends MessageRequest {
   readonly ref: Ref
   readonly needsSeat: boolean
+  readonly order?: AskOrder | undefined
   /** Removes from a reply what its caller must not see. */
   readonly redact?: (reply: unknown) => unknown
   readonly metadata: Readonly<Record<string, string>>
@@ -70,7 +72,16 @@ export function askAccepted(accepted: AcceptedMessage, signal: CancelSignal | un
   const options =
     (idempotencyKey ?? retryKey) === undefined
       ? { timeoutMs, metadata, isExternal: true, needsSeat, convertReply, signal }
-      : { timeoutMs, metadata, isExternal: true, needsSeat, convertReply, idempotencyKey, retryKey }
+      : {
+          timeoutMs,
+          metadata,
+          isExternal: true,
+          needsSeat,
+          convertReply,
+          idempotencyKey,
+          retryKey,
+          order: accepted.order,
+        }
   return ref.ask(message, payload, options)
 }
 

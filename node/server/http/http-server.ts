@@ -32,13 +32,11 @@ import type { Mount, MountOptions } from './mount/mount-options.ts'
 
 export type HttpDeps = Pick<
   HttpContext,
-  'node' | 'options' | 'version' | 'listener' | 'authenticator' | 'nodeUrls' | 'clients'
+  'node' | 'options' | 'version' | 'listener' | 'authenticator' | 'nodeUrls' | 'clients' | 'traces'
 > & {
   /** The other origins whose pages may call the API. */
   readonly origins: () => readonly string[]
   readonly frontEnd: FrontEnd | undefined
-  /** Adds hooks that see every request, before any check. */
-  readonly observe: ((http: FastifyInstance) => void) | undefined
 }
 
 export interface HttpServer {
@@ -60,12 +58,14 @@ export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
     frameworkErrors: (error, _, reply) => sendFault(reply, toFault(error)),
   })
   const context = createContext(http, deps)
-  deps.observe?.(http)
+  deps.traces?.observe(http)
   await http.register(fastifyCookie, { hook: false })
   await addCors(http, deps)
   addRequestChecks(http, context)
   addBodyLimits(http)
-  http.setErrorHandler((error, { caller }, reply) => sendFault(reply, context.report(error, caller)))
+  http.setErrorHandler((error, request, reply) =>
+    sendFault(reply, context.report(error, request.caller, deps.traces?.ofRequest(request))),
+  )
   http.setNotFoundHandler(async (request, reply) => {
     if ((await deps.frontEnd?.(reply)) !== true) sendNoRoute(http, request, reply)
     return await reply

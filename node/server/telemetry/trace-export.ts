@@ -13,14 +13,13 @@ import { resourceFromAttributes } from '@opentelemetry/resources'
 import { AlwaysOnSampler, TracerProvider } from '@opentelemetry/sdk-trace'
 import { gather } from '../../commands/framework/dispatch/gather.ts'
 import { spansProbe } from '../../commands/admin/tracing/spans.ts'
-import { addServerSpans } from './server-spans.ts'
+import { markBug } from './server-spans.ts'
 import { builtInDefinitions } from './built-in-definitions.ts'
-import type { FastifyInstance } from 'fastify'
 import type { Span, SpanOptions, Tracer } from '@opentelemetry/api'
 import type { ReadableSpan } from '@opentelemetry/sdk-trace'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { MessageSpan } from '../../commands/admin/tracing/span-recorder.ts'
-import type { ServerSpan } from './server-spans.ts'
+import type { ServerSpan, SpanSink } from './server-spans.ts'
 
 export interface TraceOptions {
   readonly url: string
@@ -36,7 +35,7 @@ const exportTimeoutMs = 5_000
 /** Outlasts a slow export. Renewing it also starts recording in a replacement thread. */
 const leaseMs = 60_000
 
-export class TraceExport {
+export class TraceExport implements SpanSink {
   readonly counts: Record<'exported' | 'dropped', number> = { exported: 0, dropped: 0 }
   readonly #app: Pick<AppContext, 'node' | 'log'>
   readonly #options: TraceOptions
@@ -72,11 +71,13 @@ export class TraceExport {
     this.#loop = this.#run()
   }
 
-  traceRequests(http: FastifyInstance): void {
-    addServerSpans(http, this.#options.sampleRatio, (span) => {
-      if (this.#requests.length < bufferedRequestSpansMax) this.#requests.push(span)
-      else this.counts.dropped++
-    })
+  get sampleRatio(): number {
+    return this.#options.sampleRatio
+  }
+
+  record(span: ServerSpan): void {
+    if (this.#requests.length < bufferedRequestSpansMax) this.#requests.push(span)
+    else this.counts.dropped++
   }
 
   /** Exports the remaining spans. */
@@ -134,21 +135,17 @@ export class TraceExport {
       attributes,
     })
     if (error !== '') span.setAttribute('error.type', error).setStatus({ code: SpanStatusCode.ERROR })
+    if (recorded.bug !== undefined) markBug(span, recorded.bug)
     span.end(startMs + tookMs)
     // The SDK's sampled spans are readable.
     return span as unknown as ReadableSpan
   }
 
   #convertRequest(recorded: ServerSpan): ReadableSpan {
-    const { method, route, scheme, status, startMs, tookMs } = recorded
-    const attributes = {
-      'http.request.method': method,
-      'http.route': route,
-      'http.response.status_code': status,
-      'url.scheme': scheme,
-    }
-    const name = route === undefined ? method : `${method} ${route}`
+    const { name, status, bug, startMs, tookMs } = recorded
+    const attributes = { ...recorded.attributes, 'http.response.status_code': status }
     const span = this.#startSpan(name, recorded, { kind: SpanKind.SERVER, attributes })
+    if (bug !== undefined) markBug(span.setAttribute('error.type', bug.type), bug)
     if (status !== undefined && status >= 500)
       span.setAttribute('error.type', String(status)).setStatus({ code: SpanStatusCode.ERROR })
     span.end(startMs + tookMs)

@@ -300,7 +300,12 @@ export class Atomic implements AtomicContext, WriteMode {
       if (receipt !== undefined && (receipt.isOptional !== true || saved !== undefined || open.hasEffects)) {
         checkNotDeferred(this.#cell, envelope)
         receipt.stageReply?.(reply)
-      }
+      } else if (
+        receipt !== undefined &&
+        !this.#cell.isStashing &&
+        this.#cell.extrasIfAny?.work?.isDeferred(envelope) !== true
+      )
+        receipt.hadNoEffect?.(reply, this.#log.willHaveData === true)
       if (events !== undefined) this.#lent?.follow(this.#log.appendedSeq + 1, events)
       const isChecked =
         (saved ?? events) !== undefined &&

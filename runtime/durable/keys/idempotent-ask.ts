@@ -1,4 +1,6 @@
 // Handles an ask once per idempotency key, and answers retries with the stored result.
+import { isDiskFull } from '../writes/full-disk.ts'
+import { noteStarted, positionOf } from './ask-order.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { stepName } from '../transaction/protocol.ts'
 import { copyData } from '../state/copy-data.ts'
@@ -18,6 +20,8 @@ import { briefKeySuffix } from '../../messaging/retry.ts'
 import { briefExpiry } from './key-expiry.ts'
 import { encryptReply } from './encrypted-replies.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
+import type { ClientPosition, StageResult } from './ask-order.ts'
+import type { AskOrder } from '../../messaging/call-message.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { OnceMessage } from '../system-messages.ts'
@@ -26,7 +30,11 @@ import type { Receipt, Origin, Outcome, Postponed } from '../../messaging/envelo
 /** Largest reply that an actor of `defineActor` stores with an idempotency key, in bytes. For a larger one only the key is stored. */
 export const replyBytesMax = 16_384
 
+/** Bytes of earlier asks' results that one record takes along; see `ClientPosition.unrecorded`. */
+const carriedBytesMost = 262_144
+
 interface Request extends OnceMessage {
+  readonly order?: AskOrder | undefined
   readonly origin: Origin
   readonly id: string
   readonly digest: string
@@ -63,7 +71,7 @@ export function receiveIdempotentAsk(
     return 'taken'
   }
   const id = keyId(cell, once, outer.call?.metadata?.['caller'])
-  const request = { ...once, origin, id, digest: payloadDigest(once.payload) }
+  const request = { ...once, origin, id, digest: payloadDigest(once.payload), order: outer.call?.order }
   const proceed = (entries: readonly KeyEntry[]): Envelope | 'taken' => {
     if (once.isProbe === true) {
       origin.settle(entries.some((entry) => !('fault' in entry)))
@@ -77,6 +85,7 @@ export function receiveIdempotentAsk(
         outer.from,
         new IdempotentAsk(cell, durable, request),
       )
+    if (cell.behaviour.find(once.name)?.isReadOnly !== true) noteStarted(cell, outer.call)
     if (request.isAutomatic === true) renewKey(cell, durable, [request.key, entries[0]])
     return 'taken'
   }
@@ -143,12 +152,16 @@ class IdempotentAsk implements Origin, Receipt {
   readonly #request: Request
   readonly #incarnation: number
   readonly #expiresMs: number
+  readonly #position: ClientPosition | undefined
+  /** The results of earlier asks in this ask's record. They return to the position if that record is not appended. */
+  #carried: (readonly [number, StageResult])[] | undefined
 
   constructor(cell: Cell, durable: DurableContext, request: Request) {
     this.#cell = cell
     this.#durable = durable
     this.#request = request
     this.#incarnation = cell.incarnation
+    this.#position = request.order && positionOf(cell, request.order)
     this.#expiresMs = request.isLasting === true ? Infinity : cell.host.clock.wall() + keepKeysMs(cell)
     if (durable.atomic !== undefined) return
     ;(durable.stage().replies ??= []).push(...archivingRows(durable))
@@ -194,12 +207,61 @@ class IdempotentAsk implements Origin, Receipt {
   }
 
   stageReply(reply: unknown): void {
+    this.#durable.stage().replies = archivingRows(this.#durable)
+    const unrecorded = this.#position?.unrecorded
+    if (unrecorded !== undefined && unrecorded.size > 0) {
+      this.#carried = [...unrecorded]
+      unrecorded.clear()
+      let bytesLeft = carriedBytesMost
+      for (const [, stage] of this.#carried) bytesLeft -= stage(bytesLeft)
+    }
+    this.#stageOwnReply(reply)
+  }
+
+  hadNoEffect(reply: unknown, entityHasData: boolean): void {
+    const { order } = this.#request
+    if (order === undefined) return
+    // The other attempt may arrive after the client's next change, and after a failover.
+    const needsKey = order.isInDoubt === true && entityHasData && !isDiskFull(this.#durable.durability)
+    if (needsKey && this.#bytesOf({ reply }) <= replyBytesMax) this.stageReply(reply)
+    else this.#keepUnrecorded(order, { reply })
+  }
+
+  #keepUnrecorded({ number }: AskOrder, result: CachedResult): void {
+    this.#position?.unrecorded.set(number, (bytesLeft) => {
+      const bytes = this.#bytesOf(result)
+      if (bytes > bytesLeft) return 0
+      if ('fault' in result)
+        this.#stage({ ...result, ...(this.isBrief && briefExpiry(this.#cell, this.#durable)) })
+      else this.#stageOwnReply(result.reply)
+      return bytes
+    })
+  }
+
+  #keepPlaceAfter(error: unknown): void {
+    const { order } = this.#request
+    if (order === undefined) return
+    for (const [number, stage] of this.#carried ?? []) this.#position?.unrecorded.set(number, stage)
+    const fault = this.#faultOf(error)
+    if (hasTrait(fault, 'journal')) this.#position?.undoStart(order)
+    else if (this.isOptional && !isOutage(fault) && !reportsBug(fault)) this.#keepUnrecorded(order, { fault })
+  }
+
+  /** A result that cannot be encoded exceeds every limit. */
+  #bytesOf(result: CachedResult): number {
+    try {
+      return this.#durable.durability.codec.encode({ replies: [['', result]] }, 'store a reply').byteLength
+    } catch {
+      return Infinity
+    }
+  }
+
+  #stageOwnReply(reply: unknown): void {
     const durable = this.#durable
     const { codec } = durable.durability
     const isSmall = typeof reply !== 'object' && (typeof reply !== 'string' || reply.length < replyBytesMax)
     const isLarge =
       !isSmall && codec.encode({ replies: [['', reply]] }, 'store a reply').byteLength > replyBytesMax
-    durable.stage().replies = archivingRows(durable)
     // Deleting a reply takes an activation and a write, which a number or a boolean is not worth.
     const hasText = typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
     const expiry = hasText && this.isBrief ? briefExpiry(this.#cell, durable) : undefined
@@ -226,6 +288,7 @@ class IdempotentAsk implements Origin, Receipt {
     const durable = this.#durable
     // A workflow acts on a refusal for good, so an entity remembers it against a delayed duplicate.
     if (durable.atomic !== undefined && !('error' in outcome && this.keepsKeys)) {
+      if ('error' in outcome) this.#keepPlaceAfter(outcome.error)
       await durable.settle('error' in outcome)
       if ('error' in outcome) throw outcome.error
       return outcome.reply

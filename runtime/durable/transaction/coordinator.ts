@@ -1,4 +1,5 @@
 // Runs one attempt of a transaction where it was called. It stores nothing, so the entities can do without it.
+import { inTrace } from '../../diagnostics/active-trace.ts'
 import { behaviourOf } from '../../compatibility.ts'
 import { outOfContext, withErrand } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
@@ -183,7 +184,9 @@ export class Coordinator {
       ask: (name: string, payload?: unknown, options?: unknown) => this.#enqueue(ref, name, payload, options),
     }))
     const run = async (): Promise<unknown> => {
-      const result = await withErrand(errand, () => body(...entities))
+      const result = await withErrand(errand, () =>
+        inTrace(this.#host, errand.metadata, () => body(...entities)),
+      )
       await this.#drainAsks()
       this.#isOver = true
       return result

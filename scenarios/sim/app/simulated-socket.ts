@@ -55,6 +55,7 @@ export class SimulatedSocket extends SimulatedWire {
     else if (
       'id' in frame &&
       frame.type !== 'ack' &&
+      frame.type !== 'mark' &&
       frame.type !== 'update' &&
       !this.operations.has(frame.id)
     )

@@ -42,7 +42,6 @@ export async function openTestServer(node: Node, authenticate: Authenticate): Pr
     authenticator: testAuthenticator(node, authenticate),
     origins: () => [],
     frontEnd: undefined,
-    observe: undefined,
   })
   return server as TestServer
 }

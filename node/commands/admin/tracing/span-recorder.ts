@@ -3,6 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { describeThrown } from '../../../../runtime/thrown.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { parseTraceParent } from './trace-context.ts'
+import { bugIn } from './span-bug.ts'
+import type { SpanBug } from './span-bug.ts'
 import type { WorkSpan } from '../../../features/workflows/steps/step-report.ts'
 import type { InterceptedCall, Interceptor } from '../../../../runtime/actor.ts'
 import type { Runtime } from '../../../../runtime/runtime.ts'
@@ -27,6 +29,8 @@ export interface MessageSpan {
   readonly tookMs: number
   /** The fault's code or the error's name; empty on success. */
   readonly error: string
+  /** Only in a span for export. */
+  readonly bug?: SpanBug
 }
 
 export interface Sampling {
@@ -82,7 +86,7 @@ export class SpanRecorder {
     else this.#spans.push(span)
   }
 
-  addWork({ node, path, name, tookMs, error, metadata }: WorkSpan): void {
+  addWork({ node, path, name, tookMs, error, fault, metadata }: WorkSpan): void {
     const parent = parseTraceParent(metadata?.[this.sampling.key])
     if (node !== this.#runtime.host.name || parent?.isSampled !== true) return
     const { traceId, parentId } = parent
@@ -100,7 +104,13 @@ export class SpanRecorder {
       startMs: preciseNow() - tookMs,
       tookMs,
       error,
+      ...this.#bugOf(fault),
     })
+  }
+
+  #bugOf(thrown: unknown): Pick<MessageSpan, 'bug'> | undefined {
+    const bug = this.sampling.prefix === '' ? bugIn(thrown) : undefined
+    return bug && { bug }
   }
 
   take(): SpanBatch {
@@ -120,7 +130,7 @@ export class SpanRecorder {
     const definition = this.#runtime.cellAt(to)?.definition.name ?? ''
     const traceState = metadata['tracestate']
     const startMs = preciseNow()
-    const end = (error: string): void => {
+    const end = (error: string, thrown?: unknown): void => {
       this.add({
         traceId,
         id,
@@ -134,9 +144,11 @@ export class SpanRecorder {
         startMs,
         tookMs: preciseNow() - startMs,
         error,
+        ...this.#bugOf(thrown),
       })
     }
-    const fail = (error: unknown): void => end(Fault.is(error) ? error.code : describeThrown(error).name)
+    const fail = (error: unknown): void =>
+      end(Fault.is(error) ? error.code : describeThrown(error).name, error)
     try {
       const reply = next({ metadata: { [this.sampling.key]: `00-${traceId}-${id}-01` } })
       if (reply instanceof Promise) reply.then(() => end(''), fail)

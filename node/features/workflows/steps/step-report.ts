@@ -13,6 +13,7 @@ export interface WorkSpan {
   readonly tookMs: number
   /** A fault's code; empty on success. */
   readonly error: string
+  readonly fault?: Fault | undefined
   readonly metadata: Readonly<Record<string, string>> | undefined
 }
 
@@ -41,6 +42,7 @@ export function beginAttempt(
       name: `step ${step}`,
       tookMs: host.clock.now() - startMs,
       error: fault?.code ?? '',
+      fault,
       metadata,
     })
     if (fault?.code === 'step-failed' && !Fault.is(fault.cause)) logFailure(host, { path }, fault, metadata)

@@ -61,6 +61,8 @@ export interface LiveChannel extends SeatChannel {
   confirmed(): Promise<void>
   /** The room has admitted the seat. */
   admitted(): void
+  /** Lets the client ask for a marker behind the writes so far. */
+  markable(catchUp: Watch['catchUp']): void
   onUpdate(listener: (value: unknown) => void): void
 }
 
@@ -294,6 +296,7 @@ export class LiveGateway {
       },
       fail: (fault) => controller.abort(fault),
     })
+    channel.markable(watch.catchUp)
     // `once` of node:events would keep several more closures for each open watch.
     await new Promise((resolve) => signal.addEventListener('abort', resolve))
     watch.end()

@@ -78,7 +78,12 @@ export async function acceptRead(
         current = hub.watchComputed(computed(false), watcher)
       },
     })
-    return { resume: () => current.resume(), refresh: () => current.refresh(), end: () => current.end() }
+    return {
+      resume: () => current.resume(),
+      refresh: () => current.refresh(),
+      catchUp: () => current.catchUp(),
+      end: () => current.end(),
+    }
   }
   return { authorize, watch }
 }

@@ -38,10 +38,11 @@ export async function readFor({ node }: HttpContext, caller: Caller, body: Body)
 export async function serveUser(
   context: HttpContext,
   caller: Caller,
-  { route, json, idempotencyKey, signal }: UserRequest,
+  { route, json, idempotencyKey, signal, identified }: UserRequest,
 ): Promise<unknown> {
   const { node, gateway } = context
   const body = parseObject(json)
+  if (caller.kind !== 'anonymous') identified?.(caller.id)
   if (route === 'entities/view') return await viewFor(context, caller, body)
   if (route === 'entities/read') return await readFor(context, caller, body)
   if (route === 'entities/query') return await queryFor(node, caller, body)

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream'
 import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
 import { describeCommand } from '../../../commands/framework/description.ts'
 import { addMcpRoutes } from '../../mcp/mcp-routes.ts'
+import { callerHeader } from '../../../client/initial-value.ts'
 import { commandInput } from '../command-input.ts'
 import { restBindings } from '../command-paths.ts'
 import { publicRoute } from '../http-context.ts'
@@ -73,9 +74,15 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   }
 
   addMcpRoutes(http, context)
-  http.post('/entities/view', publicRoute, (request) => viewFor(context, request.caller, bodyOf(request)))
-  http.post('/entities/read', publicRoute, (request) => readFor(context, request.caller, bodyOf(request)))
-  http.post('/entities/query', publicRoute, (request) => queryFor(node, request.caller, bodyOf(request)))
+  http.post('/entities/view', publicRoute, (request, reply) =>
+    viewFor(context, nameCaller(reply), bodyOf(request)),
+  )
+  http.post('/entities/read', publicRoute, (request, reply) =>
+    readFor(context, nameCaller(reply), bodyOf(request)),
+  )
+  http.post('/entities/query', publicRoute, (request, reply) =>
+    queryFor(node, nameCaller(reply), bodyOf(request)),
+  )
   const send = async (action: 'ask' | 'tell', request: FastifyRequest): Promise<object> => {
     const closed = connectionSignal(request.raw.socket)
     return await gateway.send(action, await accept(context, action, request, closed), closed)
@@ -94,6 +101,13 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   // OpenAPI has one schema for each route, so each message needs a route of its own to be typed.
   http.post('/actors/ask/:type/:message', publicRoute, (request) => send('ask', request))
   http.post('/actors/stream/:type/:message', publicRoute, stream)
+}
+
+/** Returns the caller, and names a user in the response, so that a page shows the value to nobody else. */
+function nameCaller(reply: FastifyReply): FastifyRequest['caller'] {
+  const { caller } = reply.request
+  if (caller.kind !== 'anonymous') reply.header(callerHeader, encodeURIComponent(caller.id.toWellFormed()))
+  return caller
 }
 
 /** @throws {Fault} `request-invalid` */
@@ -190,7 +204,10 @@ async function streamResponse(
   await Promise.race([started.promise, finished])
   void finished.then(
     () => body.end(),
-    (error: unknown) => body.end(`${toJson({ error: context.report(error, caller) })}\n`),
+    (error: unknown) =>
+      body.end(
+        `${toJson({ error: context.report(error, caller, context.traces?.ofRequest(reply.request)) })}\n`,
+      ),
   )
   // A quiet stream's client should not have to wait for its headers.
   reply.raw.once('pipe', () => reply.raw.flushHeaders())

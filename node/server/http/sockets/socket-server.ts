@@ -3,7 +3,7 @@ import { STATUS_CODES } from 'node:http'
 import { WebSocketServer } from 'ws'
 import { Fault } from '../../../../runtime/fault.ts'
 import { logOf } from '../../../apps/apps.ts'
-import { heartbeatMs, movingQuery, socketPath } from '../../../client/protocol.ts'
+import { heartbeatMs, movingQuery, partsQuery, socketPath } from '../../../client/protocol.ts'
 import { requestInvalid, serviceUnavailable, statusOf } from '../fault-status.ts'
 import { limitFrames, limitValues } from '../limits/frame-limits.ts'
 import { bodyBytesMaxDefault } from '../http-options.ts'
@@ -73,8 +73,12 @@ export class SocketServer {
     if (url.pathname === socketPath) {
       if (url.searchParams.has(movingQuery) && clients?.welcomesMoves === false)
         throw serviceUnavailable('not ready')
-      guard.checkRate(await authenticator.authenticate(tokenOf(request), request), request)
-      return (socket) => this.#openApi(socket, request)
+      const caller = await authenticator.authenticate(tokenOf(request), request)
+      guard.checkRate(caller, request)
+      return (socket) => {
+        const session = this.#openApi(socket, request)
+        if (url.searchParams.has(partsQuery)) session.greet(caller)
+      }
     }
     const { caller, protocol, open } = await acceptSocket(this.#context, request, url)
     if (protocol !== undefined) this.#protocols.set(request, protocol)
@@ -95,19 +99,25 @@ export class SocketServer {
     })
   }
 
-  #openApi(socket: WebSocket, request: IncomingMessage): void {
+  #openApi(socket: WebSocket, request: IncomingMessage): SocketSession {
     const session = new SocketSession(socket, request, this.#context, () => this.#dropSlow(socket))
     session.listen()
     limitFrames(socket, request.socket, () => session.isAnonymous())
     // Browsers cannot see pings, so the API also sends a frame.
     const { nodeUrls, clients } = this.#context
-    this.#monitor(socket, () => session.beat())
+    // On a slow link, a pong may wait behind a large frame in either direction.
+    request.socket.on(
+      'data',
+      this.#monitor(socket, () => session.beat()),
+    )
     if (nodeUrls !== undefined) session.beat()
     clients?.sessions.add(session)
     socket.on('close', () => clients?.sessions.delete(session))
+    return session
   }
 
-  #monitor(socket: WebSocket, onHeartbeat?: () => void): void {
+  /** Returns a function that counts as a pong. */
+  #monitor(socket: WebSocket, onHeartbeat?: () => void): () => void {
     const answered = onHeartbeat === undefined ? 0 : -skippedPings
     let missedPings = answered
     const stop = this.#heartbeats.add(() => {
@@ -116,10 +126,12 @@ export class SocketServer {
       else if (missedPings > 0) socket.ping()
       onHeartbeat?.()
     })
-    socket.on('pong', () => (missedPings = answered))
+    const heard = (): void => void (missedPings = answered)
+    socket.on('pong', heard)
     socket.on('close', stop)
     // `ws` has already closed the socket with a code that names the protocol error.
     socket.on('error', () => undefined)
+    return heard
   }
 
   #dropSlow(socket: WebSocket): void {

@@ -12,12 +12,15 @@ import { toJson } from '../../../platform/to-json.ts'
 import { queryFor } from '../query-gateway.ts'
 import { isForUsers } from '../../../cluster/shutdown/request-gate.ts'
 import type { MovableSession } from '../../../cluster/shutdown/client-moves.ts'
+import { sendInParts } from './frame-parts.ts'
+import { RefusedAsks } from './refused-asks.ts'
 import { pump } from './pump.ts'
 import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from '../limits/request-memory.ts'
 import { encodeReply, readCodec } from '../value-codec.ts'
 import { Cancellation } from './cancellation.ts'
 import { isThenable } from '../../../../runtime/thenable.ts'
 import { DeliveryGuard } from '../live/delivery-guard.ts'
+import type { Watch } from '../../../features/live-views/live-hub.ts'
 import type { Seat } from '../rooms/seat.ts'
 import type { Subject } from '../live/delivery-guard.ts'
 import type { Recheck } from '../login/authenticator.ts'
@@ -43,9 +46,16 @@ interface FrameSize {
 
 interface OpenOperation {
   readonly id: number
+  readonly type: unknown
   readonly token: string | undefined
   /** The caller whom the client expects. */
   readonly as: unknown
+  /** A token of that caller, if the client does not know their name. */
+  readonly madeWith: unknown
+  /** The client understands `marked`. */
+  readonly marks: boolean
+  /** Unset while a `mark` is being answered. */
+  catchUp?: Watch['catchUp'] | undefined
   readonly controller: Cancellation
   /** A stop waits for requests and, if it has a deadline, for apps' streams. All else ends with the socket. */
   awaited: 'request' | 'stream' | undefined
@@ -87,6 +97,8 @@ export class SocketSession implements MovableSession {
   #token: string | undefined
   /** At the last operation. A mount's login needs no token. */
   #wasAnonymous = true
+  #sendsParts = false
+  #refusedAsks: RefusedAsks | undefined
   /** By receiver. An actor's messages are accepted one at a time, so that they reach it in the order sent. */
   readonly #lastAccepted = new Map<string, Promise<unknown>>()
 
@@ -133,6 +145,12 @@ export class SocketSession implements MovableSession {
     return !this.isMoving && this.#operations.values().every(({ awaited }) => awaited === undefined)
   }
 
+  /** Answers a client that has asked for parts. */
+  greet({ id, kind }: Caller): void {
+    this.#sendsParts = true
+    this.send({ type: 'heartbeat', greeting: { caller: kind === 'anonymous' ? undefined : id } })
+  }
+
   beat(): void {
     this.send({
       type: 'heartbeat',
@@ -162,10 +180,15 @@ export class SocketSession implements MovableSession {
     if (socket.readyState !== socket.OPEN) return
     if (socket.bufferedAmount > socketBufferBytesMax) this.#onSlow()
     else
-      socket.send(
+      this.#write(
         'codec' in frame && frame.codec !== undefined ? JSON.stringify(frame) : toJson(frame),
         flushed,
       )
+  }
+
+  #write(text: string, flushed?: () => void): void {
+    if (this.#sendsParts) sendInParts(this.#socket, text, flushed)
+    else this.#socket.send(text, flushed)
   }
 
   #receiveSend(text: string, bytes: number): void {
@@ -179,6 +202,7 @@ export class SocketSession implements MovableSession {
   #receive(frame: JsonObject, size: FrameSize): void {
     const { type, id, token, count } = frame
     if (type === 'moved') return this.#moved()
+    if (type === 'ping' && this.#sendsParts) return this.beat()
     if (type === 'auth') {
       this.#token = typeof token === 'string' ? token : undefined
       return void this.#endForeign([...this.#operations.values()])
@@ -190,12 +214,35 @@ export class SocketSession implements MovableSession {
       open?.controller.abort(cancelledFault())
     } else if (type === 'update') {
       if (open !== undefined) update(open, frame['value'])
+    } else if (type === 'mark') {
+      if (open !== undefined) void this.#mark(open)
     } else if (type === 'ack') {
       if (open === undefined || typeof count !== 'number' || count < 1) return
       open.credit = Math.min(streamWindow, open.credit + count)
       open.resume?.()
     } else if (open === undefined) void this.#serve(id, frame, size)
     else throw requestInvalid('"id" is in use')
+  }
+
+  /** A write may also have changed what the caller may see. The client then opens the watch again, and learns the result. */
+  async #mark(operation: OpenOperation): Promise<void> {
+    const { id, catchUp, controller } = operation
+    const { authenticator, guard } = this.#context
+    if (catchUp === undefined) return
+    operation.catchUp = undefined
+    const reached = await Promise.try(async () => {
+      const caller = await authenticator.authenticate(operation.token, this.#request)
+      guard.checkRate(caller, this.#request)
+      if (JSON.stringify(caller) !== JSON.stringify(operation.caller)) return undefined
+      await operation.recheck?.(caller)
+      return await catchUp()
+    }).catch(() => undefined)
+    const answer = (): void => {
+      operation.catchUp = catchUp
+      if (!controller.aborted) this.send({ type: 'marked', id, isCurrent: reached !== undefined, ...reached })
+    }
+    if (operation.guard === undefined || reached === undefined) answer()
+    else operation.guard.pass(answer)
   }
 
   #moved(): void {
@@ -211,8 +258,11 @@ export class SocketSession implements MovableSession {
     const operation: OpenOperation = {
       awaited: isAwaited ? 'request' : undefined,
       id,
+      type,
       token: this.#token,
       as: frame['as'],
+      madeWith: frame['madeWith'],
+      marks: frame['marks'] === true,
       acks: frame['acks'] === true,
       controller: new Cancellation(),
       credit: streamWindow,
@@ -221,6 +271,10 @@ export class SocketSession implements MovableSession {
     this.#operations.set(id, operation)
     if (isAwaited) listener.counts.active++
     const memory = new Reservation()
+    const trace =
+      isAwaited || type === 'stream' || type === 'ask-stream'
+        ? this.#context.traces?.ofFrame(type)
+        : undefined
     try {
       if (isAwaited) this.#refuseIfStopping()
       if (type === 'ask-stream') this.#awaitStream(operation)
@@ -230,16 +284,14 @@ export class SocketSession implements MovableSession {
       if (turn !== undefined) await turn
       // A tell must not be lost because its client has closed the socket right after sending it.
       if (turn !== undefined && !isAwaited) operation.controller.signal.throwIfAborted()
-      const value = await this.#run(operation, frame)
+      const value = await (trace?.run(() => this.#run(operation, frame)) ?? this.#run(operation, frame))
       this.send({ type: 'result', id, value, codec: operation.codec })
     } catch (error) {
       const { signal } = operation.controller
-      this.send({
-        type: 'error',
-        id,
-        error: this.#context.report(signal.aborted ? signal.reason : error, operation.caller).toJSON(),
-      })
+      const fault = this.#context.report(signal.aborted ? signal.reason : error, operation.caller, trace)
+      this.send({ type: 'error', id, error: fault.toJSON() })
     } finally {
+      trace?.end()
       memory.release()
       this.#operations.delete(id)
       this.#seats.delete(id)
@@ -277,7 +329,7 @@ export class SocketSession implements MovableSession {
       case 'tell':
       case 'ask-stream':
         operation.codec = readCodec(frame['codec'] ?? asObject(input)['codec'])
-        return this.#sendMessage(operation, type, asObject(input))
+        return this.#sendMessage(operation, frame, asObject(input))
       case 'query':
         operation.codec = readCodec(asObject(input)['codec'])
         return this.#admit(operation).then((caller) => queryFor(this.#context.node, caller, asObject(input)))
@@ -308,8 +360,17 @@ export class SocketSession implements MovableSession {
     const actual = caller.kind === 'anonymous' ? null : caller.id
     if (as === undefined || as === actual) return caller
     this.send({ type: 'caller', id, caller: actual })
-    if (as !== null) throw actual === null ? loginEnded() : callerChanged()
+    if (as === null) return caller
+    if (actual === null) throw loginEnded()
+    if (actual !== (await this.#userOf(operation.madeWith))) throw callerChanged()
     return caller
+  }
+
+  /** @throws an outage of the login's provider */
+  async #userOf(token: unknown): Promise<string | undefined> {
+    if (typeof token !== 'string') return undefined
+    const { id, kind } = await this.#context.authenticator.authenticate(token, this.#request)
+    return kind === 'anonymous' ? undefined : id
   }
 
   async #runCommand(
@@ -340,23 +401,32 @@ export class SocketSession implements MovableSession {
     return await this.#sendStream(operation, caller, await runner.open(command, input, options), shown)
   }
 
-  async #sendMessage(operation: OpenOperation, type: string, input: JsonObject): Promise<unknown> {
+  async #sendMessage(
+    operation: OpenOperation,
+    { type, order: given }: JsonObject,
+    input: JsonObject,
+  ): Promise<unknown> {
     const { gateway } = this.#context
     const { controller } = operation
     const accepting = this.#inOrder(receiverOf(input), async () => {
-      const caller = await this.#admit(operation)
-      return {
-        caller,
-        message: await gateway.accept(
-          type === 'tell' ? 'tell' : 'ask',
+      const order = given === undefined ? undefined : (this.#refusedAsks ??= new RefusedAsks()).read(given)
+      try {
+        const caller = await this.#admit(operation)
+        const isTell = type === 'tell'
+        const message = await gateway.accept(
+          isTell ? 'tell' : 'ask',
           input,
           caller,
-          type === 'tell' ? controller.signal : undefined,
-        ),
+          isTell ? controller.signal : undefined,
+        )
+        return { caller, message, order }
+      } catch (error) {
+        if (order !== undefined) this.#refusedAsks?.add(order, error)
+        throw error
       }
     })
-    const { caller, message: accepted } = await accepting
-    const message = Object.assign(accepted, { codec: operation.codec })
+    const { caller, message: accepted, order } = await accepting
+    const message = Object.assign(accepted, { codec: operation.codec, order })
     if (type === 'tell') return await gateway.tell(message)
     if (type === 'ask') return await askAccepted(message, controller)
     operation.recheck = (now) => gateway.authorize('ask', accepted, now)
@@ -420,8 +490,12 @@ export class SocketSession implements MovableSession {
       admitted: () => void (operation.isJoining = false),
       inOrder: (path, accept) => this.#inOrder(path, accept),
       endAll: (path, fault) => {
+        const forWatches = this.#context.node.behaviour.reopensClosedWatches
+          ? Fault.from({ ...fault.toJSON(), details: { ...fault.details, mayReopen: true } })
+          : fault
         for (const other of this.#operations.values())
-          if (other.subject === path && other.isJoining !== true) other.controller.abort(fault)
+          if (other.subject === path && other.isJoining !== true)
+            other.controller.abort(other.type === 'watch' ? forWatches : fault)
       },
       send: (frame) =>
         this.send(
@@ -435,6 +509,11 @@ export class SocketSession implements MovableSession {
       recheck: (check) => void (operation.recheck = check),
       follow: (subject) => this.#follow(operation, caller, subject),
       confirmed: () => new Promise((resolve) => operation.guard?.pass(resolve)),
+      markable: (catchUp) => {
+        if (!operation.marks || type === 'presence') return
+        operation.catchUp = catchUp
+        this.send({ type: 'markable', id })
+      },
       onUpdate(listener) {
         operation.update = listener
         if (operation.early !== undefined) update(operation, operation.early.value)
@@ -469,8 +548,8 @@ export class SocketSession implements MovableSession {
     }
     if (this.#socket.bufferedAmount <= pauseBytes) {
       operation.credit--
-      if (operation.guard === undefined) this.#socket.send(text)
-      else operation.guard.pass(() => this.#socket.send(text))
+      if (operation.guard === undefined) this.#write(text)
+      else operation.guard.pass(() => this.#write(text))
       return true
     }
     if (this.#behind.size === 0) {

@@ -79,6 +79,10 @@ test.skipIf(!hasChromium)(
     await order(pages[0], '<b>tea</b>')
     await allShow(pages, ['<b>tea</b>'], ['ada', 'bob'])
 
+    await pages[0].getByRole('checkbox').click({ clickCount: 3 })
+    await pages[0].getByText('Saving…').waitFor({ state: 'hidden' })
+    for (const page of pages) await page.getByRole('checkbox', { checked: true }).waitFor()
+
     edit('app.ts', 'me: viewer.id', 'me: viewer.id.toUpperCase()')
     await pages[1].getByRole('button', { name: 'Log out BOB', exact: true }).waitFor()
     edit('app.ts', '.toUpperCase()', '')

@@ -1,0 +1,44 @@
+// Makes a request's trace the active context of the app's OpenTelemetry SDK, so that the app's own spans join it.
+import { behaviourOf } from '../compatibility.ts'
+import type * as OpenTelemetry from '@opentelemetry/api'
+import type { Metadata } from '../messaging/call-message.ts'
+
+type Host = Parameters<typeof behaviourOf>[0]
+
+/** Where all copies of the API find the SDK. */
+const registry: unique symbol = Symbol.for('opentelemetry.js.api.1')
+let api: typeof OpenTelemetry | 'missing' | undefined
+
+/** OpenTelemetry's API, if this thread has an SDK that Troupe should use. Nothing is loaded otherwise. @internal */
+export function tracingApi(host: Host): typeof OpenTelemetry | undefined {
+  const sdk = (globalThis as { [registry]?: { readonly context?: unknown } })[registry]
+  if (sdk?.context === undefined || !behaviourOf(host).activatesTraces) return undefined
+  api ??= load()
+  return api === 'missing' ? undefined : api
+}
+
+function load(): typeof OpenTelemetry | 'missing' {
+  try {
+    return process.getBuiltinModule('node:module').createRequire(import.meta.url)(
+      '@opentelemetry/api',
+    ) as typeof OpenTelemetry
+  } catch {
+    process.emitWarning('Troupe cannot pass traces to your OpenTelemetry SDK. Install @opentelemetry/api.')
+    return 'missing'
+  }
+}
+
+/** Baggage is left out, because a client chooses it, and the SDK would send it to every service that the app calls. */
+export function inTrace<T>(host: Host, metadata: Metadata | undefined, run: () => T): T {
+  const traceparent = metadata?.['traceparent']
+  const otel = traceparent === undefined ? undefined : tracingApi(host)
+  if (traceparent === undefined || otel === undefined) return run()
+  const [, traceId = '', spanId = '', flags = ''] = traceparent.split('-')
+  // oxlint-disable-next-line typescript/no-deprecated -- its replacement is in a package that is not a dependency
+  const traceState = otel.createTraceState(metadata?.['tracestate'])
+  const span = { traceId, spanId, traceFlags: Number.parseInt(flags, 16), traceState }
+  if (!otel.isSpanContextValid(span)) return run()
+  const outer = otel.propagation.deleteBaggage(otel.context.active())
+  const isActive = otel.trace.getSpanContext(outer)?.spanId === spanId
+  return otel.context.with(isActive ? outer : otel.trace.setSpanContext(outer, span), run)
+}

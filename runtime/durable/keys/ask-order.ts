@@ -1,0 +1,144 @@
+// Makes a durable actor start one client's retried asks in the order in which that client has made them.
+//
+// A client sends without waiting for replies, and any queue on the way may refuse or lose one ask and pass the next. So
+// each ask names the unanswered ask before it, and is refused until that ask has started. The client then repeats both.
+//
+// Positions are kept in memory for one incarnation, because a restart may have lost the writes of asks that had started.
+// Forgetting a position is safe: it only makes the client repeat its unanswered asks.
+import { Fault } from '../../fault.ts'
+import { keyId } from './key-lookup.ts'
+import type { Cell, Host } from '../../cell.ts'
+import type { AskOrder, CallHeader, CallMessage } from '../../messaging/call-message.ts'
+
+/** A position outlasts a silent socket, which could still deliver an attempt that its client has given up. */
+const generationMs = 90_000
+const generationPositions = 10_000
+/** A socket has no more open requests. */
+const unansweredMost = 1_024
+
+/** Adds an ask's result to the open record, if it has at most so many bytes. Returns the bytes that it has added. */
+export type StageResult = (bytesLeft: number) => number
+
+/** How far an actor has got with the asks of one client. */
+export class ClientPosition {
+  readonly incarnation: number
+  /**
+   * Asks that had no effect, and so stored no key. The client's next change stores their results. Otherwise the retry of
+   * "set the title to what it is" would run again after that change, and undo it.
+   */
+  readonly unrecorded: Map<number, StageResult> = new Map()
+  /** Every ask up to this number has started, or its client no longer waits for it. */
+  #started = 0
+  #oldest = 0
+  /** Read-only asks, which may overtake, with the ask that each has named. */
+  readonly #reads = new Map<number, number>()
+
+  constructor(incarnation: number) {
+    this.incarnation = incarnation
+  }
+
+  isAbandoned({ number }: AskOrder): boolean {
+    return number < this.#oldest
+  }
+
+  isNext({ after = 0 }: AskOrder): boolean {
+    return (this.#reads.get(after) ?? after) <= this.#started
+  }
+
+  passRead({ number, after = 0 }: AskOrder): void {
+    this.#reads.set(number, this.#reads.get(after) ?? after)
+    trim(this.#reads, this.#started)
+  }
+
+  start({ number, after = 0, oldest }: AskOrder): void {
+    this.#started = Math.max(this.#started, number)
+    this.#oldest = Math.max(this.#oldest, oldest)
+    trim(this.unrecorded, oldest)
+    for (const other of this.unrecorded.keys())
+      if (other > after && other <= number) this.unrecorded.delete(other)
+  }
+
+  /** The journal has refused the ask's change, so later asks must wait for its retry. */
+  undoStart({ number }: AskOrder): void {
+    if (this.#started === number) this.#started--
+  }
+}
+
+function trim(byNumber: Map<number, unknown>, oldest: number): void {
+  for (const number of byNumber.keys()) {
+    if (number >= oldest && byNumber.size <= unansweredMost) return
+    byNumber.delete(number)
+  }
+}
+
+type Positions = WeakMap<Cell, Map<string, ClientPosition>>
+
+/** A position that is not used for a whole generation is forgotten, without a timer. */
+interface Generation {
+  readonly positions: Positions
+  readonly previous: Positions | undefined
+  readonly endMs: number
+  count: number
+}
+
+const generations = new WeakMap<Host, Generation>()
+
+function generationOf(host: Host): Generation {
+  const [known, nowMs] = [generations.get(host), host.clock.now()]
+  if (known !== undefined && nowMs < known.endMs && known.count < generationPositions) return known
+  const next: Generation = {
+    positions: new WeakMap(),
+    previous: known?.positions,
+    endMs: nowMs + generationMs,
+    count: 0,
+  }
+  generations.set(host, next)
+  return next
+}
+
+export function positionOf(cell: Cell, { client }: AskOrder): ClientPosition {
+  const generation = generationOf(cell.host)
+  const byClient = generation.positions.get(cell) ?? new Map<string, ClientPosition>()
+  const known = byClient.get(client) ?? generation.previous?.get(cell)?.get(client)
+  const position = known?.incarnation === cell.incarnation ? known : new ClientPosition(cell.incarnation)
+  if (!byClient.has(client)) generation.count++
+  generation.positions.set(cell, byClient.set(client, position))
+  return position
+}
+
+/** Call it when an ask's handler starts, or when the ask is answered without its handler. */
+export function noteStarted(cell: Cell, call: CallHeader | undefined): void {
+  if (call?.order !== undefined && cell.definition.isDurable) positionOf(cell, call.order).start(call.order)
+}
+
+/** Returns the refusal of an ask that may not start now. @param name the message as its sender wrote it */
+export function checkOrder(cell: Cell, message: CallMessage, name: string): Fault | undefined {
+  const { order, metadata } = message
+  if (order === undefined || !cell.definition.isDurable) return undefined
+  const position = positionOf(cell, order)
+  const handler = cell.behaviour.find(name)
+  if (handler === undefined || handler.isReadOnly) {
+    position.passRead(order)
+    return undefined
+  }
+  if (
+    !position.isAbandoned(order) &&
+    (position.isNext(order) || followsStoredAsk(cell, order, metadata?.['caller']))
+  )
+    return undefined
+  return new Fault(
+    'message-unwanted',
+    `Cannot handle "${name}" in "${cell.path}" before its client's earlier requests`,
+    {
+      hint: 'Repeat the unanswered requests in their order.',
+      details: { isOutOfOrder: true },
+    },
+  )
+}
+
+/** After a move, the stored key shows that the earlier ask has taken effect, so the queued asks need no retry. */
+function followsStoredAsk(cell: Cell, { afterKey }: AskOrder, caller: string | undefined): boolean {
+  if (afterKey === undefined) return false
+  const id = keyId(cell, { name: afterKey[0], key: afterKey[1], payload: undefined }, caller)
+  return cell.extrasIfAny?.durable?.deliveryState.keys?.get(id) !== undefined
+}
