@@ -119,6 +119,18 @@ const table = {
   hasStopTimeoutInCluster: { since: '0.6' },
   /** A stopping node waits for the moves to and from it, and for a brief partition to heal. */
   drainsThoroughly: { since: '0.6' },
+  /** In the `started` hook of any restarted actor, a child's failed start goes to its backoff instead of rejecting. */
+  retriesStartsInHooks: { since: '0.7' },
+  /** A pool replaces exhausted workers despite an explicit `intensity`, and avoids every worker that is not running. */
+  keepsPoolsServing: { since: '0.7' },
+  /** An exception in a callback fails the actor that owns the callback, instead of ending the thread. */
+  containsCallbackErrors: { since: '0.7' },
+  /** A node stops its roots in reverse start order across its threads, and not only within each. */
+  ordersStopAcrossThreads: { since: '0.7' },
+  /** Under `one-for-one`, the children that an actor has started itself stop concurrently. */
+  stopsChildrenTogether: { since: '0.7' },
+  /** The `directives` of a child in a supervisor's list apply. */
+  appliesListedDirectives: { since: '0.7' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */
