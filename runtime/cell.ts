@@ -46,6 +46,7 @@ import type { Registry } from './registry.ts'
 import type { Runnable, Scheduler } from './scheduling/scheduler.ts'
 import type { ChildOptions, ChildSpec, Directive } from './supervision.ts'
 import type { TimerEntry, TimerQueue } from './scheduling/timer-queue.ts'
+import type { GivenUpActors } from './diagnostics/given-up.ts'
 
 /** Generated names such as `counter$7` per thread: seven base-36 digits, or 21 hours at a million per second. */
 export const keysPerThread: number = 36 ** 7
@@ -59,7 +60,7 @@ export type Signal =
  * Called once with a start's result. Return true to handle a failure instead of the supervisor. After an abandoned
  * start, the code that abandoned it decides what follows.
  */
-export type StartCallback = (result: 'begun' | 'abandoned' | Fault) => boolean | void
+export type StartCallback = (result: 'begun' | 'abandoned' | Fault, directive?: Directive) => boolean | void
 
 /** A message waiting for mailbox capacity. */
 export interface WaitingOffer {
@@ -159,6 +160,8 @@ export interface Supervision {
   directive(cell: Cell, error: unknown): Directive
   /** A cell is down because of `fault`; `directive` is not resume. */
   failed(cell: Cell, fault: Fault, directive: Directive): void
+  /** Whether a backoff keeps the cell from ever exhausting its restarts. */
+  retriesIndefinitely(cell: Cell): boolean
   /** A remote child has received a `ChildOrder`. Runs no actor code at once. */
   ordered(cell: Cell, envelope: Envelope): void
   /** An operator requested a restart. */
@@ -201,6 +204,7 @@ export interface Host {
   readonly events: EventLog
   readonly asks: AskCounters
   readonly totals: Totals
+  readonly givenUp: GivenUpActors
   readonly supervision: Supervision
   readonly isStrict: boolean
   /** Undefined on a node without a journal. */

@@ -19,6 +19,8 @@ export interface Owner {
   readonly clock?: Clock
   /** Called for a rejection that nothing has awaited yet. */
   rejected(reason: unknown): void
+  /** Called for an exception that a callback has thrown. Returns whether the thread can continue. */
+  threw?(error: unknown): boolean
 }
 
 /** Work outside any actor that is done for somebody, such as a command. */

@@ -4,6 +4,7 @@ import { Fault } from './fault.ts'
 import { escapeText } from './escape.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorSpec, Definition, Handlers, Interceptor, Overflow, Self } from './actor.ts'
+import type { DirectiveRule } from './supervision.ts'
 
 /** Default mailbox capacity: about 6 MB of envelopes. */
 export const mailboxMessagesDefault = 100_000
@@ -107,6 +108,12 @@ export class ActorDefinition {
    * state if its digest is the same. An earlier release takes it as the state, and reads `listed`.
    */
   childList: { readonly digest: string; readonly listed: readonly object[] } | undefined = undefined
+  /** @internal Set by `defineSupervisor`: the rules of the listed children that have some, by name. */
+  listedDirectives: ReadonlyMap<string, readonly DirectiveRule[]> | undefined = undefined
+  /** @internal Set by `definePool`. */
+  pool: { readonly hasOwnIntensity: boolean } | undefined = undefined
+  /** @internal Set for a remote child's proxy: whether part of that child's tree has yet to start. */
+  standsForUnready: ((state: unknown) => boolean) | undefined = undefined
   /** An entity with `connections` or `transient`. */
   readonly isRoom: boolean
   readonly creates: ReadonlySet<string> | undefined

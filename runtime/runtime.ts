@@ -30,6 +30,7 @@ import { LoadShedder } from './scheduling/load-shedder.ts'
 import { RefTable } from './messaging/ref-table.ts'
 import { behaviourOf } from './compatibility.ts'
 import { copyFault } from './faults/copy-fault.ts'
+import { GivenUpActors } from './diagnostics/given-up.ts'
 import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
 import type { Host, Supervision } from './cell.ts'
@@ -105,6 +106,7 @@ export class Runtime {
       events: new EventLog(nowMs),
       asks: new AskCounters(),
       totals: new Totals(),
+      givenUp: new GivenUpActors(),
       supervision: deps.supervision,
       traces: this.traces,
       isStrict: deps.isStrict ?? false,
@@ -172,11 +174,15 @@ export class Runtime {
     return audit(this.host, this.cells())
   }
 
-  /** Stops all roots gracefully in reverse start order, entities concurrently, and then the guardian. */
-  async stop(): Promise<void> {
-    // Reject new roots now, even if the stop itself is deferred.
+  /** @internal Rejects new roots, and starts the shutdown timeouts of the running handlers. */
+  beginStop(): void {
     this.guardian.flags |= closed
     timeOutStuckHandlers(this.guardian)
+  }
+
+  /** Stops all roots gracefully in reverse start order, entities concurrently, and then the guardian. */
+  async stop(): Promise<void> {
+    this.beginStop()
     await new Promise<void>((resolve) => {
       afterActorCode(this.host, () => stopPermanently(this.guardian, STOPPED, () => resolve()))
     })

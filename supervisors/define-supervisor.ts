@@ -5,8 +5,13 @@ import { Fault } from '../runtime/fault.ts'
 import { checkName } from '../runtime/path.ts'
 import { recordField, invalidField } from './spec-field.ts'
 import { admitChild, childSpec, listedDefaults, supervisionSpec } from './supervision-spec.ts'
+import { behaviourOf } from '../runtime/compatibility.ts'
+import { warnOnce } from '../runtime/diagnostics/warn-once.ts'
+import { localRef } from '../runtime/messaging/ref.ts'
+import { queued } from '../runtime/cell-flags.ts'
 import type { ClusterPlace, Definition, Self } from '../runtime/actor.ts'
 import type { ChildOptions, SupervisionSpec } from '../runtime/supervision.ts'
+import type { Cell } from '../runtime/cell.ts'
 
 /** Maximum children in a static list. */
 export const listedChildrenMax = 10_000
@@ -72,8 +77,7 @@ export function defineSupervisor(
     child: ownSpec,
     ...(version === undefined ? {} : { version }),
     async started(self) {
-      for (const { actor, args, ...options } of listed)
-        await self.start(actor, options, ...((args ?? []) as never))
+      for (const line of listed) await startListed(self, line)
     },
   })
   compiled(definition).childList = {
@@ -84,12 +88,59 @@ export function defineSupervisor(
       actor: { name: line.actor.name },
     })),
   }
+  compiled(definition).listedDirectives = new Map(
+    listed.flatMap((line) => (line.directives === undefined ? [] : [[line.name, line.directives]])),
+  )
   return definition
 }
 
-/** Leaves out the children's versions, since a move upgrades their states. */
+function startListed(
+  self: Self<SupervisorState>,
+  { actor, args = [], directives, ...options }: ListedChild,
+): Promise<unknown> {
+  const cell = cellOf(self)
+  const applies = behaviourOf(cell.host).appliesListedDirectives
+  if (directives !== undefined && !applies)
+    warnOnce(
+      cell,
+      `The directives of the listed child "${options.name}" are ignored. With compatibility '0.7', they apply.`,
+    )
+  // Supervision reads the rules from the supervisor's definition, which a placed child's node may lack.
+  const portable = applies ? directives?.filter(({ error }) => error === undefined) : undefined
+  return self.start(actor, { ...options, ...(portable && { directives: portable }) }, ...(args as never))
+}
+
+/**
+ * Starts a listed child that has terminated, at its place among its siblings.
+ * @returns undefined unless `parent` is a running supervisor that lists the name
+ */
+export function restoreListedChild(parent: Cell, name: string): Promise<unknown> | undefined {
+  if (parent.definition.childList === undefined || parent.self === undefined || parent.isBusy)
+    return undefined
+  const self = parent.self as Self<SupervisorState>
+  const { listed } = self.state
+  const line = listed.find((one) => one.name === name)
+  if (line === undefined) return undefined
+  const laterNames = new Set(listed.slice(listed.indexOf(line) + 1).map((one) => one.name))
+  const started = startListed(self, line)
+  const child = parent.lastChild
+  if (child?.name === name) {
+    parent.unlink(child)
+    parent.link(
+      child,
+      parent.children().find((sibling) => laterNames.has(sibling.name)),
+    )
+  }
+  return started
+}
+
+function cellOf(self: Self<SupervisorState>): Cell {
+  return localRef(self.ref).cellOrLast as Cell
+}
+
+/** Leaves out the children's versions, since a move upgrades their states, and the directives, which the target supplies. */
 function digestOf(listed: readonly ListedChild[]): string {
-  const lines = listed.map(({ actor, ...options }) => [actor.name, options])
+  const lines = listed.map(({ actor, directives: _, ...options }) => [actor.name, options])
   const whole = { depth: 16, maxArrayLength: null, maxStringLength: null, breakLength: Infinity }
   const text = inspect(lines, { ...whole, compact: true, sorted: true, customInspect: false })
   return process.getBuiltinModule('node:crypto').hash('sha256', text, 'base64url')
@@ -116,12 +167,17 @@ function complete(line: ListedChild, supervision: SupervisionSpec): ListedChild 
   return {
     ...whole,
     ...(backoff === undefined ? {} : { backoff }),
+    ...(options.directives === undefined ? {} : { directives: spec.directives }),
     ...(place === undefined ? {} : { place }),
   }
 }
 
 function statesOf(self: Self<SupervisorState>): ChildState[] {
-  const alive = new Set(self.children.map((ref) => ref.path.slice(ref.path.lastIndexOf('/') + 1)))
+  const alive = new Set(
+    cellOf(self)
+      .children()
+      .flatMap(({ name, flags }) => ((flags & queued) === 0 ? name : [])),
+  )
   return self.state.listed.map(({ name, actor, restart }) => ({
     name,
     definition: actor.name,

@@ -3,7 +3,7 @@
 // A child that fails halts, keeps its mailbox and sends `failed` to the proxy. The proxy then fails under the parent's
 // strategy, budget and backoff, and its next incarnation orders `start`. When a sibling's failure restarts the proxy, it
 // orders `halt` first. If any step is lost, the child terminates instead, and the proxy spawns a new one.
-import { closed, detached, down, ended, halting, paused } from '../runtime/cell-flags.ts'
+import { closed, detached, down, ended, halting, paused, unready } from '../runtime/cell-flags.ts'
 import { outsideOfActors } from '../runtime/context.ts'
 import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
 import { startIncarnation } from '../runtime/lifecycle/start.ts'
@@ -47,11 +47,16 @@ function followOrder(cell: Cell, envelope: Envelope): void {
   const { origin } = envelope
   const order = Object(envelope.payload) as ChildOrder
   const reply = (startFault?: FaultRecord): void =>
-    origin?.settle({ restarts: cell.extras.restarts, startFault } satisfies OrderResult)
+    origin?.settle({
+      restarts: cell.extras.restarts,
+      isUnready: (cell.flags & unready) !== 0,
+      startFault,
+    } satisfies OrderResult)
   if (origin?.wanted !== true) return
   if ((cell.flags & detached) !== 0) deliver(cell, envelope)
   else if ((cell.flags & (closed | ended)) !== 0 || order.proxy !== cell.spec.remoteParent?.proxy)
     origin.settle(undefined)
+  else if (order.type === 'report') reply()
   else if ((cell.flags & (halting | paused)) !== 0)
     clock.alarm(clock.now() + orderRetryMs, () => takeOrder(cell, envelope))
   else if (order.type === 'halt' && awaitsRemoteParent(cell)) reply()

@@ -2,9 +2,10 @@
 import { startIncarnation } from '../runtime/lifecycle/start.ts'
 import { down, ended, halting, stopOrdered } from '../runtime/cell-flags.ts'
 import { Deadline } from '../runtime/scheduling/timer-queue.ts'
-import { finish, halt } from '../runtime/lifecycle/termination.ts'
+import { finish, halt, cancelNextStart } from '../runtime/lifecycle/termination.ts'
 import { STOPPED } from '../runtime/lifecycle/exit.ts'
 import { withoutMessageContext } from '../runtime/lifecycle/hook.ts'
+import { queueBehindUnready } from '../runtime/lifecycle/start-order.ts'
 import type { Cell, StartCallback } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
 
@@ -73,7 +74,10 @@ export class RestartGroup {
     const others = new Set([...this.#toHalt, ...plan.halt])
     if (plan.halt.length > 0) this.#toHalt = this.#parent.children().filter((child) => others.has(child))
     for (const cell of plan.drop) this.#toDrop.add(cell)
-    for (const cell of plan.begin) this.#toBegin.add(cell)
+    for (const cell of plan.begin) {
+      cancelNextStart(cell)
+      this.#toBegin.add(cell)
+    }
     this.#startQueue = undefined
     this.#parent.host.timers.remove(this.#pause)
     this.#pauseMs = delayMs
@@ -212,7 +216,7 @@ export class RestartGroup {
   }
 
   #begin(cell: Cell): void {
-    if ((cell.flags & (ended | halting | down)) !== down) return
+    if ((cell.flags & (ended | halting | down)) !== down || queueBehindUnready(cell)) return
     this.#isStepping = true
     this.#supervisor.beginning(cell)
     const { host } = cell

@@ -1,6 +1,6 @@
 // Applies restart decisions to the children of one incarnation.
 import { startIncarnation } from '../runtime/lifecycle/start.ts'
-import { closed, down, ended, halting } from '../runtime/cell-flags.ts'
+import { closed, down, ended, halting, queued } from '../runtime/cell-flags.ts'
 import { Deadline } from '../runtime/scheduling/timer-queue.ts'
 import { cancelNextStart, finish, halt, requestStop } from '../runtime/lifecycle/termination.ts'
 import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
@@ -13,6 +13,7 @@ import { RestartWindow } from './restart-window.ts'
 import { restarts } from './restart-type.ts'
 import { shutsDown } from './significance.ts'
 import { affected } from './strategy.ts'
+import { behaviourOf } from '../runtime/compatibility.ts'
 import type { Cell } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { Halted } from '../runtime/diagnostics/event-log.ts'
@@ -56,6 +57,9 @@ export type Escalate = (child: Cell, exit: Exit, fault: Fault) => void
 const refusedWrites: ReadonlySet<string> = new Set(['journal-full', 'journal-busy'])
 const refusedWriteBackoff = backoff({ minMs: 50, maxMs: 1_000 })
 
+/** For a pool's worker that has exhausted its budget. */
+const replacementBackoff = backoff({ minMs: 100, maxMs: 5_000, resetAfterMs: 5_000 })
+
 export class Supervisor {
   readonly spec: SupervisionSpec
   readonly #parent: Cell
@@ -77,14 +81,14 @@ export class Supervisor {
     if (!shouldRestart(cell, exit)) this.end(cell, exit)
     else if (cell.definition.hasOutputGate && refusedWrites.has(fault.code))
       this.#restart({ cell, exit, by: 'failure' }, cell.spec.backoff ?? refusedWriteBackoff)
-    else if (this.#isExhausted(cell)) this.#giveUp(cell, fault)
+    else if (this.#isExhausted(cell)) this.#exhausted({ cell, exit, by: 'failure' }, fault)
     else this.#restart({ cell, exit, by: 'failure' })
   }
 
   /** Restarts a child that stopped or was killed, if the budget allows. */
   ended(cell: Cell, exit: Exit): void {
     emitHalted(cell, { by: 'itself', exit })
-    if (this.#isExhausted(cell)) this.#giveUp(cell, undefined)
+    if (this.#isExhausted(cell)) this.#exhausted({ cell, exit, by: 'itself' }, undefined)
     else this.#restart({ cell, exit, by: 'itself' })
   }
 
@@ -92,6 +96,23 @@ export class Supervisor {
   end(cell: Cell, exit: Exit): void {
     // A halt in progress makes its own decision when it completes.
     if ((cell.flags & (halting | ended)) === 0) halt(cell, exit, (how) => finish(cell, how))
+  }
+
+  /** Terminates a child that nothing will replace, and records that for operators. */
+  giveUp(cell: Cell, fault: Fault): void {
+    const { host, spec } = cell
+    // An entity's next message activates it again.
+    if (spec.restart !== 'temporary' && !cell.isStopOrdered && !host.isEntity(cell))
+      host.givenUp.record(cell.path, fault)
+    if (this.#parent.definition.pool !== undefined) this.#parent.extras.lastFault = fault
+    this.end(cell, failedExit(fault))
+  }
+
+  /** Whether a child that exhausts its budget restarts after a backoff, as the workers of a pool do. */
+  get replacesExhausted(): boolean {
+    const { definition, host } = this.#parent
+    if (definition.pool === undefined || this.spec.budget === 'shared') return false
+    return !definition.pool.hasOwnIntensity || behaviourOf(host).keepsPoolsServing
   }
 
   /** Restarts one child without using the budget or the strategy. Skips any pending backoff. */
@@ -183,8 +204,14 @@ export class Supervisor {
 
   #restart(cause: Halting, policy: Backoff | undefined = cause.cell.spec.backoff): void {
     const { cell } = cause
+    if (policy === undefined && this.replacesExhausted) this.#resetReplacements(cell)
     const delayMs = policy === undefined ? 0 : this.#delayFor(cell, policy)
-    this.#restartAs(cause, this.spec.strategy === 'one-for-one' ? [cell] : this.#parent.children(), delayMs)
+    const siblings = this.spec.strategy === 'one-for-one' ? [cell] : this.#parent.children()
+    this.#restartAs(
+      cause,
+      siblings.filter(({ flags }) => (flags & queued) === 0),
+      delayMs,
+    )
   }
 
   /** @param siblings the children that the strategy may affect */
@@ -266,6 +293,8 @@ export class Supervisor {
     const { extras, host } = cell
     cancelNextStart(cell)
     extras.nextStartMs = undefined
+    // The first start of a cell that was queued is not a restart.
+    if (cell.incarnation === 0) return
     extras.restarts++
     extras.exit = undefined
     host.totals.restarts++
@@ -284,7 +313,19 @@ export class Supervisor {
     return delayMs
   }
 
-  #giveUp(cell: Cell, cause: Fault | undefined): void {
+  /** The immediate restarts that precede a replacement would hide from `#delayFor` how long the worker had run. */
+  #resetReplacements(cell: Cell): void {
+    const record = this.#record(cell)
+    if (cell.host.clock.now() - record.begunMs >= replacementBackoff.resetAfterMs) record.attempt = 0
+  }
+
+  #exhausted(end: Halting, cause: Fault | undefined): void {
+    const { cell } = end
+    if (this.replacesExhausted) {
+      if (cause !== undefined) this.#parent.extras.lastFault = cause
+      this.#restart(end, replacementBackoff)
+      return
+    }
     const { intensity, periodMs, budget } = this.spec
     const last = cause === undefined ? '' : `. Last failure: ${describeThrown(cause).message}`
     const fault = new Fault(
@@ -303,7 +344,7 @@ export class Supervisor {
       return
     }
     cell.host.events.emit('escalated', cell, fault)
-    this.end(cell, exit)
+    this.giveUp(cell, fault)
   }
 
   #record(cell: Cell): ChildRecord {

@@ -1,5 +1,5 @@
 // Implements a runtime's supervision, creating a supervisor per parent on demand.
-import { down, ended, halting } from '../runtime/cell-flags.ts'
+import { down, ended, halting, queued, unready } from '../runtime/cell-flags.ts'
 import { awaitsRemoteParent, finish } from '../runtime/lifecycle/termination.ts'
 import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
 import { directiveFor } from './directive.ts'
@@ -12,6 +12,8 @@ import {
   supervisionSpec,
 } from './supervision-spec.ts'
 import { haltAndReport, takeOrder } from './remote-child.ts'
+import { continueStarts } from '../runtime/lifecycle/start-order.ts'
+import { behaviourOf } from '../runtime/compatibility.ts'
 import type { Envelope } from '../runtime/messaging/envelope.ts'
 import type { CapturedChild, CapturedSupervisor } from './supervisor.ts'
 import type { Cell, Supervision } from '../runtime/cell.ts'
@@ -30,6 +32,8 @@ interface Specs {
 interface CapturedSupervision {
   readonly child: CapturedChild | undefined
   readonly children: CapturedSupervisor | undefined
+  /** Its place in the start order, if it has yet to start completely. */
+  readonly start?: 'unready' | 'queued'
 }
 
 /** Spawn options unrelated to supervision. */
@@ -39,6 +43,10 @@ export class SupervisionTree implements Supervision {
   readonly #specs = new WeakMap<ActorDefinition, Specs>()
 
   childSpec(definition: ActorDefinition, options: ChildOptions | undefined, parent: Cell): ChildSpec {
+    if (options?.hasRun !== undefined) {
+      const { hasRun: _, ...own } = options
+      return this.childSpec(definition, own, parent)
+    }
     if (options?.remoteParent !== undefined) {
       const { remoteParent, ...own } = options
       return { ...this.childSpec(definition, own, parent), remoteParent }
@@ -56,7 +64,16 @@ export class SupervisionTree implements Supervision {
         ? parent?.definition
         : host.services?.findDefinition(spec.remoteParent.definition)
     const rules = above === undefined ? [] : this.#specsOf(above).supervision.directives
-    return directiveFor(spec.directives === undefined ? rules : [...rules, ...spec.directives], error)
+    const listed = behaviourOf(host).appliesListedDirectives
+      ? above?.listedDirectives?.get(cell.name)
+      : undefined
+    const own = listed ?? spec.directives
+    return directiveFor(own === undefined ? rules : [...rules, ...own], error)
+  }
+
+  retriesIndefinitely(cell: Cell): boolean {
+    const { restart, backoff } = cell.spec
+    return restart !== 'temporary' && (backoff !== undefined || this.#supervisorOf(cell).replacesExhausted)
   }
 
   failed(cell: Cell, fault: Fault, directive: Directive): void {
@@ -68,7 +85,7 @@ export class SupervisionTree implements Supervision {
       haltAndReport(cell, remoteParent.proxy, exit, directive)
     else if (directive === 'restart') this.#supervisorOf(cell).failed(cell, fault)
     else if (directive === 'escalate' && canEscalate) this.#escalate(cell, exit, fault)
-    else this.#supervisorOf(cell).end(cell, exit)
+    else this.#supervisorOf(cell).giveUp(cell, fault)
   }
 
   ended(cell: Cell, exit: Exit): void {
@@ -94,6 +111,7 @@ export class SupervisionTree implements Supervision {
     const supervisor = parent.extrasIfAny?.supervisor
     if (supervisor instanceof Supervisor) supervisor.childRemoved(child)
     else if (child.spec.significant && !child.isStopOrdered) this.#of(parent).childRemoved(child)
+    if ((child.flags & unready) !== 0) continueStarts(parent)
   }
 
   isActing(parent: Cell): boolean {
@@ -106,13 +124,16 @@ export class SupervisionTree implements Supervision {
     const own = cell.extrasIfAny?.supervisor
     const child = above instanceof Supervisor ? above.captureChild(cell) : undefined
     const children = own instanceof Supervisor ? own.capture() : undefined
+    if ((cell.flags & unready) !== 0)
+      return { child, children, start: (cell.flags & queued) === 0 ? 'unready' : 'queued' }
     return child === undefined && children === undefined ? undefined : { child, children }
   }
 
   restore(cell: Cell, captured: unknown): void {
     if (captured === undefined) return
     // Produced by `capture` in a runtime of the same version.
-    const { child, children } = captured as CapturedSupervision
+    const { child, children, start } = captured as CapturedSupervision
+    if (start !== undefined) cell.flags |= start === 'queued' ? queued | unready : unready
     if (child !== undefined) this.#supervisorOf(cell).restoreChild(cell, child)
     if (children !== undefined) this.#of(cell).restore(children)
   }

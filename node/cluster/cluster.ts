@@ -41,6 +41,7 @@ import { Fault } from '../../runtime/fault.ts'
 import type { NodeHealth } from './membership/member-lifecycle.ts'
 import type { LeaseStatistics } from './membership/lease-pauses.ts'
 import { VoterManager, votersEveryMs } from './consensus/voters.ts'
+import { awaitRelease, rootEndedMethod, rootEndedName } from './roots/name-release.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
@@ -152,6 +153,7 @@ export class Cluster {
     this.visit = isVisitor(deps) ? new Visit(deps.name, councilClient) : undefined
     this.moves = new NodeMoves({ ...deps, councilClient, mail, visit: this.visit, member, isLeaving })
     this.peerRpc = this.#makePeerRpc(deps)
+    this.peerRpc.extraMethods.set(rootEndedName, rootEndedMethod(this.#claims))
     this.peerRpc.extraMethods.set(
       'format-level',
       rpcMethod('trusted', anyInput, () => this.refreshFormatLevel()),
@@ -308,13 +310,15 @@ export class Cluster {
    * @internal
    */
   spawn(request: ClusterSpawnRequest): Promise<LocalRef> {
-    const { coordinator } = this.#deps
+    const { coordinator, clock } = this.#deps
+    const view = { facts: () => this.facts, member: () => this.member }
     return spawnInCluster(
       {
         coordinator,
         visit: this.visit,
-        facts: () => this.facts,
-        member: () => this.member,
+        ...view,
+        awaitRelease: (path) =>
+          awaitRelease({ ...view, clock, claims: this.#claims, call: this.call.bind(this) }, path),
         catchUp: (run) => this.councilClient.applied.catchUp(run),
         isDraining: () => this.facts.member(this.member)?.status === 'draining',
         ownerOf: (path) => this.facts.under(path)?.member,

@@ -27,6 +27,7 @@ export interface RemoteSpawnRequest {
 
 export interface PeerRpcHandlerDeps {
   readonly directory: NodeDirectory
+  readonly carriedWatches?: NodeDirectory['carriedWatches']
   /** The member on the other side of a link. */
   member(node: number): Member | undefined
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
@@ -94,7 +95,7 @@ export class PeerRpcHandler implements LinkRpcHandler {
   }
 
   #handleControl(node: number, method: string, input: unknown): boolean {
-    const { directory, mayTell } = this.#deps
+    const { directory } = this.#deps
     const { watcher, path, exit: how, id, claim: since } = Object(input) as Record<string, unknown>
     const exit = parseExit(how)
     const claim = typeof since === 'number' ? since : undefined
@@ -112,12 +113,22 @@ export class PeerRpcHandler implements LinkRpcHandler {
         return true
       case 'tell-end':
         if (typeof watcher !== 'string' || typeof path !== 'string' || exit === undefined) return false
-        if (!mayTell(node, path)) return false
-        directory.tellEnd(watcher, path, exit)
-        return true
+        return this.#forwardExit(node, watcher, path, exit)
       default:
         return false
     }
+  }
+
+  /** Only a trusted node may pass on another node's exit, and only to a watcher that has just moved. */
+  #forwardExit(node: number, watcher: string, path: string, exit: Exit): boolean {
+    const { directory, mayTell } = this.#deps
+    const member = this.#deps.member(node)
+    const isCarried = this.#deps.carriedWatches?.has({ watcher, path }) === true
+    const mayPassOn = isCarried && member !== undefined && isTrusted(member)
+    if (!mayPassOn && !mayTell(node, path)) return false
+    if (isCarried) this.#deps.carriedWatches?.forwarded({ watcher, path }, exit)
+    else directory.tellEnd(watcher, path, exit)
+    return true
   }
 
   #checked<T>(node: number, method: string, input: T | undefined): T {

@@ -55,6 +55,7 @@ export class PeerRpc {
     return new PeerRpcHandler({
       directory: coordinator.directory,
       member: (node) => facts().member(-node),
+      carriedWatches: coordinator.directory.carriedWatches,
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
       otherMethod: (name) => moves(name) ?? this.extraMethods.get(name),
       checkStarted: () => this.#checkStarted(),

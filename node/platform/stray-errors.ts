@@ -35,8 +35,11 @@ export function containRejection(reason: unknown, owner: Owner | undefined = cur
 }
 
 function onUncaught(error: Error, origin: NodeJS.UncaughtExceptionOrigin): void {
-  if ((origin === 'unhandledRejection' || tolerated.has(error)) && containRejection(error))
-    process.once('uncaughtException', ignore)
+  const isContained =
+    origin === 'unhandledRejection' || tolerated.has(error)
+      ? containRejection(error)
+      : currentOwner()?.threw?.(error)
+  if (isContained === true) process.once('uncaughtException', ignore)
 }
 
 function ignore(): void {}

@@ -11,7 +11,7 @@ export interface RemoteChild {
   readonly version: number
   readonly args: readonly unknown[]
   readonly place: ClusterPlace
-  readonly options: Pick<ChildOptions, 'shutdownMs' | 'remoteParent'> & {
+  readonly options: Pick<ChildOptions, 'shutdownMs' | 'remoteParent' | 'hasRun'> & {
     readonly directives?: readonly DirectiveRule[]
   }
 }
@@ -29,13 +29,16 @@ export interface RemoteSpawner {
 export const childOrderName = '$supervise'
 
 export interface ChildOrder {
-  readonly type: 'halt' | 'start'
+  /** `report` only requests the result. */
+  readonly type: 'halt' | 'start' | 'report'
   readonly proxy: string
 }
 
 /** The reply to an order. A child that cannot follow it replies with nothing. */
 export interface OrderResult {
   readonly restarts: number
+  /** Part of its tree has yet to start. */
+  readonly isUnready?: boolean
   readonly startFault?: FaultRecord | undefined
 }
 

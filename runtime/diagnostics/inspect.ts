@@ -1,11 +1,12 @@
 // Read-only views of an actor's status and counters.
 import { accountOf } from './accounting.ts'
-import { busy, closed, down, ended, halting, starting, suspended } from '../cell-flags.ts'
+import { busy, closed, down, ended, halting, starting, suspended, queued } from '../cell-flags.ts'
 import type { Account } from './accounting.ts'
 import type { Cell } from '../cell.ts'
 
 /**
- * `starting`: in its `started` hook. `busy`: in an async handler or hook. `suspended`: by an operator. `failed`:
+ * `starting`: in its `started` hook, or waiting for an earlier sibling's start.
+ * `busy`: in an async handler or hook. `suspended`: by an operator. `failed`:
  * awaiting restart. `ended`: terminated.
  */
 export type ActorStatus = 'running' | 'starting' | 'busy' | 'suspended' | 'stopping' | 'failed' | 'ended'
@@ -65,6 +66,7 @@ export function statusOf(cell: Cell): ActorStatus {
   const { flags } = cell
   if ((flags & ended) !== 0) return 'ended'
   if ((flags & halting) !== 0) return 'stopping'
+  if ((flags & queued) !== 0) return 'starting'
   if ((flags & down) !== 0) return 'failed'
   if ((flags & closed) !== 0) return 'stopping'
   if ((flags & suspended) !== 0) return 'suspended'

@@ -1,13 +1,17 @@
-// Makes an actor the owner of the promises that its code leaves behind.
-import { absent, closed, down } from '../cell-flags.ts'
+// Makes an actor the owner of the promises and callbacks that its code leaves behind.
+import { closed, down, detached, ended, starting } from '../cell-flags.ts'
 import { outOfContext } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { capacityFault } from '../work/activities.ts'
 import { startTask } from '../work/tasks.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { failStart } from './start.ts'
+import { describeThrown } from '../thrown.ts'
+import { Bug } from '../invariant.ts'
 import type { Cell } from '../cell.ts'
 import type { Owner } from '../context.ts'
 
-/** An unhandled rejection is logged, and then supervised like a failed task if its incarnation still runs. */
+/** An error that nothing catches is logged, and then supervised like a failed task if its incarnation still runs. */
 export function ownerOf(cell: Cell): Owner {
   const { incarnation } = cell
   return {
@@ -16,16 +20,43 @@ export function ownerOf(cell: Cell): Owner {
       return cell.path
     },
     rejected(reason) {
-      const { host } = cell
-      host.events.emit('log', cell, rejectionLine(reason))
-      const isRunning = cell.incarnation === incarnation && (cell.flags & (absent | closed | down)) === 0
-      if (!isRunning || host.supervision.directive(cell, reason) === 'resume') return
-      const fail = (): never => {
-        throw reason
-      }
-      if (capacityFault(cell) === undefined) outOfContext(() => startTask(cell, fail, {}))
+      cell.host.events.emit('log', cell, rejectionLine(reason))
+      if (mustFail(cell, incarnation, reason)) outOfContext(() => failAsTask(cell, reason))
+    },
+    threw(error) {
+      const isAlive = (cell.flags & (ended | detached)) === 0
+      if (!isAlive || error instanceof Bug || !behaviourOf(cell.host).containsCallbackErrors) return false
+      const message = `Uncaught exception in a callback: ${describeThrown(error).message}`
+      const stack = Error.isError(error) ? error.stack : undefined
+      cell.host.events.emit('log', cell, { level: 'error', message, details: { stack } })
+      if (mustFail(cell, incarnation, error)) outOfContext(() => failRunningCode(cell, error))
+      return true
     },
   }
+}
+
+function mustFail(cell: Cell, incarnation: number, error: unknown): boolean {
+  const isRunning =
+    cell.incarnation === incarnation && (cell.flags & (ended | detached | closed | down)) === 0
+  return isRunning && cell.host.supervision.directive(cell, error) !== 'resume'
+}
+
+/** A start or a handler may be waiting for the callback that threw, and would then never end. */
+function failRunningCode(cell: Cell, error: unknown): void {
+  if ((cell.flags & starting) !== 0) failStart(cell, error)
+  else {
+    const { incarnation } = cell
+    cell.failHandler?.(error)
+    // An entity only undoes a failed message, so it needs the failed task as well.
+    if (mustFail(cell, incarnation, error)) failAsTask(cell, error)
+  }
+}
+
+function failAsTask(cell: Cell, error: unknown): void {
+  const fail = (): never => {
+    throw error
+  }
+  if (capacityFault(cell) === undefined) startTask(cell, fail, {})
 }
 
 /** The log line for a rejection that nothing awaits. */

@@ -14,6 +14,8 @@ import { unwatchAll, whenEnded } from './watches.ts'
 import { KILLED } from './exit.ts'
 import { disposeResources } from './resources.ts'
 import { abortActivities } from '../work/activities.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { descendants } from '../lookup.ts'
 import type { Cell } from '../cell.ts'
 import type { Exit } from './exit.ts'
 
@@ -44,7 +46,10 @@ export class Halt {
     this.#cell = cell
     this.#exit = exit
     this.#steps = steps
-    this.#deadline = new Deadline(() => this.cut())
+    this.#deadline = new Deadline(() => {
+      logSkippedHooks(cell)
+      this.cut()
+    })
   }
 
   run(): void {
@@ -103,9 +108,7 @@ export class Halt {
       if (this.#isCut) return
       this.#steps.stopChild(child)
       if ((child.flags & ended) === 0) {
-        const stopping = [child, ...this.#stopOlderEntities(child)].filter(
-          ({ flags }) => (flags & ended) === 0,
-        )
+        const stopping = [child, ...this.#stopAlongWith(child)].filter(({ flags }) => (flags & ended) === 0)
         let left = stopping.length
         if (left === 0) continue
         for (const one of stopping) {
@@ -119,6 +122,14 @@ export class Halt {
     }
     if ((this.#cell.flags & busy) === 0) this.#runHook()
     else this.#whenIdle(() => this.#runHook())
+  }
+
+  /** Starts to stop the siblings that need not wait for a child that stops slowly, and returns them. */
+  #stopAlongWith(newest: Cell): Cell[] {
+    if (!stopsChildrenTogether(this.#cell)) return this.#stopOlderEntities(newest)
+    const siblings = this.#cell.children().filter((child) => child !== newest)
+    for (const sibling of siblings.toReversed()) this.#steps.stopChild(sibling)
+    return siblings
   }
 
   /**
@@ -204,6 +215,28 @@ export class Halt {
     for (const listener of this.#listeners ?? []) listener()
     cell.wake()
   }
+}
+
+/** A list of children, or a strategy that restarts groups, declares that the children depend on each other. */
+function stopsChildrenTogether({ parent, definition, host }: Cell): boolean {
+  if (parent === undefined || definition.childList !== undefined) return false
+  const { strategy = 'one-for-one' } = definition.spec.supervision ?? {}
+  return strategy === 'one-for-one' && behaviourOf(host).stopsChildrenTogether
+}
+
+/** Call before an actor is killed for exceeding its shutdown timeout. */
+export function logSkippedHooks(cell: Cell): void {
+  const skipped = [cell, ...descendants(cell)].filter(
+    ({ definition, self }) => definition.spec.stopping !== undefined && self !== undefined,
+  )
+  const example = skipped.at(-1)?.path
+  if (example === undefined) return
+  const hooks =
+    skipped.length === 1
+      ? `the stopping hook of "${example}"`
+      : `${skipped.length} stopping hooks, such as that of "${example}"`
+  const message = `Killed after its shutdownMs of ${cell.spec.shutdownMs}, which skipped or interrupted ${hooks}`
+  cell.host.events.emit('log', cell, { level: 'warn', message, details: { skippedHooks: skipped.length } })
 }
 
 /** True if there is no running handler, child, resource or `stopping` hook to wait for. */

@@ -2,7 +2,7 @@
 // `supervisors/remote-child.ts` describes how the two restart together.
 import { checkPath } from '../path.ts'
 import { compiled, defineActor } from '../definition.ts'
-import { down, halting } from '../cell-flags.ts'
+import { down, halting, recovering, starting } from '../cell-flags.ts'
 import { afterActorCode } from './hook.ts'
 import { Fault } from '../fault.ts'
 import { invariant } from '../invariant.ts'
@@ -14,6 +14,7 @@ import { warnOnce } from '../diagnostics/warn-once.ts'
 import { formatLevels } from '../format-level.ts'
 import { childOrderName } from '../contracts/remote-spawner.ts'
 import { timeoutMsMax } from '../messaging/ask.ts'
+import { continueStarts, markUnready } from './start-order.ts'
 import type { ChildOptions, Directive, DirectiveRule } from '../supervision.ts'
 import type { Cell } from '../cell.ts'
 import type { Exit } from './exit.ts'
@@ -27,7 +28,13 @@ interface ProxyState {
   isOver: boolean
   /** The child's restarts before the incarnation that this one represents. */
   restarts: number
+  /** Part of the child's tree has yet to start. */
+  isUnready?: boolean
 }
+
+/** How often a proxy asks an unready child, and how long it waits for the reply. */
+const readinessCheckMs = 250
+const readinessTimeoutMs = 5_000
 
 /** An argument of the proxy, because it has to outlast the proxy's restarts and moves. */
 interface RestartProgress {
@@ -46,6 +53,7 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
       progress.isHalted = true
       afterActorCode(cell.host, () => fail(cell, exit, directive))
     },
+    checkReadiness,
   },
   async started(self) {
     const cell = cellOf(self)
@@ -56,9 +64,12 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
     const result = progress?.isHalted === true ? await order(cell, child, 'start') : undefined
     if (result?.startFault !== undefined) throw Fault.from(result.startFault)
     if (progress !== undefined) progress.isHalted = false
-    if (result === undefined) await host.remoteSpawner.start(child, path)
+    const hasRun = (cell.flags & recovering) !== 0 && host.formatLevel() >= formatLevels.queuedStarts
+    const options = hasRun ? { ...child.options, hasRun } : child.options
+    if (result === undefined) await host.remoteSpawner.start({ ...child, options }, path)
     else self.state.restarts = result.restarts
     self.watch(refAt(host, child.path))
+    if (hasRun && progress !== undefined && result?.isUnready !== false) await checkReadiness(self)
   },
   down(self, _ref, exit) {
     self.state.isOver = true
@@ -91,6 +102,33 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
   },
 })
 
+compiled(remoteChildProxy).standsForUnready = (state) => (state as ProxyState).isUnready === true
+
+/** Makes the proxy's later siblings wait for as long as they would wait for a local child. */
+async function checkReadiness(self: Self<ProxyState>): Promise<void> {
+  const cell = cellOf(self)
+  const { state } = self
+  const result = await order(cell, state.child, 'report')
+  if (cell.state !== state) return
+  if (result !== undefined) state.isUnready = result.isUnready === true
+  if (state.isUnready === true) {
+    markUnready(cell)
+    self.after(readinessCheckMs, 'checkReadiness')
+  } else continueStarts(cell)
+}
+
+/** Whether this is a proxy whose child has no mailbox until it is spawned again. */
+export function awaitsRespawn(cell: Cell): boolean {
+  return (
+    (cell.flags & (down | starting)) !== 0 && isRemoteChildProxy(cell) && progressOf(cell)?.isHalted !== true
+  )
+}
+
+/** The name of a remote child's proxy among its siblings. */
+export function proxyNameOf(path: string): string {
+  return path.replaceAll('/', '.')
+}
+
 /** Starts a child on another node. @throws {Fault} those of a start, and of `node.spawn` with that place */
 export async function startRemoteChild(
   parent: Cell,
@@ -103,7 +141,7 @@ export async function startRemoteChild(
   // This generated name must be unique across the cluster.
   const path = name ?? `${of}.${host.random.integer(36 ** 8).toString(36)}`
   checkPath(path)
-  const own = { ...childOptions, name: path.replaceAll('/', '.') }
+  const own = { ...childOptions, name: proxyNameOf(path) }
   const restartsInPlace =
     behaviourOf(host).restartsRemoteChildInPlace && host.formatLevel() >= formatLevels.remoteRestarts
   const remoteParent = { proxy: `${parent.path}/${own.name}`, definition: parent.definition.name }
@@ -163,7 +201,7 @@ async function order(
   const ask = refAt(host, child.path).startAsk(
     childOrderName,
     { type, proxy: path } satisfies ChildOrder,
-    timeoutMsMax,
+    type === 'report' ? readinessTimeoutMs : timeoutMsMax,
   )
   return (await ask.promise.catch(() => undefined)) as OrderResult | undefined
 }

@@ -11,6 +11,7 @@ import {
   quiescePending,
   remotelySupervised,
   settling,
+  recovering,
 } from '../cell-flags.ts'
 import { outsideOfActors } from '../context.ts'
 import { compiled } from '../definition.ts'
@@ -22,6 +23,7 @@ import { checkName, checkPath, pathBytesMax } from '../path.ts'
 import { journalMissing } from '../durable/recovery.ts'
 import { refOf } from '../messaging/ref.ts'
 import { strictRootArgs } from './strict-spawn.ts'
+import { markUnready, queueBehindUnready, recoversChildren, retriesFailedStart } from './start-order.ts'
 import type { EventKind } from '../diagnostics/event-log.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { LocalRef } from '../messaging/ref.ts'
@@ -51,6 +53,10 @@ export interface SpawnRequest {
  */
 export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
   const cell = createCell(parent, request)
+  if (retriesFailedStart(cell)) {
+    withoutMessageContext(cell.host, () => startIncarnation(cell))
+    return refOf(cell)
+  }
   const { spec, resources, isDurable } = cell.definition
   const isSynchronous = spec.started === undefined && resources.length === 0 && !isDurable
   const fault = isSynchronous ? startWithoutHook(cell) : startWithHook(cell)
@@ -80,11 +86,20 @@ function startWithHook(cell: Cell): Fault | undefined {
   return thrown
 }
 
-/** Starts a child and waits until its `started` hook has ended; a failed start leaves nothing behind. */
+/**
+ * Starts a child and waits until its `started` hook has ended; a failed start leaves nothing behind. In a tree that has
+ * run before, it also resolves for a child that will start later: see `start-order.ts`.
+ */
 export function spawnAndWait(parent: Cell, request: SpawnRequest): Promise<LocalRef> {
   const cell = createCell(parent, request)
+  if ((cell.flags & recovering) !== 0 && queueBehindUnready(cell)) return Promise.resolve(refOf(cell))
   return new Promise((resolve, reject) => {
-    startIncarnation(cell, (result) => {
+    startIncarnation(cell, (result, directive) => {
+      if (directive === 'restart' && (cell.flags & closed) === 0 && retriesFailedStart(cell)) {
+        markUnready(cell)
+        resolve(refOf(cell))
+        return false
+      }
       if (result === 'begun') resolve(refOf(cell))
       else if (result === 'abandoned') reject(abandonedFault(cell))
       else {
@@ -149,6 +164,8 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   parent.link(cell)
   host.totals.actors++
   cell.flags |= parent.flags & settling
+  if (recoversChildren(parent) || (typeof options === 'object' && options?.hasRun === true))
+    cell.flags |= recovering
   if (spec.remoteParent !== undefined) cell.flags |= remotelySupervised
   if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)
   host.events.emit(kind, cell)
@@ -169,6 +186,7 @@ function claimName(cell: Cell, name: string, isChecked: boolean): void {
     })
   }
   registry.set(path, cell)
+  cell.host.givenUp.forget(path)
 }
 
 /** The path is the journal key, so it must be stable across runs. */

@@ -1,5 +1,15 @@
 // Starts an incarnation: state factory, `started` hook, then message processing.
-import { busy, closed, committing, down, halting, resourcesClosed, starting } from '../cell-flags.ts'
+import {
+  busy,
+  closed,
+  committing,
+  down,
+  halting,
+  resourcesClosed,
+  starting,
+  recovering,
+  unready,
+} from '../cell-flags.ts'
 import { asOwner } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
@@ -8,6 +18,7 @@ import { isThenable, whenSettled } from '../thenable.ts'
 import { runHook } from './hook.ts'
 import { disposeResources, openResources } from './resources.ts'
 import { warnIfUnmovable } from './strict-spawn.ts'
+import { continueStarts } from './start-order.ts'
 import type { Self } from '../actor.ts'
 import type { Cell, StartCallback } from '../cell.ts'
 import type { Directive } from '../supervision.ts'
@@ -19,6 +30,7 @@ export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   cell.incarnation++
   cell.behaviour = cell.definition.on
   cell.flags &= ~(down | closed | committing)
+  if ((cell.flags & unready) !== 0 || (cell.extrasIfAny?.restarts ?? 0) > 0) cell.flags |= recovering
   // The actor outlives the request that starts it, so its hooks do not inherit that request's context.
   if (cell.definition.isDurable) {
     awaitStart(
@@ -114,9 +126,20 @@ function awaitStart(cell: Cell, result: PromiseLike<unknown>, onStarted: StartCa
   )
 }
 
+/** Ends a running async start as if it had thrown. Its own result is ignored. */
+export function failStart(cell: Cell, error: unknown): void {
+  const { onStarted } = cell.extras
+  cell.incarnation++
+  cell.flags &= ~(busy | starting)
+  cell.extras.onStarted = undefined
+  startFailed(cell, error, onStarted)
+}
+
 function startSucceeded(cell: Cell, onStarted: StartCallback | undefined): void {
   if (cell.definition.spec.started !== undefined) cell.host.events.emit('started', cell)
   if (cell.host.isStrict && cell.incarnation === 1) warnIfUnmovable(cell)
+  cell.flags &= ~recovering
+  continueStarts(cell)
   cell.wake()
   onStarted?.('begun')
 }
@@ -137,8 +160,8 @@ function startFailed(cell: Cell, error: unknown, onStarted: StartCallback | unde
   }
   cell.flags |= down
   host.events.emit('failed', cell, fault)
-  if (onStarted?.(fault) === true) return
-  host.supervision.failed(cell, fault, afterFailedStart(cell, error, fault))
+  const directive = afterFailedStart(cell, error, fault)
+  if (onStarted?.(fault, directive) !== true) host.supervision.failed(cell, fault, directive)
 }
 
 /** A failed start cannot be resumed, and a restart cannot repair a damaged journal. */

@@ -1,6 +1,6 @@
 // Lets the shutdown timeouts of stuck handlers run concurrently while a runtime stops its actors one by one.
 import { Deadline } from '../scheduling/timer-queue.ts'
-import { killPermanently } from './termination.ts'
+import { killOverdue } from './termination.ts'
 import type { Cell } from '../cell.ts'
 
 /**
@@ -15,7 +15,7 @@ export function timeOutStuckHandlers(guardian: Cell): void {
       const { current, spec } = cell
       if (current === undefined || spec.shutdownMs === Infinity) continue
       const deadline = new Deadline(() => {
-        if (cell.current === current) killPermanently(cell)
+        if (cell.current === current) killOverdue(cell)
       })
       timers.add(deadline, clock.now() + spec.shutdownMs)
       // First in line, because another listener may complete the shutdown.

@@ -16,7 +16,7 @@ import {
 } from '../cell-flags.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { KILLED, STOPPED } from './exit.ts'
-import { abandon, canHaltSynchronously, clearIncarnation, Halt } from './halt.ts'
+import { abandon, canHaltSynchronously, clearIncarnation, Halt, logSkippedHooks } from './halt.ts'
 import { afterActorCode } from './hook.ts'
 import { refuseOffers } from '../messaging/offer.ts'
 import { deadLetterFault, drop } from '../messaging/router.ts'
@@ -86,6 +86,11 @@ export function stopPermanently(cell: Cell, exit: Exit, done?: (exit: Exit) => v
   cell.wake()
 }
 
+/** Whether a stop would run none of the actor's code. */
+export function hasNothingToFinish(cell: Cell): boolean {
+  return isIdle(cell) && canHaltSynchronously(cell)
+}
+
 function isIdle(cell: Cell): boolean {
   const isRunning = (cell.flags & (busy | resourcesClosed)) !== 0 || cell.host.current?.to === cell
   return !isRunning && cell.mailbox.isEmpty && cell.signals === undefined
@@ -138,6 +143,12 @@ export function killPermanently(cell: Cell): void {
   killNow(cell)
 }
 
+/** Kills a subtree that has exceeded its shutdown timeout. */
+export function killOverdue(cell: Cell): void {
+  logSkippedHooks(cell)
+  killPermanently(cell)
+}
+
 function endBy(cell: Cell, exit: Exit): void {
   if (canHaltSynchronously(cell)) {
     cell.flags |= down
@@ -161,7 +172,7 @@ function settleEnd(cell: Cell, exit: Exit): void {
 function startShutdown(cell: Cell): void {
   const { host, spec } = cell
   if (spec.shutdownMs === Infinity) return
-  const deadline = new Deadline(() => killPermanently(cell))
+  const deadline = new Deadline(() => killOverdue(cell))
   host.timers.add(deadline, host.clock.now() + spec.shutdownMs)
   whenEnded(cell, () => host.timers.remove(deadline))
 }

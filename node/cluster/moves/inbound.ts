@@ -14,6 +14,7 @@ import { restore } from '../../../runtime/migration/restore.ts'
 import { restoreContextOf } from '../../hosting/root-moves/move-context.ts'
 import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
 import { deserializeSubtree } from './serialized-subtree.ts'
+import { respawnRequestOf } from '../../hosting/threads/directory/spawn-request.ts'
 import type { RestoredSubtree } from '../../../runtime/migration/restored-subtree.ts'
 import type { ReserveRequest, TransferRequest } from './move-protocol.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -46,6 +47,8 @@ export interface InboundMovesDeps {
 interface Reservation {
   readonly source: number
   readonly request: ReserveRequest
+  /** See `CarriedWatches.expect`. */
+  settleWatches?: (hasArrived: boolean) => void
   /** The restored, paused subtree. */
   restored:
     | { readonly epoch: number; readonly arrival: RestoredSubtree; readonly ownAsks: readonly number[] }
@@ -144,6 +147,7 @@ export class InboundMoves {
     const { rootHost, directory } = coordinator
     const { order, thread } = reservation.request
     this.#remove(reservation)
+    reservation.settleWatches?.(true)
     const epoch = home.epoch * threadEpochs
     // Respawns use the locally loaded version.
     const { version } = definitions.get(order.definition)
@@ -178,7 +182,7 @@ export class InboundMoves {
       arrival.dispose()
       if (!isOurs()) return
       try {
-        await rootHost.spawn({ ...entry.order, epoch: entry.epoch })
+        await rootHost.spawn(respawnRequestOf(entry.order, entry.epoch))
       } catch (error) {
         const fault = Fault.wrap(error, 'start-failed', `Cannot restore "${entry.top}"`)
         directory.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
@@ -208,6 +212,7 @@ export class InboundMoves {
       throw journalMissing(path)
     const ownAsks: number[] = []
     const context = restoreContextOf(rootHost, (data) => this.#originOf(data, reservation.source, ownAsks))
+    reservation.settleWatches = this.#deps.coordinator.directory.carriedWatches.expect(captured)
     const arrival = restore(host, guardian, captured, context)
     arrival.hide()
     reservation.restored = { epoch, arrival, ownAsks }
@@ -277,6 +282,7 @@ export class InboundMoves {
   #free(reservation: Reservation | undefined): void {
     if (reservation === undefined) return
     this.#remove(reservation)
+    reservation.settleWatches?.(false)
     reservation.restored?.arrival.dispose()
   }
 

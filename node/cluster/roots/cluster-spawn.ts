@@ -38,6 +38,8 @@ export interface ClusterSpawnDeps {
   member(): number
   isDraining(): boolean
   catchUp(run: () => void): void
+  /** Waits for the name of a root that has just ended. */
+  awaitRelease?(path: string): Promise<void>
   /** Returns the number of the member hosting an actor, if any. */
   ownerOf(path: string): number | undefined
   /**
@@ -61,6 +63,7 @@ export async function spawnInCluster(
   request: ClusterSpawnRequest,
 ): Promise<LocalRef> {
   const { name } = request.options
+  if (name !== undefined && deps.facts().home(name) !== undefined) await deps.awaitRelease?.(name)
   const start = (): Promise<LocalRef> => spawnOne(deps, request)
   const spawn = (): Promise<LocalRef> => deps.visit?.track(name, start) ?? start()
   if (request.isSingleton !== true || name === undefined) return await spawn()

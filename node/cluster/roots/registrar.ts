@@ -61,6 +61,10 @@ export class Registrar {
     this.#scheduleFlush()
   }
 
+  isReleasing({ top: rootPath, epoch }: HomeMark): boolean {
+    return this.#released.some((mark) => mark.epoch === epoch && mark.top === rootPath)
+  }
+
   /** Reports that a failed-over root is running. */
   settle(home: HomeMark): void {
     this.#settled.push(home)

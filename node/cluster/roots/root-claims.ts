@@ -124,6 +124,13 @@ export class RootClaims {
     if (!this.#deps.isLeaving()) this.#registrar.release({ top: rootPath, epoch })
   }
 
+  /** Whether the root that made this claim has ended, as far as this node knows. */
+  hasEnded(rootPath: string, claim: number): boolean {
+    const { facts } = this.#deps.councilClient
+    const home = facts.home(rootPath)
+    return home?.since === claim ? this.#registrar.isReleasing(home) : facts.lastEpoch >= claim
+  }
+
   close(): void {
     this.takeovers.close()
     this.#registrar.close()
@@ -136,6 +143,7 @@ export class RootClaims {
 
   #takeoverFailed({ top: rootPath, epoch }: Home, fault: Fault): void {
     this.#deps.runtime.host.events.emit('failed', { path: rootPath }, fault)
+    this.#deps.runtime.host.givenUp.record(rootPath, fault)
     this.release(rootPath, epoch)
   }
 }

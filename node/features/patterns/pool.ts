@@ -7,10 +7,12 @@ import { pingName } from '../../../runtime/durable/system-messages.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { KeyHandoff, pingRetryMs, reachEndOfQueue } from './pool-handoff.ts'
 import { withoutMessageContext } from '../../../runtime/lifecycle/hook.ts'
+import { healthOf, lacksMailbox, rankOf, supervisedCell } from './pool-health.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { ClusterPlace, Definition, Ref, Self } from '../../../runtime/actor.ts'
 import type { SupervisionSpec } from '../../../runtime/supervision.ts'
 import type { TaskFailed } from '../../../runtime/handler-api.ts'
+import type { WorkerHealth } from './pool-health.ts'
 
 /** Workers in one pool. */
 export const poolSizeMax = 1_024
@@ -31,7 +33,7 @@ export interface PoolOptions {
   key?(message: string, payload: unknown): string | number
   /** Starts the workers on other threads or nodes. By default they share the pool's thread. */
   readonly place?: ClusterPlace
-  /** By default each worker has its own restart budget. */
+  /** By default each worker has its own restart budget, and is replaced after a backoff if it exhausts that budget. */
   readonly supervision?: Partial<SupervisionSpec>
 }
 
@@ -46,7 +48,7 @@ export interface PoolStatus {
   readonly sizeMax?: number | undefined
   /** The name of the workers' definition. */
   readonly definition?: string
-  readonly workers: readonly { readonly path: string; readonly pending: number }[]
+  readonly workers: readonly ({ readonly path: string; readonly pending: number } & WorkerHealth)[]
 }
 
 export interface PoolHandlers {
@@ -59,6 +61,8 @@ interface PoolWorker {
   readonly ref: Ref
   /** Unanswered pings. A ping follows each message to a placed worker, whose mailbox the pool cannot read. */
   pings: number
+  /** Its jobs in the pool's stash. */
+  stashed?: number
 }
 
 interface PoolState {
@@ -90,6 +94,7 @@ export function definePool<A extends unknown[], S, H, B>(
     poolStatus: (self: PoolSelf) => statusOf(self, spec),
     poolWorkerReplied,
     poolWorkerDrained,
+    poolWorkerAwaited: (self: PoolSelf) => checkAwaitedWorkers(self, spec),
   }
   const { routing = 'round-robin' } = spec
   checkSize(name, spec.size)
@@ -116,6 +121,7 @@ export function definePool<A extends unknown[], S, H, B>(
       await resize(self, spec, spec.size)
     },
   })
+  compiled(definition).pool = { hasOwnIntensity: spec.supervision?.intensity !== undefined }
   // The handler table is built from the worker's at run time.
   return definition as unknown as Definition<A, unknown, H & PoolHandlers, B>
 }
@@ -123,25 +129,63 @@ export function definePool<A extends unknown[], S, H, B>(
 function route(self: PoolSelf, spec: PoolSpec, message: string, payload: unknown): unknown {
   const { state } = self
   const { workers } = state
-  let slot = state.next % workers.length
-  if (spec.routing === 'least-busy')
-    slot = leastBusySlot(
-      workers.map((worker) => loadOf(worker, spec)),
-      slot,
-    )
+  let slot: number
   if (spec.routing === 'consistent-hash') {
     const key = keyOf(self, spec, message, payload)
     if (handoffs.get(state)?.hold(key, { name: message, payload }) === true) return undefined
     slot = hashSlot(key, workers.length)
-  }
+  } else slot = slotWithoutKey(self, spec)
   state.next = slot + 1
   const worker = workers[slot] as PoolWorker
   if (spec.place !== undefined) {
+    if (hasStashedJobs(worker) || lacksMailbox(cellOf(self, spec, worker))) return stashFor(self, worker)
     // The task starts after this handler, so the ping follows the message.
     ping(self, worker.ref)
     worker.pings++
   }
   return self.forward(worker.ref, message, payload)
+}
+
+function slotWithoutKey(self: PoolSelf, spec: PoolSpec): number {
+  const { workers, next } = self.state
+  const { host } = localRef(self.ref)
+  const start = next % workers.length
+  const isLeastBusy = spec.routing === 'least-busy'
+  const rank = (worker: PoolWorker): number => rankOf(host, cellOf(self, spec, worker))
+  if (!isLeastBusy && rank(workers[start] as PoolWorker) === 0) return start
+  const ranks = workers.map(rank)
+  if (!isLeastBusy) return leastBusySlot(ranks, start)
+  const best = Math.min(...ranks)
+  return leastBusySlot(
+    workers.map((worker, slot) => (ranks[slot] === best ? loadOf(worker, spec) : Infinity)),
+    start,
+  )
+}
+
+function cellOf(self: PoolSelf, { place }: PoolSpec, { ref }: PoolWorker): Cell | undefined {
+  return supervisedCell(self.ref, ref, place !== undefined)
+}
+
+function hasStashedJobs({ stashed = 0 }: PoolWorker): boolean {
+  return stashed > 0
+}
+
+function stashFor(self: PoolSelf, worker: PoolWorker): void {
+  self.stash()
+  if (!hasStashedJobs(worker)) self.after(pingRetryMs, 'poolWorkerAwaited')
+  worker.stashed = (worker.stashed ?? 0) + 1
+}
+
+function checkAwaitedWorkers(self: PoolSelf, spec: PoolSpec): void {
+  const awaited = self.state.workers.filter(hasStashedJobs)
+  if (awaited.some((worker) => !lacksMailbox(cellOf(self, spec, worker)))) rerouteStashed(self)
+  else if (awaited.length > 0) self.after(pingRetryMs, 'poolWorkerAwaited')
+}
+
+/** The jobs return to the front of the pool's mailbox, so no later job overtakes them. */
+function rerouteStashed(self: PoolSelf): void {
+  for (const worker of self.state.workers.filter(hasStashedJobs)) worker.stashed = 0
+  self.unstash()
 }
 
 /** A bad payload must fail its own message without restarting the pool. */
@@ -160,6 +204,7 @@ async function resize(self: PoolSelf, spec: PoolSpec, size: number): Promise<Poo
   checkSize(self.path, size)
   const { state } = self
   const { worker, place } = spec
+  rerouteStashed(self)
   const before = state.workers.map(({ ref }) => ref)
   for (const { ref } of state.workers.splice(size)) drain(self, ref)
   try {
@@ -226,8 +271,8 @@ function poolWorkerDrained(self: PoolSelf, { context, fault }: PingResult): void
   }
 }
 
-function loadOf({ ref, pings }: PoolWorker, { place }: PoolSpec): number {
-  if (place !== undefined) return pings
+function loadOf({ ref, pings, stashed = 0 }: PoolWorker, { place }: PoolSpec): number {
+  if (place !== undefined) return pings + stashed
   const { cell } = localRef(ref)
   return cell === undefined ? 0 : cell.mailbox.count + Number(cell.isBusy)
 }
@@ -236,6 +281,7 @@ function statusOf(self: PoolSelf, spec: PoolSpec): PoolStatus {
   const workers = self.state.workers.map((worker) => ({
     path: worker.ref.path,
     pending: loadOf(worker, spec),
+    ...healthOf(cellOf(self, spec, worker)),
   }))
   const held = handoffs.get(self.state)?.held ?? 0
   const pending = workers.reduce((sum, worker) => sum + worker.pending, held)

@@ -9,6 +9,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { explainFrom } from './unavailable.ts'
 import { unfinishedWork } from '../threads/unfinished-work.ts'
 import { settingsTable } from '../threads/app-settings.ts'
+import { RootStopper } from '../threads/stop-order.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../../transports/rpc/link-rpc.ts'
 import type { CommandRequest } from './command-protocol.ts'
@@ -58,6 +59,7 @@ export class ThreadRpcHandler implements LinkRpcHandler {
 
 function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
   const { endpoint } = rootHost
+  const stopper = new RootStopper(endpoint)
   return threadTable({
     ping: () => null,
     spawn: (request) => rootHost.spawn(request),
@@ -76,6 +78,12 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
       endpoint.runtime.host.asks.explainTimeout = explainFrom(units)
       return null
     },
+    'begin-stop'() {
+      endpoint.runtime.beginStop()
+      return null
+    },
+    'root-activity': (paths) => paths.map((path) => stopper.activityOf(path)),
+    'stop-roots': (paths) => stopper.stop(paths),
     stop: () => stop(endpoint),
     evict: ({ name, count }) => rootHost.evict(name ?? undefined, count),
     'find-busy-shards': (requests) => rootHost.shardPause.findBusy(requests),

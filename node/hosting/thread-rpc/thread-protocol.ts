@@ -58,6 +58,9 @@ export interface EntityStart extends Pick<RootSpawnRequest, 'version' | 'epoch' 
   readonly recovery: JournalRecovery | Fault | null
 }
 
+/** `busy` if a root has something to finish; otherwise the number of messages that it has accepted. */
+export type RootActivity = 'busy' | number
+
 /** Request and response types by method. */
 export interface ThreadCalls extends JournalCalls {
   /** A handler's call to the node API. */
@@ -85,6 +88,10 @@ export interface ThreadCalls extends JournalCalls {
   'app-settings': { readonly input: Readonly<Record<string, unknown>>; readonly answer: null }
   /** Replaces the list of roots and shards whose records are unavailable. */
   unavailable: { readonly input: UnavailableUnits; readonly answer: null }
+  /** See `stopInOrder`. */
+  'begin-stop': { readonly input: null; readonly answer: null }
+  'root-activity': { readonly input: readonly string[]; readonly answer: RootActivity[] }
+  'stop-roots': { readonly input: readonly string[]; readonly answer: null }
   /** Ends all actors. */
   stop: { readonly input: null; readonly answer: null }
   /** Liveness probe. */

@@ -20,6 +20,8 @@ import { ThreadRpcHandler } from '../thread-rpc/thread-handler.ts'
 import { RootSpawner } from './directory/root-spawner.ts'
 import { createActivator } from './directory/entity-activation.ts'
 import { WorkTrials } from './recovery/work-trials.ts'
+import { stopInOrder } from './stop-order.ts'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { StoredAttempt } from '../../../runtime/contracts/stuck.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
@@ -350,6 +352,10 @@ export class ThreadCoordinator {
   async stop(): Promise<void> {
     this.#isStopping = true
     const members = this.workerPool.members
+    if (members.length > 0 && behaviourOf(this.#deps.runtime.host).ordersStopAcrossThreads) {
+      await this.callAll('begin-stop', null)
+      await stopInOrder([...this.directory.homes.entries()], this.call.bind(this))
+    }
     const ends = members.map(({ id }) => this.call(id, 'stop', null).catch(() => null))
     await Promise.all(ends)
     await this.#deps.runtime.stop()

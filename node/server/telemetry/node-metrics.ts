@@ -107,6 +107,11 @@ function threadMetrics({ threads, silentThreads, threadsReplaced }: NodeStatisti
       'Actor restarts.',
       each(({ restarts }) => restarts),
     ),
+    metric(
+      'actors_given_up_total',
+      'Actors that supervision has ended for good after a failure.',
+      each(({ givenUp }) => givenUp?.total ?? 0),
+    ),
     metric('dead_letters_total', 'Messages that were not handled.', deadLetters),
     metric(
       'thread_busy_seconds_total',

@@ -105,6 +105,7 @@ export function diagnose({
   const findings = nodes.flatMap((report) => [
     ...nodeFindings(report, atMs),
     ...leaseFindings(report, usesStore),
+    ...supervisionFindings(report),
   ])
   const trustedCount = nodes.filter(({ name }) => !untrusted.includes(name)).length
   const needed = usesStore ? 2 : 3
@@ -135,6 +136,13 @@ export function diagnose({
       ),
     )
   return findings
+}
+
+function supervisionFindings({ statistics }: NodeReport): Finding[] {
+  const hint = 'Fix the cause. Then spawn it again, or run "restart" for a listed child or for its parent.'
+  return (statistics?.threads ?? [])
+    .flatMap(({ givenUp }) => givenUp?.actors ?? [])
+    .map(({ path, message }) => warning('supervision', `${path} was given up: ${message}`, hint))
 }
 
 function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs: number): Generator<Finding> {

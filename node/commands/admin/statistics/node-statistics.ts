@@ -20,7 +20,7 @@ import type { Probe } from '../../framework/dispatch/probe.ts'
 export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> = {
   name: 'thread-counters',
   run({ runtime }) {
-    const { totals, deadLetters } = runtime.host
+    const { totals, deadLetters, givenUp } = runtime.host
     const definitions = new Map<string, DefinitionStatistics>()
     let handled = totals.handled - totals.handledElsewhere
     let waiting = 0
@@ -40,6 +40,7 @@ export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> =
       waiting,
       restarts: totals.restarts,
       deadLetters: deadLetters.total,
+      givenUp: { total: givenUp.total, actors: givenUp.list() },
       deadReasons: deadLetters.counts(),
       heapBytes: getHeapStatistics().used_heap_size,
       activeMs,
@@ -65,7 +66,9 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
   name: 'node-statistics',
   async run(node, _input, signal) {
     const { parts, silent } = await gather(node, countersProbe, { input: null, signal, ms: threadTimeoutMs })
-    const threads = parts.map(({ slot, id, data }) => Object.assign(data, { slot, id }))
+    const threads = parts.map(({ slot, id, data }) =>
+      Object.assign(data, { slot, id }, withoutRespawned(node, data)),
+    )
     const sum = (key: keyof MessageCounters): number =>
       threads.reduce((total, thread) => total + thread[key], 0)
     const atMs = node.runtime.host.clock.wall()
@@ -95,6 +98,18 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       ...clusterStatistics(node),
     }
   },
+}
+
+/** A thread does not learn that a root which it gave up has been spawned again elsewhere. */
+function withoutRespawned(
+  { coordinator, cluster }: CommandNode,
+  { givenUp }: Pick<ThreadStatistics, 'givenUp'>,
+): Pick<ThreadStatistics, 'givenUp'> {
+  if (givenUp === undefined) return {}
+  const actors = givenUp.actors.filter(
+    ({ path }) => (coordinator?.directory.homes.get(path) ?? cluster?.facts.home(path)) === undefined,
+  )
+  return { givenUp: { ...givenUp, actors } }
 }
 
 const indexReadMs = 5_000

@@ -37,6 +37,11 @@ export interface ThreadStatistics extends MessageCounters {
   /** Event-loop time spent working and waiting. */
   readonly activeMs: number
   readonly idleMs: number
+  /** How many actors supervision has given up, and up to 20 of them that have no successor. */
+  readonly givenUp?: {
+    readonly total: number
+    readonly actors: readonly { readonly path: string; readonly message: string }[]
+  }
   readonly deadReasons: Readonly<Record<string, number>>
   readonly definitions: readonly Readonly<DefinitionStatistics>[]
 }

@@ -6,8 +6,11 @@ import { actAndAwaitEvent } from '../../admin/probes/event-subscription.ts'
 import { duration, optionOr, path } from '../../framework/parameters.ts'
 import { durationText } from '../../framework/usage.ts'
 import { defineCommand } from '../../framework/define.ts'
+import { restoreListedChild } from '../../../../supervisors/define-supervisor.ts'
+import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
 import type { Command } from '../../framework/define.ts'
+import type { ThreadContext } from '../../framework/context.ts'
 
 export interface RestartInput {
   readonly actor: string
@@ -24,7 +27,7 @@ export const restart: Command<RestartInput, Restarted> = defineCommand({
   name: 'restart',
   summary: 'Restart an actor with fresh state, keeping its mailbox.',
   details:
-    'The actor finishes its current message, stops its children and runs its stop hook first. An actor in backoff restarts immediately.',
+    'The actor finishes its current message, stops its children and runs its stop hook first. An actor in backoff restarts immediately. A listed child that has terminated is started again; name it SUPERVISOR/CHILD.',
   risk: 'high',
   role: 'operate',
   parameters: {
@@ -39,15 +42,20 @@ export const restart: Command<RestartInput, Restarted> = defineCommand({
   where: ({ actor }) => ({ in: 'home', path: actor, stored: refusePassivated }),
   view: async () => (await import('./actors.view.ts')).restart,
   async run(input, { local, signal }) {
+    const restoring = restoreIfListed(local, input.actor)
+    const wait = { ms: input.timeout, signal }
+    const restored = restoring && (await within(local.runtime.host.clock, wait, restoring))
     const cell = actorAt(local, input.actor)
     const { path: of } = cell
-    const isBegun = await actAndAwaitEvent(local, {
-      cell,
-      kinds: ['restarted', 'stopped', 'killed'],
-      act: () => local.operator.restart(cell),
-      ms: input.timeout,
-      signal,
-    })
+    const isBegun =
+      restoring === undefined
+        ? await actAndAwaitEvent(local, {
+            cell,
+            kinds: ['restarted', 'stopped', 'killed'],
+            act: () => local.operator.restart(cell),
+            ...wait,
+          })
+        : restored !== expired
     const { status, restarts } = local.operator.describe(cell)
     if (isBegun) return { path: of, status, restarts }
     throw new Fault(
@@ -60,3 +68,11 @@ export const restart: Command<RestartInput, Restarted> = defineCommand({
     )
   },
 })
+
+/** Undefined unless the path is that of a listed child that has terminated. */
+function restoreIfListed({ runtime }: ThreadContext, actor: string): Promise<unknown> | undefined {
+  const cut = actor.lastIndexOf('/')
+  if (cut <= 0 || runtime.cellAt(actor) !== undefined) return undefined
+  const parent = runtime.cellAt(actor.slice(0, cut))
+  return parent && restoreListedChild(parent, actor.slice(cut + 1))
+}

@@ -23,6 +23,8 @@ export interface ThreadLine extends Located {
   /** Never reused. */
   readonly id: number
   readonly status: ThreadStatus | 'spare' | 'main' | 'silent'
+  /** The actor whose code a silent thread is running, and the source line. */
+  readonly blockedBy?: { readonly actor: string; readonly line?: string | undefined }
   readonly roots: number
   readonly actors: number | null
   /** Recent utilization, from 0 to 1. */
@@ -49,7 +51,7 @@ export const threads: Command<ThreadsInput, ThreadList> = defineCommand({
   name: 'threads',
   summary: 'List the threads of the node with their actor counts and load.',
   details:
-    'Thread 0 is the main thread. A "silent" thread did not respond: it is blocked or about to be replaced. ' +
+    'Thread 0 is the main thread. A "silent" thread did not respond: it is about to be replaced, or blocked by the actor that is named below the table. ' +
     'The spare thread replaces the next one that is lost.',
   risk: 'low',
   role: 'view',
@@ -81,7 +83,7 @@ export const threads: Command<ThreadsInput, ThreadList> = defineCommand({
         isSilent: asked.has(member.id) && vital === undefined,
       })
     })
-    return { threads: [main, ...lines], replaced: coordinator.workerPool.replaced }
+    return { threads: [main, ...(await Promise.all(lines))], replaced: coordinator.workerPool.replaced }
   },
 })
 
@@ -109,12 +111,17 @@ interface Known {
   readonly isSilent: boolean
 }
 
-function lineOf(member: PoolWorker, { node, coordinator, vital, isSilent }: Known): ThreadLine {
+async function lineOf(
+  member: PoolWorker,
+  { node, coordinator, vital, isSilent }: Known,
+): Promise<ThreadLine> {
   const { slot, id, status, loadShare, readyMs, thread } = member
+  const culprit = isSilent ? await thread.runningActor?.() : undefined
   return {
     slot: slot === 0 ? null : slot,
     id,
     status: isSilent ? 'silent' : status,
+    ...(culprit && { blockedBy: { actor: culprit.actor, line: culprit.line } }),
     roots: coordinator.directory.homes.countOn(id),
     actors: vital?.actors ?? null,
     loadShare: Math.round(loadShare * 1_000) / 1_000,

@@ -9,6 +9,7 @@ import { locatedAt } from './location.ts'
 import { byPathOrName, pathNeeded } from './other-names.ts'
 import { inMain } from './routing.ts'
 import { readStored } from './stored-entity.ts'
+import { unlessBlocked } from './blocked-thread.ts'
 import type { StoredEntity } from './stored-entity.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../../transports/link/record.ts'
@@ -145,7 +146,7 @@ async function askHome<I, D>(call: Execution<I, D>, where: AtHome<D>, home: Home
     if (context.isRemote === true) throw actorUnknown(node, where.path)
     return await inNode(call, home.thread)
   }
-  const part = await ask(call, threadOf(coordinator, home))
+  const part = await askAbout(call, where, threadOf(coordinator, home))
   const data = where.placed?.(part) ?? part.data
   return node.cluster === undefined || context.isRemote === true ? data : locatedAt(data, node.name)
 }
@@ -185,6 +186,15 @@ function ask<I, D>(
   return askThread(node, { location, question: queryOf<I, D>(command), input }, context.signal)
 }
 
+function askAbout<I, D>(
+  call: Execution<I, D>,
+  where: AtHome<D>,
+  location: ThreadLocation,
+): Promise<ThreadResult<D>> {
+  const answer = ask(call, location)
+  return where.reportsBlocked === true ? unlessBlocked(call.node, location, answer) : answer
+}
+
 /** Retry if the actor has moved, or if its host was lost and the command is safe to repeat. */
 function shouldRetry<I, D>(
   { node, coordinator, command, context }: Execution<I, D>,
@@ -204,16 +214,11 @@ function shouldRetry<I, D>(
 }
 
 /** Asks every thread for its record of a stopped actor. */
-async function queryFormerHosts<I, D>(
-  { node, coordinator, command, input, context }: Execution<I, D>,
-  where: AtHome<D>,
-): Promise<ThreadResult<D>[]> {
+async function queryFormerHosts<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<ThreadResult<D>[]> {
   if (where.former === undefined) return []
   const answers = await Promise.all(
-    servingThreads(coordinator).map((location) =>
-      askThread(node, { location, question: queryOf<I, D>(command), input }, context.signal).catch(
-        () => undefined,
-      ),
+    servingThreads(call.coordinator).map((location) =>
+      askAbout(call, where, location).catch(() => undefined),
     ),
   )
   return answers.filter((answer) => answer !== undefined)

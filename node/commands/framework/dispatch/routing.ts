@@ -16,6 +16,8 @@ export interface AtHome<D> {
   readonly path: string
   /** Activate a passivated entity. */
   readonly wakes?: true
+  /** Report a blocked thread instead of waiting for it. Only for commands without effects. */
+  readonly reportsBlocked?: true
   /** Tags the result with its origin. */
   placed?(part: ThreadResult<D>): D
   /** Merges the threads' records of an actor that has stopped. */

@@ -9,6 +9,9 @@ import { LastExits } from '../../death-watch/last-exits.ts'
 import { watchOwner } from '../../death-watch/owner-watch.ts'
 import { NODE_LOST } from '../../../../runtime/lifecycle/exit.ts'
 import { NodeWatches } from '../../death-watch/node-watches.ts'
+import { CarriedWatches, watchesIn, watchOverlapMs } from '../../death-watch/carried-watches.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
+import { withLastKnownExit } from '../../../../runtime/lifecycle/watches.ts'
 import type { WatchMethod } from '../../death-watch/node-watches.ts'
 import type { Captured } from '../../../../runtime/migration/captured.ts'
 import type { DeadReason } from '../../../../runtime/messaging/dead-letters.ts'
@@ -34,6 +37,14 @@ export class NodeDirectory implements DirectoryClient {
   #activations = 0
   readonly watches: NodeWatches
   readonly lastExits: LastExits = new LastExits()
+  /** A watcher's request can reach a tree after the child has ended and the tree has left that thread. */
+  readonly #childExits = new LastExits()
+  /** @internal */
+  readonly carriedWatches: CarriedWatches = new CarriedWatches({
+    timers: () => this.#rootHost().endpoint.runtime.host.timers,
+    unwatch: ({ watcher, path }) => this.watches.unwatch(path, { path: watcher }),
+    deliver: ({ watcher, path }, exit) => this.tellEnd(watcher, path, exit),
+  })
 
   /** @param rootHost returns the main thread's root host, which is constructed later */
   constructor(rootHost: () => RootHost) {
@@ -45,7 +56,7 @@ export class NodeDirectory implements DirectoryClient {
       activator: () => this.activator,
       endOf: (rootPath) => this.lastExits.at(rootPath),
       lastExitAt: (path) => this.lastExits.at(path) ?? rootHost().lastExitAt(path),
-      tellEnd: (watcher, path, exit) => this.tellEnd(watcher, path, exit),
+      tellEnd: (watcher, path, exit) => this.carriedWatches.heard({ watcher, path }, exit),
       order: (thread, method, input) => this.#send(thread, method, input),
     })
     this.homes.begun = (entry) => {
@@ -124,17 +135,25 @@ export class NodeDirectory implements DirectoryClient {
   }
 
   unwatch(path: string, watcher: RemoteWatcher): void {
+    if (watcher.path !== undefined) this.carriedWatches.cancelled({ watcher: watcher.path, path })
     this.watches.unwatch(path, watcher)
   }
 
-  ended(path: string, exit: Exit): void {
+  ended(path: string, reported: Exit): void {
+    const isChild = (this.homes.under(path)?.top ?? path) !== path
+    const exit = isChild ? withLastKnownExit(reported, this.#childExits.at(path)) : reported
+    if (isChild) this.#childExits.record(path, exit)
     // During a respawn, only the spawn response tells an exit from a failed start: see `finishRespawn`.
     if (this.homes.get(path)?.respawnAttempt === undefined) this.watches.ended(path, exit)
   }
 
   tellEnd(watcher: string, path: string, exit: Exit): void {
     const entry = this.homes.under(watcher)
-    if (entry === undefined) this.clusterDirectory?.tellEnd(watcher, path, exit)
+    if (entry === undefined) {
+      // A watcher that is moving here has a cell before it has a home.
+      if (this.#isHere(watcher)) this.#rootHost().notifyActor(watcher, path, exit)
+      else this.clusterDirectory?.tellEnd(watcher, path, exit)
+    }
     // Wait for any move of the watcher, or the notification could reach its old home.
     entry?.whenSettled(() => {
       if (this.homes.under(watcher) === entry) this.#send(entry.thread, 'hear', { watcher, path, exit })
@@ -150,11 +169,25 @@ export class NodeDirectory implements DirectoryClient {
     this.homes.release(entry)
     // It has already moved back, with its watches.
     if (this.homes.get(entry.top) !== undefined) return
-    for (const [index, path] of capturedPaths(captured).entries()) {
-      const cell = captured.cells[index]
-      for (const target of cell?.watches ?? []) this.unwatch(target, { path })
-      if (cell?.isWatched === true) this.watches.movedTo(path, node)
+    this.#endWatchesOf(captured)
+    for (const [index, path] of capturedPaths(captured).entries())
+      if (captured.cells[index]?.isWatched === true) this.watches.movedTo(path, node)
+  }
+
+  /** Ends the watches of a departed subtree, once its new node has had time to register them. */
+  #endWatchesOf(captured: Captured): void {
+    const { timers, formatLevel } = this.#rootHost().endpoint.runtime.host
+    const watches = watchesIn(captured)
+    const end = (): void => {
+      for (const { watcher, path } of watches)
+        if (!this.#isHere(watcher)) this.watches.unwatch(path, { path: watcher })
     }
+    if (watches.length === 0 || formatLevel() < formatLevels.carriedWatches) end()
+    else timers.alarm(timers.now() + watchOverlapMs, end)
+  }
+
+  #isHere(path: string): boolean {
+    return (this.homes.under(path) ?? this.#rootHost().endpoint.runtime.cellAt(path)) !== undefined
   }
 
   placed(rootPath: string): void {
@@ -258,10 +291,11 @@ export class NodeDirectory implements DirectoryClient {
 
   /** Ends a root without respawning it. Emits the failure here, since its thread is gone. */
   abandon(entry: HomeEntry, exit: Exit): void {
-    const { events } = this.#rootHost().endpoint.runtime.host
+    const { events, givenUp } = this.#rootHost().endpoint.runtime.host
     const { cause, fault } = exit
     if (cause === 'failed' && fault !== undefined)
       events.emit('failed', { path: entry.top }, Fault.from(fault))
+    if (fault !== undefined && !entry.isEntity) givenUp.record(entry.top, fault)
     const isBelow = (path: string): boolean => path !== entry.top && this.homes.under(path) === entry
     const below = this.watches.watched(isBelow)
     // Threads may have cached its home before the start failed.

@@ -1,7 +1,7 @@
 // Spawns new and failed-over roots on this node, and cleans up after failed starts.
 import { Fault } from '../../../../runtime/fault.ts'
 import { nameTaken } from './home-table.ts'
-import { newName, spawnRequestOf } from './spawn-request.ts'
+import { newName, spawnRequestOf, respawnRequestOf } from './spawn-request.ts'
 import { NODE_LOST } from '../../../../runtime/lifecycle/exit.ts'
 import { hashedThread } from '../placement/entity-hash.ts'
 import { place } from '../placement/place.ts'
@@ -75,7 +75,8 @@ export class RootSpawner {
 
   async #begin(entry: HomeEntry, definition: ActorDefinition): Promise<LocalRef> {
     const { host, directory, rootHost, spawn, wasLost } = this.#deps
-    const { order, thread } = entry
+    const { thread } = entry
+    const order = entry.isInherited ? respawnRequestOf(entry.order, entry.epoch) : entry.order
     const { path, options } = order
     entry.restart = options.restart ?? definition.spec.child?.restart ?? entry.restart
     try {

@@ -53,6 +53,11 @@ export function spawnRequestOf(root: {
   }
 }
 
+/** The request that starts a root again after the loss of its thread or node. */
+export function respawnRequestOf(order: RootSpawnRequest, epoch: number): RootSpawnRequest {
+  return { ...order, epoch, options: { ...order.options, hasRun: true } }
+}
+
 /**
  * Generates the path of an anonymous root.
  * @param isTaken detects names from an earlier process of this node that are still in use elsewhere

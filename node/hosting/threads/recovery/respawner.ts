@@ -5,6 +5,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { NODE_LOST } from '../../../../runtime/lifecycle/exit.ts'
 import { isWithin } from '../../../../runtime/path.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { respawnRequestOf } from '../directory/spawn-request.ts'
 import type { LossDecision } from './loss-policy.ts'
 import type { WorkerPool, PoolWorker } from '../worker-pool.ts'
 import type { Host } from '../../../../runtime/cell.ts'
@@ -12,7 +13,7 @@ import type { NodeDirectory } from '../directory/node-directory.ts'
 import type { HomeEntry } from '../directory/home-table.ts'
 import type { RootSpawnRequest } from '../directory/spawn-request.ts'
 
-/** Start attempts before a root is ended, for example while the disk is full. */
+/** Start attempts before a root without a backoff is ended, for example while the disk is full. */
 export const returnTriesMax = 6
 /** Initial retry delay; doubles with each attempt. */
 export const returnRetryMs = 250
@@ -121,7 +122,7 @@ export class Respawner {
     for (let tries = 1; isOurs(); tries++) {
       entry.state = 'returning'
       entry.respawnAttempt = { exit: undefined }
-      const fault = await spawn(member.id, { ...entry.order, epoch }).then(
+      const fault = await spawn(member.id, respawnRequestOf(entry.order, epoch)).then(
         () => undefined,
         (error: unknown) => Fault.wrap(error, 'start-failed', `Cannot start "${rootPath}" again`),
       )

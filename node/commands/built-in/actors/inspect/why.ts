@@ -1,5 +1,5 @@
 // why: diagnoses an actor or a node.
-import { detached } from '../../../../../runtime/cell-flags.ts'
+import { detached, down, queued, unready } from '../../../../../runtime/cell-flags.ts'
 import { escapeText } from '../../../../../runtime/escape.ts'
 import { invariant } from '../../../../../runtime/invariant.ts'
 import { actorUnknown } from '../../../framework/dispatch/actor-lookup.ts'
@@ -56,6 +56,8 @@ export interface Why extends ShownActor, Placed {
   readonly fault: LastFault | null
   /** Null once it has ended. */
   readonly care: SupervisionView | null
+  /** What it waits for, and which of its children are not running; absent if there is nothing to report. */
+  readonly problems?: readonly string[]
   /** Its last events, the oldest first. */
   readonly events: readonly EventView[]
   /** Its last dead letters, the oldest first. */
@@ -64,6 +66,7 @@ export interface Why extends ShownActor, Placed {
 
 const eventsMax = 20
 const lettersMax = 10
+const childrenMax = 10
 
 /** Of an actor, or of a node of the cluster. */
 export type Diagnosis = Why | WhyNode
@@ -82,6 +85,7 @@ export const why: Command<WhyInput, Diagnosis> = defineCommand({
   where: ({ actor }) => ({
     in: 'home',
     path: actor,
+    reportsBlocked: true,
     placed: ({ data, ...location }) => (isOfNode(data) ? data : whyFrom({ data, ...location })),
     former: (parts) =>
       latest(parts.flatMap(({ data, ...location }) => (isOfNode(data) ? [] : { data, ...location }))),
@@ -97,8 +101,10 @@ export const why: Command<WhyInput, Diagnosis> = defineCommand({
     const view = local.operator.describe(cell)
     const isGone = view.status === 'ended'
     const rare = cell.extrasIfAny
+    const problems = isGone ? [] : problemsOf(cell)
     return {
       ...view,
+      ...(problems.length > 0 && { problems }),
       exit: isGone ? (rare?.exit ?? { cause: 'stopped' }) : null,
       fault: rare?.lastFault === undefined ? null : faultOf(rare.lastFault),
       care: isGone ? null : supervisionView(local, cell),
@@ -144,6 +150,24 @@ export function latest(parts: readonly ThreadResult<Why>[]): Why {
 
 function lastAt({ events }: Why): string {
   return events.at(-1)?.at ?? ''
+}
+
+function problemsOf(cell: Cell): string[] {
+  if ((cell.flags & queued) !== 0) return [waitText(cell)]
+  const waiting = cell.children().filter(({ flags }) => (flags & (down | unready)) !== 0)
+  const givenUp = cell.host.givenUp.list().filter((actor) => actor.path.startsWith(`${cell.path}/`))
+  return [
+    ...waiting.slice(0, childrenMax).map(waitText),
+    ...(waiting.length > childrenMax ? [`${waiting.length - childrenMax} more children wait`] : []),
+    ...givenUp.map((actor) => `${actor.path} was given up: ${actor.message}`),
+  ]
+}
+
+function waitText(cell: Cell): string {
+  if ((cell.flags & queued) !== 0) return `${cell.path} waits for an earlier sibling to start`
+  if ((cell.flags & down) === 0) return `${cell.path} has not started completely`
+  const { lastFault } = cell.extras
+  return `${cell.path} is down${lastFault === undefined ? '' : `: ${lastFault.message}`}`
 }
 
 function faultOf(fault: Fault): LastFault {

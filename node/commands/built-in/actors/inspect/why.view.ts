@@ -33,6 +33,7 @@ function whyText(data: Why, style: Style): string {
               : 'none'
             : faultLines(fault, style),
         ],
+        ['problems', (data.problems ?? []).map((line) => style.safe(line, 800)).join('\n')],
         ['supervision', care === null ? '' : supervisionText(care, style)],
       ],
       style,

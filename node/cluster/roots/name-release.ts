@@ -1,0 +1,69 @@
+// Lets a spawn wait for the name of a root that has just ended.
+//
+// Watchers learn of a root's end before the council has released its name. A spawn that finds the name taken therefore
+// asks the name's node whether the root has ended, and if so waits until the release has been applied here.
+import { formatLevels } from '../../../runtime/format-level.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import { within } from '../../../runtime/scheduling/timeout.ts'
+import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
+import type { RootClaims } from './root-claims.ts'
+
+/** A root counts as running if its node does not respond within this time. */
+const queryTimeoutMs = 1_000
+const releaseTimeoutMs = 10_000
+const pollIntervalMs = 5
+
+export const rootEndedName = 'root-ended'
+
+interface EndQuery {
+  readonly path: string
+  readonly claim: number
+}
+
+export interface NameReleaseDeps {
+  readonly clock: Clock
+  readonly claims: RootClaims
+  facts(): ClusterFacts
+  member(): number
+  call(member: number, method: string, input: unknown): Promise<unknown>
+}
+
+export function rootEndedMethod(claims: RootClaims): RpcMethod {
+  return rpcMethod('any', parseQuery, ({ path, claim }) => claims.hasEnded(path, claim))
+}
+
+/** Resolves once the name is free, or belongs to a running root. @throws {Fault} `council-unreachable` */
+export async function awaitRelease(deps: NameReleaseDeps, path: string): Promise<void> {
+  const { clock, facts } = deps
+  const home = facts().home(path)
+  if (home === undefined || !(await hasEnded(deps, home.member, { path, claim: home.since }))) return
+  const untilMs = clock.now() + releaseTimeoutMs
+  while (facts().home(path)?.since === home.since) {
+    if (clock.now() >= untilMs) throw unreleased(path)
+    await pause(clock, pollIntervalMs)
+  }
+}
+
+async function hasEnded(deps: NameReleaseDeps, member: number, query: EndQuery): Promise<boolean> {
+  if (member === deps.member()) return deps.claims.hasEnded(query.path, query.claim)
+  if (member === 0 || deps.facts().formatLevel < formatLevels.releaseQueries) return false
+  const answer = deps.call(member, rootEndedName, query).catch(() => false)
+  return (await within(deps.clock, { ms: queryTimeoutMs }, answer)) === true
+}
+
+function parseQuery(input: unknown): EndQuery | undefined {
+  const { path, claim } = Object(input) as Record<string, unknown>
+  return typeof path === 'string' && typeof claim === 'number' ? { path, claim } : undefined
+}
+
+function unreleased(path: string): Fault {
+  return new Fault(
+    'council-unreachable',
+    `Cannot spawn "${path}": its predecessor has ended, but the name was not released within ${releaseTimeoutMs} ms`,
+    { hint: 'Check the quorum with "nodes", and retry.', outcome: 'known' },
+  )
+}

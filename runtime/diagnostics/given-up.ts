@@ -1,0 +1,33 @@
+// Remembers the actors that supervision has ended for good, for `doctor`, `why` and the metrics.
+import type { FaultRecord } from '../fault.ts'
+
+/** Actors that a thread lists. Older ones are only counted. */
+const listedMax = 20
+
+export interface GivenUpActor {
+  readonly path: string
+  readonly message: string
+}
+
+export class GivenUpActors {
+  /** Since the thread started. */
+  total = 0
+  /** By path, oldest first. */
+  readonly #actors = new Map<string, GivenUpActor>()
+
+  record(path: string, { message }: Pick<FaultRecord, 'message'>): void {
+    this.total++
+    this.#actors.set(path, { path, message: message.slice(0, 500) })
+    const [oldest] = this.#actors.keys()
+    if (this.#actors.size > listedMax && oldest !== undefined) this.#actors.delete(oldest)
+  }
+
+  /** Call when a new actor takes the path. */
+  forget(path: string): void {
+    if (this.#actors.size > 0) this.#actors.delete(path)
+  }
+
+  list(): GivenUpActor[] {
+    return [...this.#actors.values()]
+  }
+}

@@ -1,0 +1,57 @@
+// Keeps the start order of a tree that restarts while a child's dependency is down.
+//
+// A tree's first start fails as a whole. In a later start, after a restart or the loss of a thread or node, a child
+// with a backoff retries instead. The child and its ancestors are then `unready`, and their later siblings are
+// `queued`: they have a mailbox but no incarnation. Whenever an actor becomes ready, the next queued sibling starts.
+//
+// No hook waits for any of this, so a waiting tree can stop and move like any other.
+import { down, ended, halting, queued, recovering, starting, unready } from '../cell-flags.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { formatLevels } from '../format-level.ts'
+import type { Cell } from '../cell.ts'
+
+/** Whether the children that `parent` starts now belong to a tree that has run before. */
+export function recoversChildren({ flags, definition, host }: Cell): boolean {
+  if ((flags & recovering) === 0) return false
+  // An app's own hook may catch the failed start.
+  const isBuiltIn = definition.childList !== undefined || definition.pool !== undefined
+  return isBuiltIn || behaviourOf(host).retriesStartsInHooks
+}
+
+/** Whether a failed start of this new cell goes to its supervisor instead of its spawner. */
+export function retriesFailedStart(cell: Cell): boolean {
+  return (cell.flags & recovering) !== 0 && cell.host.supervision.retriesIndefinitely(cell)
+}
+
+export function markUnready(cell: Cell): void {
+  // The guardian is left out, because roots do not wait for each other.
+  for (let next = cell; next.parent !== undefined; next = next.parent) next.flags |= unready
+}
+
+/** Queues a cell that is down if an earlier sibling is unready. Returns whether it did. */
+export function queueBehindUnready(cell: Cell): boolean {
+  const { parent, host } = cell
+  if (parent === undefined || (parent.flags & unready) === 0) return false
+  // The tree could move to a node of an earlier release, which would never start a queued cell.
+  if (host.formatLevel() < formatLevels.queuedStarts) return false
+  let earlier = cell.previous
+  while (earlier !== undefined && (earlier.flags & unready) === 0) earlier = earlier.previous
+  if (earlier === undefined) return false
+  cell.flags |= queued | unready
+  return true
+}
+
+/** Starts the next queued actor. Call when `cell` has started, or has lost an unready child. */
+export function continueStarts(cell: Cell): void {
+  if ((cell.flags & (unready | down | halting | ended)) !== unready) return
+  let child = cell.firstChild
+  while (child !== undefined && (child.flags & unready) === 0) child = child.next
+  if (child === undefined) {
+    if ((cell.flags & starting) !== 0 || cell.definition.standsForUnready?.(cell.state) === true) return
+    cell.flags &= ~unready
+    if (cell.parent !== undefined) continueStarts(cell.parent)
+  } else if ((child.flags & queued) !== 0) {
+    child.flags &= ~queued
+    cell.host.supervision.scheduleStart(child, 0)
+  }
+}
