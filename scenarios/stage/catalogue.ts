@@ -21,6 +21,7 @@ export const runtimeScenarios = [
   'moving',
   'pressure',
   'loss',
+  'outage',
   'partition',
   'mesh',
   'moves',

@@ -19,6 +19,14 @@ export const careless = defineActor('careless', {
         throw new Error('fatal')
       })
     },
+    awaitThrow: async () =>
+      await new Promise(() => {
+        setImmediate(() => JSON.parse('{'))
+      }),
+    async stopAndThrow(self) {
+      self.stop()
+      setTimeout(() => JSON.parse('{'), 200)
+    },
     spin() {
       for (;;);
     },

@@ -60,3 +60,21 @@ test.each(['throwLater', 'exit', 'spin'])(
     expect(printedBy(options, body)).toBe('careless/k,1,careless/k,2\n')
   },
 )
+
+test.each([0, 1])('with 0.7 and %i threads, a throwing callback restarts only its actor', (threads) => {
+  const body = `
+    const actor = await node.spawn(careless)
+    await actor.ask('count')
+    await actor.ask('throwLater')
+    while ((await actor.ask('count')) !== 1) await setTimeout(20)
+    console.log(await actor.ask('awaitThrow').catch(({ code }) => code), String([await actor.ask('count'), await join()]))`
+  expect(printedBy({ threads, compatibility: '0.7' }, body)).toBe('handler-failed 1,2\n')
+})
+
+test("with 0.7, a stopped actor's callback and the host's own still end their threads", () => {
+  const body = `
+    await (await node.spawn(careless)).ask('stopAndThrow')
+    while (node.coordinator.workerPool.replaced === 0) await setTimeout(20)
+    setImmediate(() => { throw new Error(['from', 'the', 'host'].join(' ')) })`
+  expect(() => printedBy({ threads: 1, compatibility: '0.7' }, body)).toThrow('from the host')
+})
