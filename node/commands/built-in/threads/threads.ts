@@ -4,6 +4,7 @@ import { threadStatsProbe } from '../../admin/probes/thread-stats.ts'
 import { acrossNodes } from '../../framework/parameters.ts'
 import { locatedAt } from '../../framework/dispatch/location.ts'
 import { defineCommand } from '../../framework/define.ts'
+import { blockerOf } from '../../framework/dispatch/blocked-thread.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
 import type { PoolWorker } from '../../../hosting/threads/worker-pool.ts'
@@ -116,7 +117,7 @@ async function lineOf(
   { node, coordinator, vital, isSilent }: Known,
 ): Promise<ThreadLine> {
   const { slot, id, status, loadShare, readyMs, thread } = member
-  const culprit = isSilent ? await thread.runningActor?.() : undefined
+  const culprit = isSilent ? await blockerOf(thread) : undefined
   return {
     slot: slot === 0 ? null : slot,
     id,

@@ -1,7 +1,7 @@
 // Ends a command's wait for a worker whose event loop is blocked, and names the actor that blocks it.
 import { Fault } from '../../../../runtime/fault.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
-import type { Culprit } from '../../../../runtime/contracts/threads.ts'
+import type { Culprit, Thread } from '../../../../runtime/contracts/threads.ts'
 import type { CommandNode } from '../context.ts'
 import type { ThreadLocation } from './location.ts'
 
@@ -23,10 +23,15 @@ export async function unlessBlocked<T>(
     const { turns, idleMs } = worker.thread.usage()
     if (turns !== before.turns || idleMs > before.idleMs) continue
     const diagnosis = async (): Promise<never> => {
-      throw blockedFault(slot, await worker.thread.runningActor?.())
+      throw blockedFault(slot, await blockerOf(worker.thread))
     }
     return await Promise.race([answer, diagnosis()])
   }
+}
+
+export async function blockerOf(thread: Thread): Promise<Culprit | undefined> {
+  const found = await thread.runningActor?.()
+  return typeof found === 'string' ? { actor: found } : found
 }
 
 export function blockedText(
