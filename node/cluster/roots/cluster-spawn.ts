@@ -6,6 +6,7 @@ import { isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { placeOn, placeOnFacts } from '../../../runtime/cluster/placement/place-on.ts'
 import { readClusterPlace } from './cluster-place.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
+import { notMember } from '../consensus/refusal-fault.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { ChildOptions } from '../../../runtime/supervision.ts'
@@ -63,7 +64,12 @@ export async function spawnInCluster(
   request: ClusterSpawnRequest,
 ): Promise<LocalRef> {
   const { name } = request.options
-  if (name !== undefined && deps.facts().home(name) !== undefined) await deps.awaitRelease?.(name)
+  if (name !== undefined && deps.facts().home(name) !== undefined) {
+    const member = deps.member()
+    await deps.awaitRelease?.(name)
+    // The caller may have ended with that membership.
+    if (deps.member() !== member) throw notMember(`Cannot spawn "${name}"`)
+  }
   const start = (): Promise<LocalRef> => spawnOne(deps, request)
   const spawn = (): Promise<LocalRef> => deps.visit?.track(name, start) ?? start()
   if (request.isSingleton !== true || name === undefined) return await spawn()
