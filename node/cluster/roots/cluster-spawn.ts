@@ -6,7 +6,6 @@ import { isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { placeOn, placeOnFacts } from '../../../runtime/cluster/placement/place-on.ts'
 import { readClusterPlace } from './cluster-place.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
-import { notMember } from '../consensus/refusal-fault.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { ChildOptions } from '../../../runtime/supervision.ts'
@@ -39,8 +38,8 @@ export interface ClusterSpawnDeps {
   member(): number
   isDraining(): boolean
   catchUp(run: () => void): void
-  /** Waits for the name of a root that has just ended. */
-  awaitRelease?(path: string): Promise<void>
+  /** Waits for the name of a root that has just ended. Resolves with whether it was released. */
+  awaitRelease?(path: string): Promise<boolean>
   /** Returns the number of the member hosting an actor, if any. */
   ownerOf(path: string): number | undefined
   /**
@@ -64,17 +63,25 @@ export async function spawnInCluster(
   request: ClusterSpawnRequest,
 ): Promise<LocalRef> {
   const { name } = request.options
-  if (name !== undefined && deps.facts().home(name) !== undefined) {
-    const member = deps.member()
-    await deps.awaitRelease?.(name)
-    // The caller may have ended with that membership.
-    if (deps.member() !== member) throw notMember(`Cannot spawn "${name}"`)
-  }
   const start = (): Promise<LocalRef> => spawnOne(deps, request)
   const spawn = (): Promise<LocalRef> => deps.visit?.track(name, start) ?? start()
-  if (request.isSingleton !== true || name === undefined) return await spawn()
+  if (name === undefined) return await spawn()
+  const release = deps.facts().home(name) === undefined ? undefined : deps.awaitRelease?.(name)
+  if (request.isSingleton !== true) return await (release === undefined ? spawn() : spawnSuccessor(spawn, release))
+  if (release !== undefined) await release
   const { host } = deps.coordinator.rootHost.endpoint.runtime
   return await spawnSingleton(name, { ...deps, host, spawn })
+}
+
+/** The first attempt does not wait for `release`, because the name may be free already. */
+async function spawnSuccessor(spawn: () => Promise<LocalRef>, release: Promise<boolean>): Promise<LocalRef> {
+  const isReleased = release.catch(() => false)
+  try {
+    return await spawn()
+  } catch (fault) {
+    if (!Fault.is(fault) || fault.code !== 'name-taken' || !(await isReleased)) throw fault
+    return await spawn()
+  }
 }
 
 async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): Promise<LocalRef> {

@@ -36,16 +36,17 @@ export function rootEndedMethod(claims: RootClaims): RpcMethod {
   return rpcMethod('any', parseQuery, ({ path, claim }) => claims.hasEnded(path, claim))
 }
 
-/** Resolves once the name is free, or belongs to a running root. @throws {Fault} `council-unreachable` */
-export async function awaitRelease(deps: NameReleaseDeps, path: string): Promise<void> {
+/** Resolves with true once an ended root's name is free, and with false if the root runs. @throws {Fault} `council-unreachable` */
+export async function awaitRelease(deps: NameReleaseDeps, path: string): Promise<boolean> {
   const { clock, facts } = deps
   const home = facts().home(path)
-  if (home === undefined || !(await hasEnded(deps, home.member, { path, claim: home.since }))) return
+  if (home === undefined || !(await hasEnded(deps, home.member, { path, claim: home.since }))) return false
   const untilMs = clock.now() + releaseTimeoutMs
   while (facts().home(path)?.since === home.since) {
     if (clock.now() >= untilMs) throw unreleased(path)
     await pause(clock, pollIntervalMs)
   }
+  return true
 }
 
 async function hasEnded(deps: NameReleaseDeps, member: number, query: EndQuery): Promise<boolean> {

@@ -14,6 +14,7 @@ import type { Endpoint } from './endpoint.ts'
 
 /** Keeps each call far below the size limit of a message. */
 const rootsPerCall = 2_000
+const lookupRoundTrips = 4
 
 type Call = <V extends keyof ThreadCalls>(
   thread: number,
@@ -102,10 +103,12 @@ export class RootStopper {
 
   /** Resolves when the roots have ended and their last messages have reached the receivers' mailboxes. */
   async stop(paths: readonly string[]): Promise<null> {
-    const { runtime } = this.#endpoint
+    const { runtime, thread, router } = this.#endpoint
     const { clock } = runtime.host
     await Promise.all(paths.flatMap((path) => runtime.cellAt(path) ?? []).map(stopRoot))
     if (this.#hasFlushExpired) return null
+    // A lookup takes a few round trips to the main thread, which is much less than the flush's polling interval.
+    for (let trips = 0; trips < lookupRoundTrips && thread > 0 && router.held > 0; trips++) await this.#endpoint.call(0, 'ping', null)
     const expiresMs = clock.now() + shutdownFenceMsMax
     await this.#endpoint.flushMessages()
     this.#hasFlushExpired = clock.now() >= expiresMs

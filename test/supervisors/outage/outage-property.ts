@@ -33,7 +33,7 @@ export async function expectHealing({ seed, definition, roots, parents, servers 
       await cluster.start(name, options)
     },
     async drain(name) {
-      await cluster.stop(name)
+      await cluster.through(cluster.stop(name))
       await cluster.start(name, options)
     },
   }
