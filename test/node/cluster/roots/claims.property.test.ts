@@ -26,6 +26,8 @@ class Story {
   /** Every observed home, by name, member and epoch. Each may be lost with its member. */
   readonly homes = new Map<string, Operation<ClaimCall, ClaimReply>>()
   readonly alive = new Set<string>()
+  /** Epochs of the roots that were told to stop. A second stop is not a second release. */
+  readonly stopped = new Set<number>()
   isOver = false
 
   constructor(seed: number) {
@@ -97,6 +99,8 @@ class Story {
   }
 
   #stop({ name, node, cluster }: ClusterNode, top: string, epoch: number): void {
+    if (this.stopped.has(epoch)) return
+    this.stopped.add(epoch)
     const by = `${cluster.member}`
     const open = this.log.invoke(`${name} ${by} stops`, top, { type: 'release', by, epoch })
     const end = cluster.councilClient.directory.watch(
