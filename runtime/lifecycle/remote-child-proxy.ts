@@ -227,7 +227,8 @@ function fail(cell: Cell, exit: Exit, chosen?: Directive): void {
 }
 
 function cellOf(self: Self<ProxyState>): Cell {
-  const { cell } = localRef(self.ref)
+  // Right after a move, a ref has no `cell`, so that local messages cannot overtake those in flight.
+  const cell = localRef(self.ref).cellOrLast
   invariant(cell !== undefined, 'A running remote child proxy has no cell')
   return cell
 }

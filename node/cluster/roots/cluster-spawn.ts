@@ -67,7 +67,8 @@ export async function spawnInCluster(
   const spawn = (): Promise<LocalRef> => deps.visit?.track(name, start) ?? start()
   if (name === undefined) return await spawn()
   const release = deps.facts().home(name) === undefined ? undefined : deps.awaitRelease?.(name)
-  if (request.isSingleton !== true) return await (release === undefined ? spawn() : spawnSuccessor(spawn, release))
+  if (request.isSingleton !== true)
+    return await (release === undefined ? spawn() : spawnSuccessor(spawn, release))
   if (release !== undefined) await release
   const { host } = deps.coordinator.rootHost.endpoint.runtime
   return await spawnSingleton(name, { ...deps, host, spawn })

@@ -108,7 +108,8 @@ export class RootStopper {
     await Promise.all(paths.flatMap((path) => runtime.cellAt(path) ?? []).map(stopRoot))
     if (this.#hasFlushExpired) return null
     // A lookup takes a few round trips to the main thread, which is much less than the flush's polling interval.
-    for (let trips = 0; trips < lookupRoundTrips && thread > 0 && router.held > 0; trips++) await this.#endpoint.call(0, 'ping', null)
+    for (let trips = 0; trips < lookupRoundTrips && thread > 0 && router.held > 0; trips++)
+      await this.#endpoint.call(0, 'ping', null)
     const expiresMs = clock.now() + shutdownFenceMsMax
     await this.#endpoint.flushMessages()
     this.#hasFlushExpired = clock.now() >= expiresMs

@@ -6,7 +6,8 @@ import { database, shop } from './shop.ts'
 const outageMs = 25_000
 
 export const outage = defineScenario({
-  summary: 'A supervision tree loses its database and its node together, and heals when the database returns.',
+  summary:
+    'A supervision tree loses its database and its node together, and heals when the database returns.',
   nodes: 3,
   acts: ['kill'],
   load: ['./shop.ts'],
@@ -28,7 +29,9 @@ export const outage = defineScenario({
     await stage.wait(outageMs)
     const during = await servedJobs()
     const connection = await node.admin.actor('shop/connection')
-    stage.say(`the connection has retried ${connection?.restarts} times on ${connection?.node}, and the mailers wait for it`)
+    stage.say(
+      `the connection has retried ${connection?.restarts} times on ${connection?.node}, and the mailers wait for it`,
+    )
 
     await server.ask('setUp', true)
     const backMs = stage.nowMs

@@ -329,19 +329,23 @@ for (const definition of [app.pool, app.spreadPool, app.hashedPool])
     await step()
     return pool.ask('count')
   })
-program('a watcher hears once of each end during a disruption', ['stopped', 'stopped', 'stopped'], async ({ node, id, open, step, until }) => {
-  const watcher = await open(app.actor)
-  for (let round = 1; round <= 3; round++) {
-    // The name is free as soon as the watcher has heard of the previous end.
-    const watched = await node.spawn(app.worker, { name: `${id}-watched`, isSingleton: true })
-    await watcher.ask('watch', watched)
-    await step()
-    watched.stop()
-    await step()
-    await until(async () => (await watcher.ask('log')).length >= round)
-  }
-  return watcher.ask('log')
-})
+program(
+  'a watcher hears once of each end during a disruption',
+  ['stopped', 'stopped', 'stopped'],
+  async ({ node, id, open, step, until }) => {
+    const watcher = await open(app.actor)
+    for (let round = 1; round <= 3; round++) {
+      // The name is free as soon as the watcher has heard of the previous end.
+      const watched = await node.spawn(app.worker, { name: `${id}-watched`, isSingleton: true })
+      await watcher.ask('watch', watched)
+      await step()
+      watched.stop()
+      await step()
+      await until(async () => (await watcher.ask('log')).length >= round)
+    }
+    return watcher.ask('log')
+  },
+)
 program("a pool's workers share their arguments", [1, 2, 3], async ({ open, ask }) => {
   const pool = await open(app.pool, [])
   return [await ask(pool, 'push'), await ask(pool, 'push'), await ask(pool, 'push')]

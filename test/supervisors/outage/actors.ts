@@ -43,6 +43,9 @@ const shopWith = (name, strategy, options = {}) =>
 export const shop = shopWith('shop', 'one-for-one')
 export const groupShop = shopWith('group-shop', 'rest-for-one')
 export const placedShop = shopWith('placed-shop', 'one-for-one', { place: 'anywhere' })
+export const remoteTill = defineSupervisor('remote-till', {
+  children: [{ name: 'till', actor: counter, place: { node: 'c' } }],
+})
 export const ownShop = defineActor('own-shop', {
   async started(self) {
     await self.start(counter, 'first')
@@ -61,11 +64,15 @@ export const keeper = defineActor('keeper', {
   on: { watch: (self, refs) => refs.forEach((ref) => self.watch(ref)), heard: (self) => self.state.heard },
   async down(self, { path }, { cause }) {
     self.state.heard.push(`${path} ${cause}`)
-    if (self.state.successor) self.watch(await self.node.spawn(counter, { name: path, ...self.state.successor }))
+    if (self.state.successor)
+      self.watch(await self.node.spawn(counter, { name: path, ...self.state.successor }))
   },
 })
 
-export const relay = defineActor('relay', { state: (next) => ({ next }), on: { job: (self, line) => self.state.next.tell('job', line) } })
+export const relay = defineActor('relay', {
+  state: (next) => ({ next }),
+  on: { job: (self, line) => self.state.next.tell('job', line) },
+})
 export const buffer = defineActor('buffer', {
   state: (next) => ({ next }),
   stopping: (self) => self.state.next.tell('job', self.path),

@@ -22,20 +22,30 @@ function generateTree(seed: number) {
     if (line.place !== undefined) paths.roots.push(path)
     if (kind !== 'tree') paths.servers.push(path)
     if (kind === 'counter') return { ...line, actor: counter }
-    if (kind === 'client') return { ...line, actor: client, backoff: { maxMs: pick([1_000, longestBackoffMs]) } }
+    if (kind === 'client')
+      return { ...line, actor: client, backoff: { maxMs: pick([1_000, longestBackoffMs]) } }
     paths.parents.push(path)
     const routing = pick(['round-robin', 'least-busy', 'consistent-hash'])
     const actor =
       kind === 'tree'
         ? supervisor(line.name, path, depth + 1)
-        : definePool(line.name, { worker: client, size: pick([1, 3]), routing, key: (_, key) => key, ...placement() })
+        : definePool(line.name, {
+            worker: client,
+            size: pick([1, 3]),
+            routing,
+            key: (_, key) => key,
+            ...placement(),
+          })
     actors.push(actor)
     return { ...line, actor }
   }
 
   function supervisor(name: string, path: string, depth: number) {
     const children = Array.from({ length: pick([2, 3]) }, () => child(path, depth))
-    return defineSupervisor(name, { strategy: pick(['one-for-one', 'one-for-all', 'rest-for-one']), children })
+    return defineSupervisor(name, {
+      strategy: pick(['one-for-one', 'one-for-all', 'rest-for-one']),
+      children,
+    })
   }
 
   const definition = supervisor(`top-${seed}`, 'top', 0)
@@ -43,5 +53,7 @@ function generateTree(seed: number) {
   return { seed, definition, ...paths }
 }
 
-export const trees = Array.from({ length: Number(process.env['TEST_RUNS'] ?? 12) }, (_, index) => generateTree(firstSeed + index))
+export const trees = Array.from({ length: Number(process.env['TEST_RUNS'] ?? 12) }, (_, index) =>
+  generateTree(firstSeed + index),
+)
 export const app = defineApp({ name: 'generated-trees', actors })

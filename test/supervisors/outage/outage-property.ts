@@ -6,13 +6,20 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { database, reset } from './actors.ts'
 import { longestBackoffMs } from './generated-trees.ts'
 
-const options = { load: [fileURLToPath(new URL('generated-trees.ts', import.meta.url))], threads: 1, compatibility: '0.7' } as const
+const options = {
+  load: [fileURLToPath(new URL('generated-trees.ts', import.meta.url))],
+  threads: 1,
+  compatibility: '0.7',
+} as const
 /** For the starts themselves, which cross the network for placed children. */
 const startsMs = 1_000
 /** A node's loss has ended when the cluster has removed the node. */
 const failoverMs = 5_000
 
-export async function expectHealing({ seed, definition, roots, parents, servers }, outageMs: number): Promise<void> {
+export async function expectHealing(
+  { seed, definition, roots, parents, servers },
+  outageMs: number,
+): Promise<void> {
   const random = seededRandom(`outage ${seed}`)
   const pick = (list) => list[random.integer(list.length)]
   reset()
@@ -21,12 +28,22 @@ export async function expectHealing({ seed, definition, roots, parents, servers 
   await cluster.advance(1_000)
   await cluster.through(node.spawn(definition, { name: 'top', place: { node: 'b' } }))
   const sendJobs = () =>
-    Promise.all(servers.flatMap((path) => ['x', 'y', 'z'].map((key) => node.lookup(path).ask('job', key, { timeoutMs: 200 }).catch(({ code }) => `${path}: ${code}`))))
+    Promise.all(
+      servers.flatMap((path) =>
+        ['x', 'y', 'z'].map((key) =>
+          node
+            .lookup(path)
+            .ask('job', key, { timeoutMs: 200 })
+            .catch(({ code }) => `${path}: ${code}`),
+        ),
+      ),
+    )
   const faults = {
     restart: () => node.lookup(pick(parents)).kill(),
     // A placed child may not exist at the moment.
     move: (name) => cluster.through(node.move(node.lookup(pick(roots)), { node: name }).catch(() => {})),
-    loseThread: (name) => cluster.through(cluster.node(name).node.coordinator.workerPool.inSlot(1).thread.terminate()),
+    loseThread: (name) =>
+      cluster.through(cluster.node(name).node.coordinator.workerPool.inSlot(1).thread.terminate()),
     async loseNode(name) {
       cluster.kill(name)
       await cluster.advance(failoverMs)

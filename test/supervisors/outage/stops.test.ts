@@ -6,14 +6,17 @@ import { buffer, client, counter, database, load, relay, reset } from './actors.
 
 beforeEach(reset)
 
-test.each([0, 1, 3])('with %i threads, stopping hooks reach older roots through idle ones', async (threads) => {
-  const node = await startTestNode({ compatibility: '0.7', threads, load })
-  let next = await node.spawn(client, 'store')
-  for (let count = 0; count < 5; count++) next = await node.spawn(relay, {}, next)
-  for (const name of 'abc') await node.spawn(buffer, name, next)
-  await node.stop()
-  expect(database.log).toEqual(['+store', 'c', 'b', 'a'])
-})
+test.each([0, 1, 3])(
+  'with %i threads, stopping hooks reach older roots through idle ones',
+  async (threads) => {
+    const node = await startTestNode({ compatibility: '0.7', threads, load })
+    let next = await node.spawn(client, 'store')
+    for (let count = 0; count < 5; count++) next = await node.spawn(relay, {}, next)
+    for (const name of 'abc') await node.spawn(buffer, name, next)
+    await node.stop()
+    expect(database.log).toEqual(['+store', 'c', 'b', 'a'])
+  },
+)
 
 test('idle roots take no call each', async () => {
   const node = await startTestNode({ compatibility: '0.7', threads: 2, load })
@@ -23,7 +26,10 @@ test('idle roots take no call each', async () => {
   expect(calls.mock.calls.length).toBeLessThan(20)
 })
 
-test.each([['0.6', 45, [955]], ['0.7', 1_000, []]])('with %s, %i of 1,000 dynamic children clean up', async (compatibility, expected, logged) => {
+test.each([
+  ['0.6', 45, [955]],
+  ['0.7', 1_000, []],
+])('with %s, %i of 1,000 dynamic children clean up', async (compatibility, expected, logged) => {
   await using node = await startTestNode({ compatibility })
   const { clock, events } = node.runtime.host
   const skipped = []

@@ -4,7 +4,20 @@ import { definePool } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { diagnose } from '../../../node/service/doctor/cluster-checks.ts'
 import { ThreadedConsole } from '../../node/commands/threads/threaded-console.ts'
-import { backoff, client, counter, database, groupShop, keyedPool, load, ownShop, placedPool, placedShop, reset, shop } from './actors.ts'
+import {
+  backoff,
+  client,
+  counter,
+  database,
+  groupShop,
+  keyedPool,
+  load,
+  ownShop,
+  placedPool,
+  placedShop,
+  reset,
+  shop,
+} from './actors.ts'
 
 beforeEach(reset)
 const start = (options = {}) => startTestNode({ compatibility: '0.7', threads: 2, load, ...options })
@@ -47,20 +60,26 @@ describe.each([shop, groupShop, placedShop, ownShop])('$name', (definition) => {
   })
 })
 
-test.each([keyedPool, placedPool])("$name keeps a key's jobs in order until its worker is back", async (definition) => {
-  await using node = await start()
-  const pool = await restartInOutage(node, definition)
-  for (const line of 'abc') pool.tell('job', line)
-  await node.advance(10_000)
-  expect(await pool.ask('poolStatus')).toMatchObject({ pending: 3, workers: [{ status: 'restarting' }, { status: 'restarting' }] })
-  await node.move(pool, { thread: 2 })
-  database.isDown = false
-  for (const line of 'defghi') {
-    pool.tell('job', line)
-    await node.advance(1_000)
-  }
-  expect(database.log.filter((line) => !line.startsWith('+')).join('')).toBe('abcdefghi')
-})
+test.each([keyedPool, placedPool])(
+  "$name keeps a key's jobs in order until its worker is back",
+  async (definition) => {
+    await using node = await start()
+    const pool = await restartInOutage(node, definition)
+    for (const line of 'abc') pool.tell('job', line)
+    await node.advance(10_000)
+    expect(await pool.ask('poolStatus')).toMatchObject({
+      pending: 3,
+      workers: [{ status: 'restarting' }, { status: 'restarting' }],
+    })
+    await node.move(pool, { thread: 2 })
+    database.isDown = false
+    for (const line of 'defghi') {
+      pool.tell('job', line)
+      await node.advance(1_000)
+    }
+    expect(database.log.filter((line) => !line.startsWith('+')).join('')).toBe('abcdefghi')
+  },
+)
 
 test.each([
   ['0.4', {}, 'restarting'],
@@ -73,44 +92,63 @@ test.each([
   for (let count = 0; count < 4; count++) node.lookup('pool/worker-1').tell('crash')
   await node.settle()
   expect((await pool.ask('poolStatus')).workers.map((worker) => worker.status)).toEqual([status, undefined])
-  expect(await new ThreadedConsole(node).data('why pool')).toMatchObject({ problems: [expect.stringMatching(/worker-1.*a bug/)] })
+  expect(await new ThreadedConsole(node).data('why pool')).toMatchObject({
+    problems: [expect.stringMatching(/worker-1.*a bug/)],
+  })
   const results = await Promise.allSettled([pool.ask('add'), pool.ask('add')])
   expect(results.map((result) => result.value)).toEqual(compatibility === '0.6' ? [undefined, 1] : [1, 2])
 })
 
-test.each(['crash', 'thread loss'])('doctor lists a root given up after a %s until it is spawned again', async (event) => {
-  await using node = await start()
-  const findings = async () =>
-    diagnose({ atMs: 0, nodes: await node.admin.nodes(), mostRestarted: [], mostWaiting: [], unplacedRoots: undefined }).filter(({ check }) => check === 'supervision')
-  const root = await node.spawn(client, { name: 'lone', place: { thread: 1 } })
-  database.isDown = true
-  if (event === 'crash') root.tell('job')
-  else node.killThread(1)
-  await node.advance(20_000)
-  expect(await findings()).toMatchObject([{ message: expect.stringMatching(/^lone was given up.*connection refused/) }])
-  database.isDown = false
-  await node.spawn(client, { name: 'lone', place: { thread: 2 } })
-  expect(await findings()).toEqual([])
-  const [{ statistics }] = await node.admin.nodes()
-  expect(statistics.threads.reduce((sum, { givenUp }) => sum + givenUp.total, 0)).toBe(1)
-})
+test.each(['crash', 'thread loss'])(
+  'doctor lists a root given up after a %s until it is spawned again',
+  async (event) => {
+    await using node = await start()
+    const findings = async () =>
+      diagnose({
+        atMs: 0,
+        nodes: await node.admin.nodes(),
+        mostRestarted: [],
+        mostWaiting: [],
+        unplacedRoots: undefined,
+      }).filter(({ check }) => check === 'supervision')
+    const root = await node.spawn(client, { name: 'lone', place: { thread: 1 } })
+    database.isDown = true
+    if (event === 'crash') root.tell('job')
+    else node.killThread(1)
+    await node.advance(20_000)
+    expect(await findings()).toMatchObject([
+      { message: expect.stringMatching(/^lone was given up.*connection refused/) },
+    ])
+    database.isDown = false
+    await node.spawn(client, { name: 'lone', place: { thread: 2 } })
+    expect(await findings()).toEqual([])
+    const [{ statistics }] = await node.admin.nodes()
+    expect(statistics.threads.reduce((sum, { givenUp }) => sum + givenUp.total, 0)).toBe(1)
+  },
+)
 
-test.each([['0.6', 1], ['0.7', 2]])("with %s, a listed child's rule leaves a count of %i after a move", async (compatibility, count) => {
+test.each([
+  ['0.6', 1],
+  ['0.7', 2],
+])("with %s, a listed child's rule leaves a count of %i after a move", async (compatibility, count) => {
   await using node = await start({ compatibility })
   await node.move(await node.spawn(shop, { name: 'shop', place: { thread: 1 } }), { thread: 2 })
   for (const message of ['add', 'crash']) node.lookup('shop/first').tell(message)
   expect(await node.lookup('shop/first').ask('add')).toBe(count)
 })
 
-test.each([0, 2])('with %i threads, restart returns a stopped child to its place in the list', async (threads) => {
-  await using node = await start({ threads })
-  const shell = new ThreadedConsole(node)
-  await node.spawn(groupShop, 'shop')
-  await shell.run('stop shop/first')
-  expect(await shell.data('restart shop/first')).toMatchObject({ path: 'shop/first', status: 'running' })
-  expect(await shell.data('restart shop/other')).toMatchObject({ code: 'actor-unknown' })
-  reset()
-  node.lookup('shop/first').kill()
-  await node.advance(1)
-  expect(database.log).toEqual(['+link', '+till'])
-})
+test.each([0, 2])(
+  'with %i threads, restart returns a stopped child to its place in the list',
+  async (threads) => {
+    await using node = await start({ threads })
+    const shell = new ThreadedConsole(node)
+    await node.spawn(groupShop, 'shop')
+    await shell.run('stop shop/first')
+    expect(await shell.data('restart shop/first')).toMatchObject({ path: 'shop/first', status: 'running' })
+    expect(await shell.data('restart shop/other')).toMatchObject({ code: 'actor-unknown' })
+    reset()
+    node.lookup('shop/first').kill()
+    await node.advance(1)
+    expect(database.log).toEqual(['+link', '+till'])
+  },
+)

@@ -15,6 +15,8 @@ test('threads and why name the actor that blocks a thread', async () => {
   await node.spawn(careless, 'hog')
   node.lookup('hog').tell('spin')
   await eventually(async () => (await shell.data('threads')).threads[1].blockedBy?.actor === 'hog')
-  expect(await shell.data('why neighbour')).toMatchObject({ message: expect.stringContaining('blocked by "hog" at stray-actors.ts') })
+  expect(await shell.data('why neighbour')).toMatchObject({
+    message: expect.stringContaining('blocked by "hog" at stray-actors.ts'),
+  })
   expect(await shell.data('why nobody')).toMatchObject({ code: 'actor-unknown' })
 })
