@@ -4,7 +4,7 @@ import { gateOf } from './durable/gate-of.ts'
 import { randomId } from './messaging/outgoing-call.ts'
 import { copyOfReply } from './durable/copy-reply.ts'
 import { tryActivate } from './messaging/activation.ts'
-import { detached, ended, starting } from './cell-flags.ts'
+import { detached, ended, starting, settling } from './cell-flags.ts'
 import { Fault } from './fault.ts'
 import { compiled, defaultBehaviour } from './definition.ts'
 import { forgetAll, historyOf, persistEvent, persistEvents, saveState } from './durable/persist.ts'
@@ -321,7 +321,9 @@ export class ActorSelf implements Self {
       return
     }
     const ref = localRef(child)
-    const target = findRemoteChildProxy(cell, ref.path) ?? ref.cell
+    // Right after a move, a ref has no `cell` although its actor is local.
+    const local = (cell.flags & settling) === 0 ? ref.cell : cell.host.cellAt(ref.path)
+    const target = findRemoteChildProxy(cell, ref.path) ?? local
     if (target === undefined) return
     if (target.parent !== cell) {
       throw new Fault(

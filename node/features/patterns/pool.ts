@@ -273,7 +273,7 @@ function poolWorkerDrained(self: PoolSelf, { context, fault }: PingResult): void
 
 function loadOf({ ref, pings, stashed = 0 }: PoolWorker, { place }: PoolSpec): number {
   if (place !== undefined) return pings + stashed
-  const cell = localRef(ref).cellOrLast
+  const { cell } = localRef(ref)
   return cell === undefined ? 0 : cell.mailbox.count + Number(cell.isBusy)
 }
 

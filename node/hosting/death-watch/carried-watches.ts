@@ -51,7 +51,7 @@ export class CarriedWatches {
       path,
       phase: 'watching',
     }))
-    for (const watch of watches) this.#watches.set(keyOf(watch), watch)
+    for (const watch of watches) this.#watches.set(watchKey(watch), watch)
     return (hasArrived) => {
       const timers = this.#deps.timers()
       if (!hasArrived) for (const watch of this.#take(watches)) this.#deps.unwatch(watch)
@@ -60,12 +60,12 @@ export class CarriedWatches {
   }
 
   has(watch: WatchPair): boolean {
-    return this.#watches.has(keyOf(watch))
+    return this.#watches.has(watchKey(watch))
   }
 
   /** Handles an exit that this node has found itself, for any watch. */
   heard(pair: WatchPair, exit: Exit): void {
-    const watch = this.#watches.get(keyOf(pair))
+    const watch = this.#watches.get(watchKey(pair))
     if (watch !== undefined && watch.phase !== 'notified')
       watch.phase = exit.cause === 'never-existed' ? 'missing' : 'notified'
     if (watch?.phase !== 'missing') this.#deps.deliver(pair, exit)
@@ -73,7 +73,7 @@ export class CarriedWatches {
 
   /** Handles an exit that the watcher's former node has forwarded. */
   forwarded(pair: WatchPair, exit: Exit): void {
-    const watch = this.#watches.get(keyOf(pair))
+    const watch = this.#watches.get(watchKey(pair))
     if (watch === undefined || watch.phase === 'notified') return
     watch.phase = 'notified'
     this.#deps.unwatch(watch)
@@ -82,7 +82,7 @@ export class CarriedWatches {
 
   /** The actor has ended the watch, so a forwarded exit must not reach its next watch of that path. */
   cancelled(pair: WatchPair): void {
-    const watch = this.#watches.get(keyOf(pair))
+    const watch = this.#watches.get(watchKey(pair))
     if (watch !== undefined) watch.phase = 'notified'
   }
 
@@ -93,12 +93,12 @@ export class CarriedWatches {
 
   /** Removes and returns those that no later move has replaced. */
   #take(watches: readonly CarriedWatch[]): CarriedWatch[] {
-    const current = watches.filter((watch) => this.#watches.get(keyOf(watch)) === watch)
-    for (const watch of current) this.#watches.delete(keyOf(watch))
+    const current = watches.filter((watch) => this.#watches.get(watchKey(watch)) === watch)
+    for (const watch of current) this.#watches.delete(watchKey(watch))
     return current
   }
 }
 
-function keyOf({ watcher, path }: WatchPair): string {
+export function watchKey({ watcher, path }: WatchPair): string {
   return `${watcher}\n${path}`
 }

@@ -164,15 +164,18 @@ export class Endpoint {
     this.router.links.get(thread)?.wire.cut()
   }
 
-  /** Before shutdown: waits briefly for messages in flight, which could not be resent afterwards. */
-  async flushMessages(): Promise<void> {
+  /**
+   * Before shutdown: waits briefly for messages in flight, which could not be resent afterwards.
+   * @param awaitLookups replaces the pauses in which held messages can find their route
+   */
+  async flushMessages(awaitLookups?: () => Promise<void>): Promise<void> {
     const { router } = this
     const { host } = this.runtime
     const flush = async (): Promise<void> => {
       for (let round = 1; round <= shutdownFenceRounds; round++) {
         const inFlight = [...router.routes.values()].filter(({ link }) => link !== undefined)
         if (inFlight.length > 0) await drainAll(router, inFlight)
-        else if (router.held > 0) await pause(host.timers, 2 ** round)
+        else if (router.held > 0) await (awaitLookups?.() ?? pause(host.timers, 2 ** round))
         else return
       }
     }

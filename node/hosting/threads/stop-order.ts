@@ -103,17 +103,21 @@ export class RootStopper {
 
   /** Resolves when the roots have ended and their last messages have reached the receivers' mailboxes. */
   async stop(paths: readonly string[]): Promise<null> {
-    const { runtime, thread, router } = this.#endpoint
+    const { runtime } = this.#endpoint
     const { clock } = runtime.host
     await Promise.all(paths.flatMap((path) => runtime.cellAt(path) ?? []).map(stopRoot))
     if (this.#hasFlushExpired) return null
-    // A lookup takes a few round trips to the main thread, which is much less than the flush's polling interval.
-    for (let trips = 0; trips < lookupRoundTrips && thread > 0 && router.held > 0; trips++)
-      await this.#endpoint.call(0, 'ping', null)
     const expiresMs = clock.now() + shutdownFenceMsMax
-    await this.#endpoint.flushMessages()
+    await this.#endpoint.flushMessages(() => this.#awaitLookups())
     this.#hasFlushExpired = clock.now() >= expiresMs
     return null
+  }
+
+  /** The main thread finds a local root at once, so round trips replace pauses that would add up over many roots. */
+  async #awaitLookups(): Promise<void> {
+    const { thread, router } = this.#endpoint
+    for (let trips = 0; trips < lookupRoundTrips && thread > 0 && router.held > 0; trips++)
+      await this.#endpoint.call(0, 'ping', null)
   }
 }
 

@@ -61,7 +61,18 @@ export const placedPool = definePool('placed-pool', { ...keyed, place: 'anywhere
 
 export const keeper = defineActor('keeper', {
   state: (successor?: object) => ({ successor, heard: [] }),
-  on: { watch: (self, refs) => refs.forEach((ref) => self.watch(ref)), heard: (self) => self.state.heard },
+  on: {
+    watch: (self, refs) => refs.forEach((ref) => self.watch(ref)),
+    async replace(self, ref) {
+      await new Promise((resolve) => {
+        ref.watch(resolve)
+        ref.stop()
+      })
+      self.unwatch(ref)
+      self.watch(await self.node.spawn(counter, { name: ref.path, place: { node: 'c' } }))
+    },
+    heard: (self) => self.state.heard,
+  },
   async down(self, { path }, { cause }) {
     self.state.heard.push(`${path} ${cause}`)
     if (self.state.successor)

@@ -63,3 +63,17 @@ test("a placed child's failure during its parent's move costs one restart", asyn
     expect(failures.splice(0)).toEqual(['till', 'shop/till'])
   }
 })
+
+test("an exit that waited for its watcher's move does not end the watch on a successor", async () => {
+  await using cluster = new TestCluster({
+    shape: { latencyMs: 1 },
+    shapeOf: (from) => (from === 'c' ? { latencyMs: 20 } : undefined),
+  })
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load })
+  const job = await cluster.through(node.spawn(counter, { name: 'job', place: { node: 'c' } }))
+  const watcher = await cluster.through(node.spawn(keeper, 'keeper'))
+  await cluster.through(watcher.ask('watch', [job]))
+  await cluster.through(Promise.all([watcher.ask('replace', job), node.move(watcher, { node: 'b' })]))
+  await cluster.advance(1_000)
+  expect(await cluster.through(watcher.ask('heard'))).toEqual([])
+})

@@ -9,7 +9,7 @@ import { LastExits } from '../../death-watch/last-exits.ts'
 import { watchOwner } from '../../death-watch/owner-watch.ts'
 import { NODE_LOST } from '../../../../runtime/lifecycle/exit.ts'
 import { NodeWatches } from '../../death-watch/node-watches.ts'
-import { CarriedWatches, watchesIn, watchOverlapMs } from '../../death-watch/carried-watches.ts'
+import { CarriedWatches, watchesIn, watchOverlapMs, watchKey } from '../../death-watch/carried-watches.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { withLastKnownExit } from '../../../../runtime/lifecycle/watches.ts'
 import type { WatchMethod } from '../../death-watch/node-watches.ts'
@@ -35,6 +35,8 @@ export class NodeDirectory implements DirectoryClient {
   clusterDirectory: ClusterDirectory | undefined = undefined
   readonly #rootHost: () => RootHost
   #activations = 0
+  /** Exits that wait for their watcher's move. An unwatch removes its exit, which would otherwise end the next watch. */
+  readonly #waitingExits = new Map<string, Exit>()
   readonly watches: NodeWatches
   readonly lastExits: LastExits = new LastExits()
   /** A watcher's request can reach a tree after the child has ended and the tree has left that thread. */
@@ -135,7 +137,11 @@ export class NodeDirectory implements DirectoryClient {
   }
 
   unwatch(path: string, watcher: RemoteWatcher): void {
-    if (watcher.path !== undefined) this.carriedWatches.cancelled({ watcher: watcher.path, path })
+    if (watcher.path !== undefined) {
+      const pair = { watcher: watcher.path, path }
+      this.carriedWatches.cancelled(pair)
+      this.#waitingExits.delete(watchKey(pair))
+    }
     this.watches.unwatch(path, watcher)
   }
 
@@ -153,9 +159,14 @@ export class NodeDirectory implements DirectoryClient {
       // A watcher that is moving here has a cell before it has a home.
       if (this.#isHere(watcher)) this.#rootHost().notifyActor(watcher, path, exit)
       else this.clusterDirectory?.tellEnd(watcher, path, exit)
+      return
     }
+    const key = watchKey({ watcher, path })
+    if (!this.#waitingExits.has(key)) this.#waitingExits.set(key, exit)
     // Wait for any move of the watcher, or the notification could reach its old home.
-    entry?.whenSettled(() => {
+    entry.whenSettled(() => {
+      if (this.#waitingExits.get(key) !== exit) return
+      this.#waitingExits.delete(key)
       if (this.homes.under(watcher) === entry) this.#send(entry.thread, 'hear', { watcher, path, exit })
       else this.tellEnd(watcher, path, exit)
     })
