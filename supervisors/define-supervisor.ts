@@ -140,7 +140,10 @@ function cellOf(self: Self<SupervisorState>): Cell {
 
 /** Leaves out the children's versions, since a move upgrades their states, and the directives, which the target supplies. */
 function digestOf(listed: readonly ListedChild[]): string {
-  const lines = listed.map(({ actor, directives: _, ...options }) => [actor.name, options])
+  const lines = listed.map((line) => {
+    const { actor, directives: _, ...options } = line
+    return [actor.name, options]
+  })
   const whole = { depth: 16, maxArrayLength: null, maxStringLength: null, breakLength: Infinity }
   const text = inspect(lines, { ...whole, compact: true, sorted: true, customInspect: false })
   return process.getBuiltinModule('node:crypto').hash('sha256', text, 'base64url')
