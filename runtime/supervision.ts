@@ -68,6 +68,10 @@ export interface ChildSpec {
 /** A partial child spec. Omitted fields, including backoff fields, take their defaults. */
 export interface ChildOptions extends Partial<Omit<ChildSpec, 'backoff'>> {
   readonly backoff?: Partial<Backoff> | undefined
-  /** @internal The root replaces one that has run, so its backoffs also cover this start. */
+}
+
+/** The options that Troupe itself gives a root. */
+export interface RespawnOptions extends ChildOptions {
+  /** The root replaces one that has run, so its backoffs also cover this start. */
   readonly hasRun?: boolean
 }

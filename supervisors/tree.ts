@@ -20,7 +20,7 @@ import type { Cell, Supervision } from '../runtime/cell.ts'
 import type { ActorDefinition } from '../runtime/definition.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { Fault } from '../runtime/fault.ts'
-import type { ChildOptions, ChildSpec, Directive, SupervisionSpec } from '../runtime/supervision.ts'
+import type { ChildSpec, Directive, RespawnOptions, SupervisionSpec } from '../runtime/supervision.ts'
 
 /** A definition's specs, checked once. */
 interface Specs {
@@ -42,7 +42,7 @@ const spawnKeys = ['name'] as const
 export class SupervisionTree implements Supervision {
   readonly #specs = new WeakMap<ActorDefinition, Specs>()
 
-  childSpec(definition: ActorDefinition, options: ChildOptions | undefined, parent: Cell): ChildSpec {
+  childSpec(definition: ActorDefinition, options: RespawnOptions | undefined, parent: Cell): ChildSpec {
     if (options?.hasRun !== undefined) {
       const { hasRun: _, ...own } = options
       return this.childSpec(definition, own, parent)

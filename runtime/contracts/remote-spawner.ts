@@ -2,7 +2,7 @@
 import type { FaultRecord } from '../fault.ts'
 import type { Exit } from '../lifecycle/exit.ts'
 import type { ClusterPlace } from '../actor.ts'
-import type { ChildOptions, Directive, DirectiveRule } from '../supervision.ts'
+import type { RespawnOptions, Directive, DirectiveRule } from '../supervision.ts'
 
 /** Serializable description of a root owned by an actor on another node. */
 export interface RemoteChild {
@@ -11,7 +11,7 @@ export interface RemoteChild {
   readonly version: number
   readonly args: readonly unknown[]
   readonly place: ClusterPlace
-  readonly options: Pick<ChildOptions, 'shutdownMs' | 'remoteParent' | 'hasRun'> & {
+  readonly options: Pick<RespawnOptions, 'shutdownMs' | 'remoteParent' | 'hasRun'> & {
     readonly directives?: readonly DirectiveRule[]
   }
 }

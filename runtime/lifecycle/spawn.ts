@@ -28,6 +28,7 @@ import type { EventKind } from '../diagnostics/event-log.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { LocalRef } from '../messaging/ref.ts'
 import type { SpawnOptions } from '../actor.ts'
+import type { RespawnOptions } from '../supervision.ts'
 
 /** Maximum actors per runtime. */
 export const actorsMax = 10_000_000
@@ -164,7 +165,7 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   parent.link(cell)
   host.totals.actors++
   cell.flags |= parent.flags & settling
-  if (recoversChildren(parent) || (typeof options === 'object' && options?.hasRun === true))
+  if (recoversChildren(parent) || (options as RespawnOptions | undefined)?.hasRun === true)
     cell.flags |= recovering
   if (spec.remoteParent !== undefined) cell.flags |= remotelySupervised
   if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)

@@ -2,7 +2,7 @@
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { OnLoss } from '../../../../runtime/cluster/state/home.ts'
 import type { Host } from '../../../../runtime/cell.ts'
-import type { ChildOptions } from '../../../../runtime/supervision.ts'
+import type { ChildOptions, RespawnOptions } from '../../../../runtime/supervision.ts'
 
 export interface RootSpawnRequest {
   /** The full path, generated for anonymous roots. */
@@ -12,7 +12,7 @@ export interface RootSpawnRequest {
   readonly definition: string
   readonly version: number
   readonly args: readonly unknown[]
-  readonly options: ChildOptions
+  readonly options: RespawnOptions
   readonly epoch: number
   /** Entities only: idle time before passivation. */
   readonly idleMs?: number | undefined
