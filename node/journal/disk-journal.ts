@@ -12,6 +12,7 @@ import { repairLog } from './maintenance/log-repair.ts'
 import { PastStateExpiry } from './maintenance/past-state-expiry.ts'
 import { replacesState } from './past-state-policy.ts'
 import { RecentRecords } from './recent-records.ts'
+import { scrub } from './maintenance/scrub.ts'
 import type { SyncTimes } from './sync-timer.ts'
 import type { Impairment } from './write-health.ts'
 import type {
@@ -95,7 +96,8 @@ export class DiskJournal implements Journal, JournalMaintenance {
   #closing: Promise<void> | undefined = undefined
   readonly scrubbing: Scrubbing = {
     damaged: () => this.#log.segments.filter(({ isDamaged }) => isDamaged).map(({ file }) => file),
-    check: (pace) => this.#log.check(pace),
+    rebuilds: () => this.#deps.repair.rebuilds,
+    check: (pace) => scrub({ ...this.#deps, tip: this.#tip }, pace),
     repair: async () => {
       const report = await this.#compactions.exclusively(() => repairLog({ ...this.#deps, tip: this.#tip }))
       this.scrubbing.onRepair?.(report)
@@ -359,7 +361,8 @@ export class DiskJournal implements Journal, JournalMaintenance {
     const large = tooLarge(append)
     if (large !== undefined) return large
     const problem = owner === undefined ? fenced(append, undefined) : owner.validate(append)
-    if (problem !== undefined || this.#tail.bytes < tailBytesMax) return problem
+    if (problem !== undefined || this.#tail.bytes < tailBytesMax || this.#log.continuesReset(append))
+      return problem
     this.#deps.checkpointing.start(this.#tip)
     return new Fault(
       'journal-busy',

@@ -1,8 +1,7 @@
 // Read-only queries on a disk journal, combining the index and the in-memory tail.
 import { TopK } from './index/top-k.ts'
 import { copyRecord } from './tail.ts'
-import { indexDamaged } from './index/record-index.ts'
-import { isIndexDamage } from './recovery.ts'
+import { indexDamaged, isIndexDamage } from './index/record-index.ts'
 import { damaged } from './damage-tracker.ts'
 import { journalHead } from './index/head.ts'
 import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'

@@ -6,10 +6,9 @@ import { Findings } from './maintenance/findings.ts'
 import { IndexLock } from './index/index-lock.ts'
 import { Log } from './log/log.ts'
 import { Owners } from './owners.ts'
-import { RecordIndex } from './index/record-index.ts'
+import { RecordIndex, isIndexDamage } from './index/record-index.ts'
 import { IndexRepair } from './maintenance/index-repair.ts'
 import { Tail, tailBytesMax, tailBytesMin } from './tail.ts'
-import { isIndexDamage } from './recovery.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
 import { nothingIndexed } from './index/checkpoint.ts'
 import type { Checkpoint } from './index/checkpoint.ts'
@@ -18,6 +17,8 @@ import type { DiskLock, DurableDisk } from '../../runtime/contracts/disk.ts'
 import type { LogHole, StoredRecord } from './log/stored-record.ts'
 import type { LogIdentity } from './log/segment-header.ts'
 import type { Table } from './index/table.ts'
+
+const unreadable = 'could not be read'
 
 export interface OpenJournalOptions {
   readonly disk: DurableDisk
@@ -58,7 +59,7 @@ export async function openJournal(place: OpenJournalOptions): Promise<DiskJourna
       if (!isIndexDamage(error)) throw error
       // Discard the damaged index and retry once, rebuilding it from the log.
       await opener.discard()
-      opener = new JournalOpener(place, { lock, crashLoopGuard }, 'could not be read')
+      opener = new JournalOpener(place, { lock, crashLoopGuard }, unreadable)
       return await opener.run()
     }
   } catch (error) {
@@ -105,7 +106,10 @@ class JournalOpener {
     this.#owners = new Owners(checkpoint.epoch)
     const repair = new IndexRepair({
       index,
+      owners: this.#owners,
       log: () => this.#log,
+      isLogDamaged: () =>
+        this.#log?.findings.holes.some(({ toPosition }) => toPosition - 1 > damage.resolvedUntil) === true,
       damage,
       checkpoint: () => checkpointing.checkpoint,
       found: (id, text) => this.#findings.add({ kind: 'index', isDamage: false, id, text }),
@@ -126,6 +130,7 @@ class JournalOpener {
     this.#findings.addLog(log.findings, checkpoint.position)
     await this.#assessDamage(log, checkpoint, { damage, checkpointing })
     if (this.#rebuildReason !== undefined && log.tip > 1) {
+      if (this.#rebuildReason === unreadable) repair.rebuilds++
       const text = `the index ${this.#rebuildReason} and has been rebuilt from the log`
       this.#findings.add({ kind: 'index', isDamage: false, text })
     }
@@ -204,6 +209,9 @@ class JournalOpener {
     // Clear the clean-shutdown flag.
     if (holes.length === 0 && known.isLast) await checkpointing.saveMetadata()
     if (holes.length === 0) return
+    // A clean shutdown has indexed all that the holes held. Only a table that syncs its writes proves that no run followed.
+    if (known.isLast && this.#replayedTo === 0 && this.#table?.reset !== undefined)
+      return void (await checkpointing.index(log.tip - 1))
     const last = holes.at(-1)
     damage.suspect(
       (last?.toPosition ?? 1) - 1,

@@ -148,6 +148,10 @@ export class Owners {
     return times
   }
 
+  all(): Owner[] {
+    return [...this.#byId.values()]
+  }
+
   get dirty(): ReadonlySet<Owner> {
     return this.#dirty
   }

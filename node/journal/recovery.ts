@@ -1,9 +1,8 @@
 // Claims actors and replays their records, batching index reads across actors.
-import { Fault } from '../../runtime/fault.ts'
 import { claimFenced } from './append-faults.ts'
 import { damaged } from './damage-tracker.ts'
 import { firstCommit } from './index/head.ts'
-import { indexDamaged, records as pageRecords } from './index/record-index.ts'
+import { indexDamaged, records as pageRecords, isIndexDamage } from './index/record-index.ts'
 import { copyRecord } from './tail.ts'
 import type { Claim, JournalRecord } from '../../runtime/contracts/journal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -297,8 +296,4 @@ async function readOr<T, E>(read: () => Promise<T>, otherwise: E): Promise<T | E
     if (isIndexDamage(error)) return otherwise
     throw error
   }
-}
-
-export function isIndexDamage(error: unknown): error is Fault {
-  return Fault.is(error) && error.code === 'index-damaged'
 }

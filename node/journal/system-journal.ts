@@ -1,6 +1,6 @@
 // Opens a journal on the real file system with a LevelDB index.
 import { openJournal } from './open-journal.ts'
-import { openLevelTable } from './index/level-table.ts'
+import { openCheckedTable } from './index/checked-table.ts'
 import { raiseFormat, readCompatibility } from './log/identity-file.ts'
 import { requireFinishedImport } from './import-export/unfinished-import.ts'
 import { resolve } from 'node:path'
@@ -23,7 +23,7 @@ export async function openSystemJournal(folder: string, node: JournalOwner): Pro
   const disk = new SystemDurableDisk()
   const journal = await openJournal({
     disk,
-    table: openLevelTable,
+    table: openCheckedTable,
     folder: resolve(folder),
     identity: { cluster: noCluster, node: node.name },
     clock: node.clock,

@@ -83,6 +83,11 @@ export class LazyQueries implements Indexer {
     return indexes?.database
   }
 
+  /** Repairs damage in the file of the indexes. `pace` is awaited after each page of rows. */
+  async check(pace: () => unknown): Promise<void> {
+    await this.#loaded?.indexes?.check(pace)
+  }
+
   async backlogs(): Promise<(Backlog & { readonly type: string })[]> {
     return (await this.#loaded?.indexes?.backlogs().catch(() => [])) ?? []
   }

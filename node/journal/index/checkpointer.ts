@@ -1,5 +1,6 @@
 // Flushes the in-memory tail to the index in the background.
 import { newHead } from './head.ts'
+import { isIndexDamage } from './record-index.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DamageTracker } from '../damage-tracker.ts'
@@ -69,7 +70,12 @@ export class Checkpointer {
   /** @throws {Fault} `index-damaged` `index-failed` the tail stays as it was */
   async run(tip: () => number): Promise<void> {
     try {
-      await this.#deps.gate.run(() => this.index(tip() - 1))
+      await this.#deps.gate.run(() =>
+        this.index(tip() - 1).catch(async (error: unknown) => {
+          if (!isIndexDamage(error) || !(await this.#deps.repair.rebuildAll(error.message))) throw error
+          return await this.index(tip() - 1)
+        }),
+      )
       this.failure = undefined
     } catch (error) {
       this.failure = error

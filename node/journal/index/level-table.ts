@@ -20,25 +20,27 @@ type Level = ClassicLevel<Uint8Array, Uint8Array>
 /**
  * Opens a table, or makes one in a folder that is there. LevelDB is loaded here, so that a node without a journal goes without it.
  * @param turn lets the event loop have its turn, between parts of a large batch
+ * @param memoryShare scales the write buffer and the cache
  * @throws {Fault} `index-damaged` · `index-failed` also when another process has it
  */
 export async function openLevelTable(
   folder: string,
   turn: () => Promise<void> = () => Promise.resolve(),
-): Promise<Table> {
+  memoryShare: number = 1,
+): Promise<LevelTable> {
   await checkLevelLogs(new SystemDurableDisk(), folder)
   const { ClassicLevel: Level } = await import('classic-level')
   const level: Level = new Level(folder, {
     keyEncoding: 'view',
     valueEncoding: 'view',
-    writeBufferSize: writeBufferBytes,
-    cacheSize: cacheBytes,
+    writeBufferSize: writeBufferBytes * memoryShare,
+    cacheSize: cacheBytes * memoryShare,
   })
   await orFault(folder, () => level.open())
   return new LevelTable(level, turn)
 }
 
-class LevelTable implements Table {
+export class LevelTable implements Table {
   readonly #level: Level
   readonly #turn: () => Promise<void>
 
@@ -69,7 +71,7 @@ class LevelTable implements Table {
     }
   }
 
-  write(changes: readonly TableChange[]): Promise<void> {
+  write(changes: readonly TableChange[], options: { readonly sync?: boolean } = {}): Promise<void> {
     if (changes.length === 0) return Promise.resolve()
     return this.#run(async () => {
       const batch = this.#level.batch()
@@ -78,7 +80,7 @@ class LevelTable implements Table {
         if (value === undefined) batch.del(key)
         else batch.put(key, value)
       }
-      await batch.write()
+      await batch.write(options)
     })
   }
 

@@ -32,15 +32,50 @@ type NewestValues = readonly [whole: Uint8Array | undefined, page: Uint8Array | 
 
 /** Reads throw `index-damaged` on corrupt values. */
 export class RecordIndex {
-  readonly #table: Table
+  /** Rebuilds the index under the caller's lock, and resolves with whether it could. */
+  rebuild: (cause: Fault) => Promise<boolean> = () => Promise.resolve(false)
+  readonly #files: Table
+  /** Set from the start of a rebuild until it succeeds, because a part of an index looks like a whole one. */
+  #isPartial = false
   readonly #turn: () => Promise<void>
   /** By actor. A damaged head is left out, so that nothing here outlasts its repair. */
   readonly #prefetched = new Map<string, { readonly head: Head | null; newest?: NewestValues | undefined }>()
 
   /** @param turn yields to the event loop during large batches */
   constructor(table: Table, turn: () => Promise<void>) {
-    this.#table = table
+    this.#files = table
     this.#turn = turn
+  }
+
+  /** Whether the table detects damage by itself, and can begin anew. */
+  get canRefill(): boolean {
+    return this.#files.reset !== undefined
+  }
+
+  get #table(): Table {
+    if (this.#isPartial) throw indexDamaged('Cannot use the index: its rebuild has not finished')
+    return this.#files
+  }
+
+  /** Empties the index, and lets `fill` write it again. The caller holds the lock. */
+  async refill(fill: (empty: RecordIndex) => Promise<void>): Promise<void> {
+    this.dropPrefetched()
+    this.#isPartial = true
+    await this.#files.reset?.()
+    await fill(new RecordIndex(this.#files, this.#turn))
+    this.#isPartial = false
+  }
+
+  /** Reads some entries of any kind, so that their damage shows. @returns the last key and the bytes read */
+  scan(after: Uint8Array | undefined): Promise<readonly [last: Uint8Array | undefined, bytes: number]> {
+    return this.#orAfterRebuild(async () => {
+      for await (const entries of this.#table.range({ gt: after }))
+        return [
+          entries.at(-1)?.[0],
+          entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0),
+        ]
+      return [undefined, 0]
+    })
   }
 
   /** Undefined if there is none that can be trusted. */
@@ -55,8 +90,19 @@ export class RecordIndex {
 
   /** Heads in the order of the names; null where there is none, undefined where it is damaged. */
   async heads(ids: readonly string[]): Promise<readonly (Head | null | undefined)[]> {
-    const values = await this.#table.getMany(ids.map(headKey))
-    return values.map((value) => (value === undefined ? null : decodeHead(value)))
+    try {
+      const values = await this.#orAfterRebuild(() => this.#table.getMany(ids.map(headKey)))
+      return values.map((value) => (value === undefined ? null : decodeHead(value)))
+    } catch (error) {
+      if (!this.canRefill || this.#isPartial || !isIndexDamage(error)) throw error
+      // The index has to stay as it is, and one damaged head must not fail the others.
+      const one = (id: string): Promise<Head | null | undefined> =>
+        this.#table.get(headKey(id)).then(
+          (value) => (value === undefined ? null : decodeHead(value)),
+          () => undefined,
+        )
+      return await Promise.all(ids.map(one))
+    }
   }
 
   /** Like `heads`, for one actor. */
@@ -90,11 +136,10 @@ export class RecordIndex {
     after: string | undefined,
     countMax: number,
   ): Promise<(readonly [id: string, head: Head | undefined])[]> {
-    const found: (readonly [string, Head | undefined])[] = []
-    for await (const entries of this.#table.range({ ...headsAfter(after), limit: countMax })) {
-      for (const [key, value] of entries) found.push([headId(key), decodeHead(value)])
-    }
-    return found
+    const chunks = await this.#orAfterRebuild(() =>
+      Array.fromAsync(this.#table.range({ ...headsAfter(after), limit: countMax })),
+    )
+    return chunks.flat().map(([key, value]) => [headId(key), decodeHead(value)])
   }
 
   /**
@@ -175,12 +220,16 @@ export class RecordIndex {
 
   /** Positions of records with a tag, from one on, rising. */
   async tagged(tag: string, from: number, countMax: number): Promise<readonly number[]> {
-    const keys = await this.#keys({ gte: tagKey(tag, from), lte: tagKey(tag, seqMax), limit: countMax })
+    const keys = await this.#orAfterRebuild(() =>
+      this.#keys({ gte: tagKey(tag, from), lte: tagKey(tag, seqMax), limit: countMax }),
+    )
     return keys.map(tagPosition)
   }
 
   async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
-    const keys = await this.#keys({ ...wakesUntil(untilMs, after), limit: countMax })
+    const keys = await this.#orAfterRebuild(() =>
+      this.#keys({ ...wakesUntil(untilMs, after), limit: countMax }),
+    )
     return keys.map(wakeOf)
   }
 
@@ -207,7 +256,17 @@ export class RecordIndex {
   }
 
   close(): Promise<void> {
-    return this.#table.close()
+    return this.#files.close()
+  }
+
+  /** For reads that do not depend on an earlier one. A rebuild divides the records into other pages. */
+  async #orAfterRebuild<T>(read: () => Promise<T>): Promise<T> {
+    try {
+      return await read()
+    } catch (error) {
+      if (!isIndexDamage(error) || !(await this.rebuild(error))) throw error
+      return await read()
+    }
   }
 
   async #keys(range: TableRange): Promise<Uint8Array[]> {
@@ -224,6 +283,10 @@ export function records(id: string, page: Uint8Array | undefined): readonly Jour
   throw indexDamaged(
     `Cannot read the index of "${id}": a page is ${page === undefined ? 'missing' : 'not as it was written'}`,
   )
+}
+
+export function isIndexDamage(error: unknown): error is Fault {
+  return Fault.is(error) && error.code === 'index-damaged'
 }
 
 export function indexDamaged(message: string): Fault {

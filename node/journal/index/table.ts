@@ -34,6 +34,8 @@ export interface Table {
   clear(range: TableRange): Promise<void>
   /** Removes deleted and overwritten values from the files, if the table has any. */
   compact?(): Promise<void>
+  /** Deletes the table's files, however damaged, and continues empty. Only a table that detects damage has this. */
+  reset?(): Promise<void>
   /** Waits for running operations. No calls may follow. */
   close(): Promise<void>
 }

@@ -2,7 +2,7 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { closed, describeRecord, tooLarge } from '../append-faults.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
-import { idLengthMax, journalWaitingBytesMax, tagBytesMax } from './layout.ts'
+import { idLengthMax, journalWaitingBytesMax, tagBytesMax, frameBytesMax } from './layout.ts'
 import { busy, failed } from './log-faults.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -30,6 +30,8 @@ export class GroupCommit {
   #waitingBytes = 0
   #isRunning = false
   #isClosed = false
+  /** The actor of the last append, if that was a copy of an `end`. */
+  #resetId: string | undefined = undefined
   #rotation: PromiseWithResolvers<void> | undefined
   #pause: Promise<void> | undefined
   #committing: Promise<void> | undefined
@@ -50,7 +52,9 @@ export class GroupCommit {
       this.enqueueCallback(() => done(refusal))
       return 0
     }
-    if (!this.#gathering.hasRoom(bytes)) this.#gatherNext()
+    const staysInGroup = this.continuesReset(append) && this.#gathering.length + bytes <= frameBytesMax
+    if (!this.#gathering.hasRoom(bytes) && !staysInGroup) this.#gatherNext()
+    this.#resetId = append.kind === 'end' && append.owner !== undefined ? append.id : undefined
     const position = this.#nextPosition
     this.#gathering.add(append, position, bytes, tagBytes)
     this.#gathering.doneCallbacks.push(done)
@@ -59,6 +63,14 @@ export class GroupCommit {
     this.#waitingBytes += bytes
     this.#wake()
     return position
+  }
+
+  /**
+   * A replica is reset by an `end` and a new first record. Both must be stored or neither, because a merge would take
+   * the `end` alone for the actor's deletion.
+   */
+  continuesReset({ id }: Append): boolean {
+    return id === this.#resetId
   }
 
   /** Queues a callback in order with the append callbacks. */
@@ -101,7 +113,7 @@ export class GroupCommit {
     if (this.#tail.failed !== undefined) return this.#tail.failed
     const large = tooLarge(append) ?? (isOverlong(append, tagBytes) ? overlong(append, tagBytes) : undefined)
     if (large !== undefined) return large
-    if (this.#waitingBytes + bytes > journalWaitingBytesMax)
+    if (this.#waitingBytes + bytes > journalWaitingBytesMax && !this.continuesReset(append))
       return busy(`append ${describeRecord(append)}`, this.#waitingBytes)
     return undefined
   }

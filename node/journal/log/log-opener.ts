@@ -5,11 +5,11 @@ import { supersededSegments, isUninitialized, listSegments, unfinishedSuffix } f
 import { isCompacted } from './segment-header.ts'
 import { LogTail } from './log-tail.ts'
 import { LogWalk } from './log-walk.ts'
+import { Segment } from './segment.ts'
 import type { DiskFile } from '../../../runtime/contracts/disk.ts'
 import type { Frame } from './frame.ts'
 import type { FoundSegment } from './list-segments.ts'
 import type { LogFindings, StoredRecord } from './stored-record.ts'
-import type { Segment } from './segment.ts'
 import type { TailDeps } from './log-tail.ts'
 
 export interface LogOpenOptions {
@@ -54,14 +54,30 @@ export class LogOpener {
     const found = await this.#cleanUp()
     this.#bytesAll = found.reduce((sum, { size }) => sum + size, 0)
     const { segments } = this.#deps
-    for (const [index, one] of found.entries()) segments.push(await this.#walk.take(one, found[index + 1]))
+    for (const [index, one] of found.entries()) {
+      this.#addMissingBefore(one)
+      segments.push(await this.#walk.take(one, found[index + 1]))
+    }
     const { gaps: ledger } = this.#walk
     this.#isShort = ledger.expected <= this.#options.after
     ledger.reach(this.#options.after + 1)
+    for (const segment of segments) segment.isDamaged ||= ledger.isDamaged(segment.file)
     const last = found.at(-1)
     const goesOn = last?.header !== undefined && !isCompacted(last.header)
     const file = goesOn ? await this.#reopened(segments.at(-1) as Segment) : undefined
     return new LogTail(this.#deps, file, ledger.expected)
+  }
+
+  /** An empty, damaged segment stands for missing files, so that they are reported and repaired like any damage. */
+  #addMissingBefore(next: FoundSegment): void {
+    const { segments } = this.#deps
+    const number = (segments.at(-1)?.lastNumber ?? 0) + 1
+    // The repair of a damaged segment also covers the files that are missing after it.
+    if (next.number <= number || segments.at(-1)?.isDamaged === true) return
+    const firstPosition = this.#walk.gaps.expected
+    const missing = new Segment({ number, lastNumber: next.number - 1, firstPosition, endPosition: 0 }, 0)
+    missing.isDamaged = true
+    segments.push(missing)
   }
 
   /** Deletes temporary files, superseded segments and an uninitialized last segment. */

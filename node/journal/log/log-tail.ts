@@ -91,7 +91,8 @@ export class LogTail {
     const last = this.#deps.segments.at(-1)
     const hasRoom =
       last !== undefined &&
-      (last.bytes + bytes <= this.#deps.segmentBytes || last.bytes === segmentHeaderBytes)
+      (last.bytes + bytes <= this.#deps.segmentBytes ||
+        (last.bytes === segmentHeaderBytes && !last.isDamaged))
     if (this.#file !== undefined && hasRoom) return { file: this.#file, segment: last }
     // Its contents are already synced.
     await this.close().catch(() => {})

@@ -58,6 +58,7 @@ export class LogWalk {
     const position = next?.header?.firstPosition
     const isNeeded = position === undefined || position > this.#visitor.after + 1
     if (found.header === undefined || end === undefined || isNeeded) return undefined
+    if (next?.number !== found.header.lastNumber + 1) return undefined
     return found.size >= end ? position : undefined
   }
 

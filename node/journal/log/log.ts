@@ -22,6 +22,7 @@ import type { LogOpenOptions } from './log-opener.ts'
 import type { LogPage } from './log-reader.ts'
 import type { LogTail, TailDeps } from './log-tail.ts'
 import type { Segment } from './segment.ts'
+import type { Frame } from './frame.ts'
 
 export interface LogDeps {
   readonly disk: DurableDisk
@@ -116,6 +117,11 @@ export class Log {
     return this.#commit.append(append, done, written)
   }
 
+  /** See `GroupCommit.continuesReset`. */
+  continuesReset(append: Append): boolean {
+    return this.#commit.continuesReset(append)
+  }
+
   /** Calls back asynchronously, after the callbacks of all earlier appends. */
   enqueueCallback(call: () => void): void {
     this.#commit.enqueueCallback(call)
@@ -153,10 +159,10 @@ export class Log {
     }
   }
 
-  /** Reads every segment, and marks the damaged ones. `pace` is awaited with the length of each frame. */
-  async check(pace?: (bytes: number) => unknown): Promise<void> {
+  /** Reads every segment, and marks the damaged ones. `take` is awaited with each frame. */
+  async check(take?: (frame: Frame) => unknown): Promise<void> {
     for (const segment of this.#deps.segments.slice())
-      await inspect({ ...this.#deps, turns: this.#mutex }, segment, ({ length }) => pace?.(length))
+      await inspect({ ...this.#deps, turns: this.#mutex }, segment, take)
   }
 
   /** Rewrites the closed segments that are marked. Must not run during a compaction. @returns their files */

@@ -1,7 +1,7 @@
 // Rewrites damaged segments with the index's copy of their records.
 import { isSuperseded } from '../index/head.ts'
-import { isIndexDamage } from '../recovery.ts'
 import { placeholder } from '../log/stored-record.ts'
+import { isIndexDamage } from '../index/record-index.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { DamageTracker } from '../damage-tracker.ts'
 import type { Head } from '../index/head.ts'

@@ -93,9 +93,11 @@ export interface RepairReport {
 export interface Scrubbing {
   /** Called after each attempt to repair. */
   onRepair?: (report: RepairReport) => void
+  /** How often a damaged index has been rebuilt since the journal was opened. @internal */
+  rebuilds?(): number
   /** The files that are known to be damaged. */
   damaged(): string[]
-  /** Reads the whole log. `pace` is awaited with the number of bytes read. */
+  /** Reads the whole log and the index. `pace` is awaited with the number of bytes read. */
   check(pace?: (bytes: number) => unknown): Promise<void>
   repair(): Promise<RepairReport>
 }
@@ -119,7 +121,7 @@ export interface JournalMaintenance {
   checkWrites?(): Impairment | undefined
   /** @internal */
   readonly syncTimes?: SyncTimes
-  /** Reads everything that is kept and compares log and index; changes nothing. @throws {Fault} `command-cancelled` `journal-failed` `journal-closed` */
+  /** Reads everything that is kept and compares log and index. It rebuilds a damaged index. @throws {Fault} `command-cancelled` `journal-failed` `journal-closed` */
   verify(options: MaintenanceOptions): Promise<VerifyReport>
   /** Drops what is not needed any more. @throws {Fault} `command-cancelled` `journal-failed` `journal-full` `journal-closed` */
   compact(options: MaintenanceOptions): Promise<CompactReport>

@@ -2,9 +2,10 @@
 import { crc32 } from 'node:zlib'
 import { Findings } from './findings.ts'
 import { checkCancelled } from './compactor.ts'
-import { isIndexDamage } from '../recovery.ts'
 import { advance, isSuperseded, newHead } from '../index/head.ts'
 import { troubleOf } from '../log/log-faults.ts'
+import { scanIndex } from './scrub.ts'
+import { isIndexDamage } from '../index/record-index.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Checkpointer } from '../index/checkpointer.ts'
 import type { IndexLock } from '../index/index-lock.ts'
@@ -14,6 +15,7 @@ import type { Log } from '../log/log.ts'
 import type { RecordIndex } from '../index/record-index.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 import type { MaintenanceOptions, VerifyReport } from './maintenance.ts'
+import type { IndexRepair } from './index-repair.ts'
 
 /** Records that are read at once. */
 const recordsAtOnce = 5_000
@@ -27,6 +29,7 @@ export interface StorageVerifierDeps {
   readonly checkpointing: Checkpointer
   /** Findings since the journal was opened. */
   readonly findings: Findings
+  readonly repair: IndexRepair
   readonly tip: () => number
 }
 
@@ -53,7 +56,9 @@ export class StorageVerifier {
   }
 
   async run(options: MaintenanceOptions): Promise<VerifyReport> {
-    const { log, checkpointing, findings, tip } = this.#deps
+    const { log, checkpointing, findings, gate, repair, tip } = this.#deps
+    const { rebuilds } = repair
+    await scanIndex(this.#deps, () => checkCancelled(options.signal, 'verify the journal'))
     const bytes = log.bytes
     this.#findings.addLog(log.findings, checkpointing.position)
     for (const one of findings.list) if (one.kind === 'compaction') this.#findings.add(one)
@@ -71,6 +76,14 @@ export class StorageVerifier {
         this.#findings.add({ kind: 'hole', isDamage: true, file, text: `${file} is damaged` })
     await this.#eachHead(options.signal, (id, head) => this.#compare(id, head, upTo))
     for (const [id, { head }] of this.#summaries) this.#differs(id, head.seq, 'it is missing from the index')
+    const mismatch = this.#findings.list.find(({ kind }) => kind === 'index')
+    if (mismatch !== undefined) await gate.run(() => repair.rebuildAll(mismatch.text))
+    if (repair.rebuilds > rebuilds)
+      this.#findings.add({
+        kind: 'index',
+        isDamage: true,
+        text: 'the index was damaged and has been rebuilt from the log',
+      })
     options.progress?.(bytes, bytes)
     const { list, count, damaged } = this.#findings
     return {

@@ -50,6 +50,8 @@ export class BackupCoordinator {
   readonly #uncheckedCuts: Cut[] = []
   #checkedMs: number | undefined
   #prunedUpTo = 0
+  /** While a node ships a log with a gap, the last whole cut must not expire. */
+  #hasLogDamage = false
   /** The council's log also grows in an idle cluster, so its length does not show whether a cut is needed. */
   #councilChanges = 0
 
@@ -96,6 +98,7 @@ export class BackupCoordinator {
           await writer.commit(cut, offsets)
           this.#last = { cut: atMs, contents }
           this.#uncheckedCuts.push(cut)
+          await this.#noteLogDamage(parts)
         }
         health.backedUp(takenMs)
       })
@@ -127,9 +130,26 @@ export class BackupCoordinator {
       await this.#check.verify(archive, head, reads, signal)
       head = await this.#repair(head)
       this.#checkedMs = clock.now()
+      if (this.#hasLogDamage) return
       if (head.expiredMs > this.#prunedUpTo) await archive.prune()
       this.#prunedUpTo = head.expiredMs
     })
+  }
+
+  async #noteLogDamage(parts: readonly CutPart[]): Promise<void> {
+    const asked = Array.from(new Set(parts.map(({ member }) => member.name)), async (name) => {
+      // An earlier release cannot tell.
+      const files = await this.#app.peers.call<string[]>(name, 'backup-log-damage').catch(() => [])
+      return files.map((file) => `${file} of "${name}"`)
+    })
+    const damaged = (await Promise.all(asked)).flat()
+    this.#hasLogDamage = damaged.length > 0
+    const problem = {
+      kind: 'damaged',
+      message: `The backup's newest cuts lack records, because the journal is damaged in ${damaged.join(', ')}`,
+      hint: 'Run "journal verify" there. The earlier cuts are kept until the damage is repaired or accepted.',
+    } as const
+    this.#parts.health.set('journal', this.#hasLogDamage ? problem : undefined)
   }
 
   async #survey(): Promise<Head> {

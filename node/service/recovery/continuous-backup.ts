@@ -256,6 +256,7 @@ export class ContinuousBackup {
         throw backupFailed(`${file} was damaged`, 'The next cut has the repaired file.')
     })
     const shipping = new Mutex()
+    peers.provide('backup-log-damage', () => scrubbing?.damaged() ?? [])
     peers.provide('backup', (request: ControlRequest) => server.handle(request))
     peers.provide('backup-ship', (request: ShipRequest) => {
       // A coordinator of version 0.3.0 reports no status.

@@ -1,7 +1,7 @@
 // Starts a service's scrub and backup.
 import { backupProblemKinds } from './backup-health.ts'
 import { finishErasures } from './pending-erasures.ts'
-import { Scrubber } from './scrubber.ts'
+import { Scrubber, passEveryMs } from './scrubber.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { AppMetric } from '../../apps/app.ts'
 import type { Node } from '../../node.ts'
@@ -23,6 +23,10 @@ export async function startRecovery(
 ): Promise<Recovery> {
   await finishErasures(node)
   const scrubbing = node.journalUpkeep?.scrubbing
+  if (scrubbing !== undefined)
+    app.every(passEveryMs, 'check the query indexes', () =>
+      node.queries.check(() => app.clock.sleep(1_000, app.signal)),
+    )
   app.peers.provide('stored-ids', async (after: string) => {
     const heads = (await node.runtime.host.durability?.journal.heads(after, idsAtOnce)) ?? []
     return heads.map(({ id }) => id)

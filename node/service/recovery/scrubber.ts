@@ -8,13 +8,14 @@ import type { Mirrors } from '../../cluster/mirrors/mirrors.ts'
 export const scrubBytesPerSecondMax = 1_048_576
 
 const stepsPerSecond = 10
-const passEveryMs = 3_600_000
+export const passEveryMs = 3_600_000
 const actorsListed = 20
 
 export class Scrubber {
   readonly #app: AppContext
   readonly #journal: Scrubbing
   #repaired = 0
+  #rebuilds = 0
   /** The files that the last repair left damaged. They are tried again after the next pass. */
   #unrepaired: readonly string[] = []
   /** The actors that the last repair had no local copy of, until the peers are asked. */
@@ -36,6 +37,8 @@ export class Scrubber {
     }
     app.every(passEveryMs, 'scrub the journal', () => this.pass())
     app.every(2_000, 'repair the journal', async () => {
+      for (; this.#rebuilds < (journal.rebuilds?.() ?? 0); this.#rebuilds++)
+        app.log.warn("The journal's index was damaged and has been rebuilt from the log")
       if (this.#lacking.length > 0) {
         if ((await mirrors?.replaceDamaged(this.#lacking)) === true && !app.signal.aborted)
           await journal.repair()
@@ -69,9 +72,9 @@ export class Scrubber {
       },
       {
         name: 'troupe_journal_repairs_total',
-        help: 'Damaged log files that were rewritten.',
+        help: 'Damaged log files and indexes that were rewritten.',
         type: 'counter',
-        values: [{ value: this.#repaired }],
+        values: [{ value: this.#repaired + this.#rebuilds }],
       },
     ]
   }

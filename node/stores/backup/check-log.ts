@@ -18,18 +18,25 @@ interface Place {
 
 /** Reads each log as a starting node would. An accepted loss passes. @throws {Fault} `backup-damaged` */
 export async function checkLogs(backup: string, files: readonly Omit<BackupFile, 'sha256'>[]): Promise<void> {
+  const [gap] = await gapsInLogs(backup, files)
+  if (gap === undefined) return
+  throw new Fault('backup-damaged', `Cannot use the journal of ${gap}`, {
+    hint: 'Run "journal compact" on that node, which repairs the file, and make a new backup.',
+  })
+}
+
+/** For each node whose log has a gap, the node's name and the first place. */
+export async function gapsInLogs(
+  backup: string,
+  files: readonly Omit<BackupFile, 'sha256'>[],
+): Promise<string[]> {
   const logs = files.filter(({ path }) => path.startsWith('log/'))
+  const gaps: string[] = []
   for (const [node, file] of new Map(logs.map((log) => [log.node, log]))) {
     const damage = await firstDamage(pathInBackup(backup, file).slice(0, -file.path.length - 1))
-    if (damage === undefined) continue
-    throw new Fault(
-      'backup-damaged',
-      `Cannot use the journal of "${node}": ${damage.file} is damaged at byte ${damage.offset}`,
-      {
-        hint: 'Run "journal compact" on that node, which repairs the file, and make a new backup.',
-      },
-    )
+    if (damage !== undefined) gaps.push(`"${node}": ${damage.file} is damaged at byte ${damage.offset}`)
   }
+  return gaps
 }
 
 async function firstDamage(folder: string): Promise<Place | undefined> {

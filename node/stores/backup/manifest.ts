@@ -156,6 +156,8 @@ function isBackupFile(value: unknown): value is BackupFile {
 
 export interface BackupSummary extends Pick<Manifest, 'unpaused' | 'leftOut'> {
   readonly at: string
+  /** Where the restored logs lack records. */
+  readonly logGaps?: readonly string[]
   readonly nodes: readonly string[]
   readonly bytes: number
   readonly hasIdentityKey: boolean

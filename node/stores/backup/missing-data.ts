@@ -20,8 +20,9 @@ export function findMissingData(facts: ClusterFacts): MissingData[] {
       return member !== undefined && isTrusted(member) ? member : undefined
     },
   }
+  // A restore does not keep split copies.
   const gaps = [...facts.replicaSets()].flatMap(([key, set]) =>
-    missingHolders(included, set).map((node) => ({ node, key })),
+    missingHolders(included, { ...set, split: undefined }).map((node) => ({ node, key })),
   )
   return Array.from(
     Map.groupBy(gaps, ({ node }) => node),

@@ -20,7 +20,7 @@ import {
 import { byteCounter, requireEmpty, writeDurably } from './durable-copy.ts'
 import { unsealKey } from './identity-key.ts'
 import { BackupLink } from './continuous/backup-link.ts'
-import { checkLogs } from './check-log.ts'
+import { checkLogs, gapsInLogs } from './check-log.ts'
 import { setModified } from './app-folders.ts'
 import type { ByteProgress } from './durable-copy.ts'
 import type { BackupSummary, Contents } from './manifest.ts'
@@ -101,7 +101,9 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   // Only complete data gets the token, or else an interrupted restore could become the backup's writer.
   if (journal !== undefined && manifest.token !== undefined)
     await new BackupLink(journal).savePosition({ tokens: [manifest.token], isRestored: true })
-  return summarize({ ...manifest, files: copies.map(({ file }) => file) })
+  const files = copies.map(({ file }) => file)
+  const logGaps = await gapsInLogs(backup, files)
+  return { ...summarize({ ...manifest, files }), ...(logGaps.length > 0 && { logGaps }) }
 }
 
 /** Undefined for a node that rejoins its cluster, which has the backup's token and has completed the erasures. */

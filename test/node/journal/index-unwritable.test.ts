@@ -22,7 +22,7 @@ async function recovers(journal: DiskJournal): Promise<string[]> {
   )
 }
 
-test('with a file that is too short stops actors until the next opening', async () => {
+test('a file that is too short stops no actor', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'index-'))
   const open = (): Promise<DiskJournal> =>
     openSystemJournal(folder, { name: 'amsterdam', clock: new SystemClock() })
@@ -36,9 +36,7 @@ test('with a file that is too short stops actors until the next opening', async 
     if (name.endsWith('.ldb')) await truncate(file, Math.floor((await stat(file)).size / 2))
   }
   const damaged = await open()
-  const found = await recovers(damaged)
-  expect(found).toContain('journal-damaged')
-  expect(found.filter((one) => one !== 'journal-damaged' && one !== '20')).toEqual([])
+  expect(await recovers(damaged)).toEqual(ids.map(() => '20'))
   await damaged.close()
   const repaired = await open()
   expect(await recovers(repaired)).toEqual(ids.map(() => '20'))

@@ -230,12 +230,16 @@ async function passphraseOf(
 
 function summaryText(
   action: string,
-  { nodes, bytes, at, missing: gaps, unpaused, leftOut = [] }: BackupSummary,
+  { nodes, bytes, at, missing: gaps, unpaused, leftOut = [], logGaps = [] }: BackupSummary,
   style: Style,
 ): string {
   const done = style.paint('good', `${style.characters.ok} ${action} ${style.safe(nodes.join(', '))}`)
   const line = `${done}: ${sizeText(bytes)} as of ${style.safe(at)}`
   const warnings = gaps.length === 0 ? [] : [`This backup is partial. It lacks ${missingText(gaps)}.`]
+  for (const gap of logGaps)
+    warnings.push(
+      `Records are missing in the journal of ${style.safe(gap, 300)}. Restore an earlier time with --at, or keep the rest with "troupe journal accept".`,
+    )
   for (const folder of leftOut) warnings.push(`Not in this backup: ${style.safe(folder)}.`)
   if (unpaused !== undefined)
     warnings.push(

@@ -4,7 +4,7 @@ import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
 import { exportJournal } from '../../../journal/import-export/journal-export.ts'
 import { exportHead, importJournal } from '../../../journal/import-export/journal-import.ts'
 import { whileMarked } from '../../../journal/import-export/unfinished-import.ts'
-import { openLevelTable } from '../../../journal/index/level-table.ts'
+import { openCheckedTable } from '../../../journal/index/checked-table.ts'
 import { openOfflineJournal } from '../../../journal/maintenance/offline-journal.ts'
 import { verifyJournal } from '../../../journal/maintenance/verify-journal.ts'
 import { noCluster } from '../../../journal/system-journal.ts'
@@ -54,7 +54,7 @@ function inFolder<I, D>(
 
 function depsOf({ journal, clock }: OfflineContext): OfflineDeps {
   return (
-    journal ?? { clock, disk: new SystemDurableDisk(), table: openLevelTable, random: new SystemRandom() }
+    journal ?? { clock, disk: new SystemDurableDisk(), table: openCheckedTable, random: new SystemRandom() }
   )
 }
 

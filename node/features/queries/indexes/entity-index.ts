@@ -114,6 +114,12 @@ export class EntityIndex {
     this.#isClean = false
   }
 
+  /** Call after the table's file has been deleted. */
+  reopen(): void {
+    this.#table = this.#build = undefined
+    this.forgetResults()
+  }
+
   isCompleteAt(position: number): boolean {
     return this.#isClean && this.#position >= position
   }

@@ -94,6 +94,8 @@ export interface IndexDatabase {
   openTail?(journal: Pick<Journal, 'tip' | 'refreshTip'>): RecordTail
   /** In SQLite: empties the write-ahead log now, because doing so when it is full blocks other statements for longer. */
   checkpoint?(): Promise<void>
+  /** In SQLite: deletes a damaged file, with all tables. */
+  discard?(): Promise<void>
   /** Removes overwritten values from the files. */
   scrub(): Promise<void>
   close(): Promise<void>

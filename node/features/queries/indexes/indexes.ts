@@ -6,6 +6,7 @@ import { shardCount } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { eraseEverywhere } from './index-catalog.ts'
 import { allShards } from '../shard-owners.ts'
 import { progressText, timeLeftText } from '../versions/build-progress.ts'
+import { checkIndexes } from './index-check.ts'
 import type { BacklogCount } from '../versions/build-progress.ts'
 import type { TypeIndexDeps } from '../versions/type-index.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
@@ -153,6 +154,16 @@ export class Indexes {
       while (!(await index.advance(shards, position))) if (clock.now() >= untilMs) return false
     }
     return true
+  }
+
+  /** See `checkIndexes`. */
+  async check(pace: () => unknown): Promise<void> {
+    await checkIndexes(
+      this.#deps,
+      Array.from(this.#types.values(), ({ own }) => own.index),
+      pace,
+    )
+    this.#schedule(0)
   }
 
   /** Covers the tables of other versions and of types that are not loaded, too. */

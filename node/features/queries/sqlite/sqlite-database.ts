@@ -108,6 +108,10 @@ export class SqliteDatabase implements IndexDatabase {
     await this.all('pragma wal_checkpoint(passive)')
   }
 
+  async discard(): Promise<void> {
+    await this.#run({ discard: true })
+  }
+
   async scrub(): Promise<void> {
     if (!this.#exists) return
     // A running scan keeps the old pages in the log.

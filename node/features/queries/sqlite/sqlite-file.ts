@@ -29,7 +29,7 @@ interface SqliteScan {
   readonly values: readonly SqlValue[]
 }
 
-export type SqliteRequest = SqliteStatement | SqliteScan | RowWrite
+export type SqliteRequest = SqliteStatement | SqliteScan | RowWrite | { readonly discard: true }
 
 export type SqliteReply = { readonly rows: unknown[] } | { readonly error: string }
 
@@ -46,6 +46,10 @@ export class SqliteFile {
 
   /** @returns the result, if there is one row of values */
   run(request: SqliteRequest): unknown[] {
+    if ('discard' in request) {
+      this.#delete()
+      return []
+    }
     if ('scan' in request) return this.#scan(request)
     try {
       const database = (this.#database ??= this.#open())
