@@ -113,6 +113,8 @@ const table = {
   awaitsCopiesForReadiness: { since: '0.6' },
   /** The shards of a node that stops or fails get no new copies for five minutes, and return to it. */
   holdsPlacement: { since: '0.6' },
+  /** A cluster that has had three nodes keeps three voters, and acknowledges no write from one disk. */
+  keepsFloor: { since: '0.7' },
   /** A node that reports hearing nobody, as any does right after a partition, stays as long as a silent one. */
   toleratesBriefPartitions: { since: '0.6' },
   /** A cluster's node has the stop timeout of `troupe serve`, however it was started. */

@@ -28,6 +28,9 @@ export const formatLevels = {
   queuedStarts: 8,
   releaseQueries: 8,
   carriedWatches: 8,
+  redundancy: 8,
+  splitCopies: 8,
+  returnChecks: 8,
 
   // Backup
   backupPassphraseChange: 5,

@@ -51,6 +51,9 @@ tests:
       - { series: 'troupe_backup_age_seconds{job="troupe"}', values: '0+60x90' }
       - { series: 'troupe_backup_problem{job="troupe",kind="refused"}', values: '1x90' }
       - { series: 'troupe_backup_problem{job="troupe",kind="damaged"}', values: '1x90' }
+      - { series: 'troupe_shards_by_copies{job="troupe",copies="0"}', values: '5x90' }
+      - { series: 'troupe_shards_by_copies{job="troupe",copies="1"}', values: '5x90' }
+      - { series: 'troupe_diverged_copies_total{job="troupe"}', values: '0x60 2x30' }
       - { series: 'troupe_journal_damaged_segments{job="troupe"}', values: '1x90' }
       - { series: 'troupe_build_info{instance="a",version="1"}', values: '1x90' }
       - { series: 'troupe_build_info{instance="b",version="2"}', values: '1x90' }
@@ -59,6 +62,9 @@ tests:
         eval_time: 89m
         exp_samples:
           - { labels: '{alertname="TroupeNodeDown"}', value: 1 }
+          - { labels: '{alertname="TroupeDataUnavailable"}', value: 1 }
+          - { labels: '{alertname="TroupeDataOnOneDisk"}', value: 1 }
+          - { labels: '{alertname="TroupeCopiesDiverged"}', value: 1 }
           - { labels: '{alertname="TroupeNoQuorum"}', value: 1 }
           - { labels: '{alertname="TroupeNodeImpaired"}', value: 1 }
           - { labels: '{alertname="TroupeEntitiesUnindexed"}', value: 1 }

@@ -150,6 +150,27 @@ groups:
         annotations:
           summary: 'The backup has lost objects that cannot be uploaded again'
           description: '"troupe doctor" names the times that are affected. Check the location for lifecycle rules.'
+      - alert: TroupeDataUnavailable
+        expr: max by (job) (troupe_shards_by_copies{copies="0"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} shards have no whole live copy'
+          description: '"troupe doctor" names the nodes to start.'
+      - alert: TroupeDataOnOneDisk
+        expr: max by (job) (troupe_shards_by_copies{copies="1"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} shards have stayed on one disk'
+          description: 'Start or add a node, and run "mirrors". A cluster without mirrors can drop this rule.'
+      - alert: TroupeCopiesDiverged
+        expr: troupe_diverged_copies_total > 0 unless troupe_diverged_copies_total == troupe_diverged_copies_total offset 1h
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has saved differing copies in diverged/'
+          description: 'After a crash they hold unacknowledged writes. After a disk was rolled back, look there for lost ones.'
       - alert: TroupeJournalDamaged
         expr: troupe_journal_damaged_segments > 0 or increase(troupe_journal_repairs_total[1h]) > 0
         for: 0m

@@ -42,6 +42,7 @@ import type { NodeHealth } from './membership/member-lifecycle.ts'
 import type { LeaseStatistics } from './membership/lease-pauses.ts'
 import { VoterManager, votersEveryMs } from './consensus/voters.ts'
 import { awaitRelease, rootEndedMethod, rootEndedName } from './roots/name-release.ts'
+import { FloorMonitor } from './consensus/floor-monitor.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
@@ -72,6 +73,7 @@ export class Cluster {
   readonly #lifecycle: MemberLifecycle
   readonly #threads: ThreadBridge
   readonly #voters: VoterManager
+  readonly #floor: FloorMonitor
   /** @internal */
   readonly selfDrain: SelfDrain
   /** @internal */
@@ -159,6 +161,7 @@ export class Cluster {
       rpcMethod('trusted', anyInput, () => this.refreshFormatLevel()),
     )
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
+    this.#floor = new FloorMonitor(this, deps)
     this.selfDrain = new SelfDrain(this, deps)
     this.catalogs = new CodeCatalogs(this, deps)
     this.handlerSearch = new HandlerSearch(this, deps)
@@ -513,6 +516,7 @@ export class Cluster {
   #poll(): void {
     const { clock } = this.#deps
     this.#voters.reconcile()
+    void this.#floor.check()
     void this.handlerSearch.reviewPins()
     this.peerNetwork.sendLeaderHints()
     this.#links.expireCalls(this.mayAct)

@@ -6,6 +6,7 @@ npm run sim -- --replay SEED [--only N,…] runs one seed, with only these fault
 
   --busy           all clients use the same few actors, three times as often: provokes routing races
   --sick           adds slow syncs and links, repeated pauses and saturation, and checks that the other nodes stay fast
+  --margin         compatibility 0.7, second faults during recoveries and disks that return old; checks copies and votes
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
   --no-shrink      does not minimize the faults of a failing seed
@@ -31,6 +32,7 @@ export interface SimRequest {
   readonly isDatabase: boolean
   readonly hasTransactions?: boolean
   readonly hasSickNodes?: boolean
+  readonly checksMargin?: boolean
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
   readonly isFirst: boolean
@@ -57,6 +59,7 @@ export function readArguments(args: readonly string[]): Arguments {
     database: flag,
     transactions: flag,
     sick: flag,
+    margin: flag,
     twice: flag,
     first: flag,
     json: flag,
@@ -78,6 +81,7 @@ export function readArguments(args: readonly string[]): Arguments {
       isDatabase: values.database,
       ...(values.transactions && { hasTransactions: true }),
       ...(values.sick && { hasSickNodes: true }),
+      ...(values.margin && { checksMargin: true }),
       isTwice: values.twice,
       isFirst: values.first,
       shrinks: !values['no-shrink'] && !values.database,

@@ -60,6 +60,8 @@ export interface InjectedFault {
   readonly other: number
   /** Whether a partition holds bytes until it heals or resets the streams. With `reset`, a failing disk fails only now and then. */
   readonly flavour: 'drop' | 'reset'
+  /** With `journal-lost`: the node crashes this much later, and loses only what it has written meanwhile. @internal */
+  readonly rollbackMs?: number
 }
 
 export function describeInjectedFault({ kind, atMs, forMs }: InjectedFault): string {

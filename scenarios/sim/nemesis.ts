@@ -258,10 +258,11 @@ export class Nemesis {
   }
 
   /** Requires a healthy, fully mirrored cluster: a root that has just moved has no complete replica. */
-  #lose({ kind, flavour, atMs }: InjectedFault, name: string): Heal | undefined {
+  #lose({ kind, flavour, atMs, other, rollbackMs }: InjectedFault, name: string): Heal | undefined {
     const { cluster, names, recorder } = this.#deps
     if (this.#open.size > 0 || !isConverged(cluster, names.length) || !isMirrored(cluster, name))
       return undefined
+    if (rollbackMs !== undefined) return this.#rollBack(name, other === 0 ? names : [name], rollbackMs)
     const heal = this.#kill(name)
     const storage = cluster.remainsOf(name)
     if (kind === 'disk-lost') cluster.reformat(name)
@@ -269,6 +270,21 @@ export class Nemesis {
     else storage?.corruptJournal(seededRandom(atMs))
     recorder.forgetJournal(name)
     return heal
+  }
+
+  #rollBack(name: string, crashing: readonly string[], afterMs: number): Heal {
+    const { cluster, recorder } = this.#deps
+    const restore = cluster.remainsOf(name)?.imageOfJournal()
+    let restart: Heal | undefined
+    const alarm = cluster.clock.alarm(cluster.clock.now() + afterMs, () => {
+      restart = healTogether(crashing.map((one) => this.#kill(one)))
+      restore?.()
+      recorder.forgetJournal(name)
+    })
+    return () => {
+      alarm.cancel()
+      restart?.()
+    }
   }
 
   /** Kills the node if it reaches a chosen move step. */

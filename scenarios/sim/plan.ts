@@ -6,6 +6,7 @@ import { mirroredFrom } from '../../runtime/cluster/placement/next-mirrors.ts'
 import type { InjectedFault, InjectedFaultKind } from './injected-fault.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
+import type { Compatibility } from '../../runtime/compatibility.ts'
 
 /** Maximum concurrent faults. */
 const atOnceMax = 2
@@ -38,6 +39,8 @@ export interface Plan {
   readonly mishaps: readonly InjectedFault[]
   /** Follows the recovery from the other faults, for a story with a `probe`. */
   readonly outage?: InjectedFault | undefined
+  /** The nodes' compatibility, unless the story sets one. @internal */
+  readonly compatibility?: Compatibility
 }
 
 export interface PlanOptions {
@@ -124,6 +127,39 @@ export function withPowerCut(plan: Plan): Plan {
   const hung = { ...cut, kind: 'sync-slow', atMs: atMs - hungSyncsMs, forMs: hungSyncsMs } as const
   const mishaps = [...plan.mishaps, ...plan.nodes.map((_, whom) => ({ ...hung, whom })), cut]
   return { ...plan, mishaps: mishaps.toSorted((a, b) => a.atMs - b.atMs) }
+}
+
+/**
+ * Runs under a floor. A third of the plans keep their faults. In the others, each node that crashes or stops is followed
+ * by a second around its return, and in half of those a journal first returns as it was a moment before a crash.
+ */
+export function withSecondFaults(plan: Plan): Plan {
+  const random = seededRandom(`second faults ${plan.seed}`)
+  const base = { ...plan, journal: 'disk', compatibility: '0.7' } as const
+  const variant = random.integer(3)
+  if (variant === 0) return withPowerCut(base)
+  const draw = (atMs: number): InjectedFault => ({
+    kind: (['kill', 'kill', 'stop-many'] as const)[random.integer(3)] ?? 'kill',
+    atMs,
+    forMs: 1_000 + random.integer(7_000),
+    whom: random.integer(plan.nodes.length),
+    other: random.integer(4),
+    flavour: 'drop',
+  })
+  const rollback = {
+    ...draw(1_000 + random.integer(4_000)),
+    kind: 'journal-lost',
+    rollbackMs: 100 + random.integer(800),
+  } as const
+  const mishaps: InjectedFault[] = variant === 1 ? [] : [rollback]
+  let atMs = variant === 1 ? 1_000 : rollback.atMs + rollback.forMs + 2 * calmAfterMs
+  while (atMs < plan.troubleMs) {
+    const first = draw(atMs)
+    const second = draw(atMs + first.forMs - 500 + random.integer(1_500))
+    mishaps.push(first, second)
+    atMs = second.atMs + second.forMs + random.integer(3_000)
+  }
+  return { ...base, mishaps: mishaps.filter((one) => one.atMs < plan.troubleMs) }
 }
 
 /** Swarm testing: omitting whole fault kinds finds more bugs than uniform runs. */

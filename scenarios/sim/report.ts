@@ -6,7 +6,14 @@ import type { SimRequest } from './arguments.ts'
 
 type ReportOptions = Pick<
   SimRequest,
-  'seeds' | 'isJson' | 'isReplay' | 'isBusy' | 'isDatabase' | 'hasTransactions' | 'hasSickNodes'
+  | 'seeds'
+  | 'isJson'
+  | 'isReplay'
+  | 'isBusy'
+  | 'isDatabase'
+  | 'hasTransactions'
+  | 'hasSickNodes'
+  | 'checksMargin'
 >
 
 /** Violations printed per seed. */
@@ -91,7 +98,11 @@ export class Report {
   }
 
   get #kind(): string {
-    return this.#workload + (this.#options.hasSickNodes === true ? '--sick ' : '')
+    return (
+      this.#workload +
+      (this.#options.hasSickNodes === true ? '--sick ' : '') +
+      (this.#options.checksMargin === true ? '--margin ' : '')
+    )
   }
 
   get #workload(): string {

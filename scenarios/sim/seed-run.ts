@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { join } from 'node:path'
 import { busyProfile, RandomWorkload, defaultProfile } from './workloads/random-workload.ts'
-import { generatePlan, withPowerCut, withSickNodes } from './plan.ts'
+import { generatePlan, withPowerCut, withSickNodes, withSecondFaults } from './plan.ts'
 import { numbersOf, selectFaults, shrinkRun } from './shrink.ts'
 import { runDatabaseSimulation } from './database/database-run.ts'
 import { containRejection } from '../../node/platform/stray-errors.ts'
@@ -25,6 +25,7 @@ export interface SeedOptions extends Partial<
     | 'isDatabase'
     | 'hasTransactions'
     | 'hasSickNodes'
+    | 'checksMargin'
     | 'isTwice'
     | 'isFirst'
     | 'isReplay'
@@ -63,7 +64,8 @@ export async function minimalFaults(
   return numbersOf(plan, (await shrinkRun(outcome, (fewer) => run(fewer, options))).plan)
 }
 
-function planOf(seed: number, { wishes: overrides, only, hasSickNodes }: SeedOptions): Plan {
+function planOf(seed: number, { wishes: overrides, only, hasSickNodes, checksMargin }: SeedOptions): Plan {
+  if (checksMargin === true) return selectFaults(withSecondFaults(generatePlan(seed, overrides)), only)
   const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
   return selectFaults(hasSickNodes === true ? withSickNodes(plan) : withPowerCut(plan), only)
 }

@@ -16,6 +16,8 @@ import { refAt } from '../../runtime/messaging/ref.ts'
 import { runLineText } from '../testing/history/run-log.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
+import { MarginChecker } from './margin-checker.ts'
+import { hasFloor } from '../../runtime/cluster/state/redundancy.ts'
 import type { ClusterNode, ClusterNodeOptions, ClusterProcess } from '../testing/test-cluster.ts'
 import type { Judgement } from '../testing/judge-run.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
@@ -87,12 +89,14 @@ class Simulation implements Arena {
   readonly #nemesis: Nemesis
   readonly #replicas = new ReplicaChecker()
   readonly #ownership: OwnershipChecker
+  readonly #margin: MarginChecker | undefined
   readonly #violations: string[] = []
 
   constructor(plan: Plan, story: Story) {
     this.plan = plan
     this.#story = story
     this.random = seededRandom(`story ${plan.seed}`)
+    if (plan.compatibility !== undefined) this.#margin = new MarginChecker((what) => this.flaw(what))
     this.cluster = new TestCluster({
       seed: plan.seed,
       shape: plan.shape,
@@ -104,7 +108,8 @@ class Simulation implements Arena {
         this.recorder.follow(label, runtime, (path) => epochOf(process, path))
         this.recorder.followLives(label, runtime)
       },
-      recorded: (node, journal) => this.recorder.inFrontOf(node, journal),
+      recorded: (node, journal) =>
+        this.recorder.inFrontOf(node, this.#margin?.followDisk(node, journal) ?? journal),
     })
     this.recorder = new RunRecorder(() => this.cluster.clock.now())
     this.#ownership = new OwnershipChecker(this.cluster, (what) => this.flaw(what))
@@ -160,6 +165,8 @@ class Simulation implements Arena {
     // Sequential, because the first node creates the cluster.
     for (const name of nodes) this.#prepare(await cluster.start(name, this.#optionsOf(name, load)))
     await this.#awaitHealthy('at the start')
+    if (this.#margin !== undefined)
+      await cluster.until(() => cluster.running.every((one) => hasFloor(one.cluster.facts)))
     await cluster.through(this.#story.begin?.(this) ?? Promise.resolve())
     const playing = this.#story.play(this)
     // Awaited below, after healing.
@@ -283,6 +290,7 @@ class Simulation implements Arena {
     this.recorder.followViews(node.label, node.cluster)
     this.recorder.followHomes(node.label, node.cluster)
     this.#ownership.follow(node)
+    this.#margin?.follow(node)
     this.#nemesis.supervise(node)
     // The restart would hide a broken invariant.
     void node.cluster.failed.then((fault) => {
@@ -293,9 +301,15 @@ class Simulation implements Arena {
   }
 
   #optionsOf(name: string, load: readonly string[]): ClusterNodeOptions {
-    const { threads } = this.plan
+    const { threads, compatibility } = this.plan
     const own = this.#story.nodeOptions?.(this.#nemesis.upgraded.has(name))
-    return { ...own, load, threads, failpoint: (step) => this.#nemesis.reached(name, step) }
+    return {
+      ...(compatibility && { compatibility }),
+      ...own,
+      load,
+      threads,
+      failpoint: (step) => this.#nemesis.reached(name, step),
+    }
   }
 
   async #restart(name: string): Promise<void> {

@@ -185,8 +185,8 @@ const journals: readonly Mutant[] = [
   {
     name: 'the checkpoint is ahead of what the index holds',
     file: 'node/journal/index/checkpointer.ts',
-    find: 'this.index(tip() - 1)',
-    plant: 'this.index(tip())',
+    find: 'this.index(tip() - 1).catch',
+    plant: 'this.index(tip()).catch',
     tests: tests.journal,
   },
   {

@@ -31,7 +31,7 @@ export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'a replica is reset while it counts as in sync',
     file: 'node/cluster/mirrors/replica-progress.ts',
-    find: 'await beforeReset?.(id)',
+    find: 'await beforeReset?.(id, isDiverged)',
     plant: '',
   },
   {

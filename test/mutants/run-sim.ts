@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { copyTree, plant } from './planting.ts'
 import { checkInnocent, medianSeeds, sampleOf, tableOf } from './sim-search.ts'
-import { likelySeeds, simMutants } from './sim-mutants.ts'
+import { likelySeeds, simMutants, marginMutants } from './sim-mutants.ts'
 import type { FailedRun, Search } from './sim-search.ts'
 import type { Mutant } from './mutant.ts'
 
@@ -24,8 +24,14 @@ const usage = `npm run mutants:sim -- [--seeds N] [NAME …]  plants each bug, o
 Exit codes: 0 all were caught, 1 one was not, or a seed fails without any.`
 
 /** @returns undefined if no seed fails. A crash or a timeout is no catch, because no check has seen the bug. */
-function runSeeds(folder: string, from: number, count: number): FailedRun | undefined {
-  const numbers = ['--from', String(from), '--seeds', String(count)]
+function runSeeds(folder: string, from: number, count: number, mutant: Mutant): FailedRun | undefined {
+  const numbers = [
+    '--from',
+    String(from),
+    '--seeds',
+    String(count),
+    ...(marginMutants.includes(mutant) ? ['--margin'] : []),
+  ]
   const args = ['--conditions=troupe-source', 'scenarios/sim/run.ts', '--first', '--json', ...numbers]
   const options = { cwd: folder, timeout: mutantMsMax, encoding: 'utf8', maxBuffer: 1 << 28 } as const
   const { status, stdout, stderr, error } = spawnSync(process.execPath, args, options)
@@ -47,14 +53,16 @@ function search(folder: string, mutant: Mutant, seeds: number): Search {
   const likely = likelySeeds[mutant.name]
   let caught: FailedRun | undefined
   try {
-    caught = (likely === undefined ? undefined : runSeeds(folder, likely, 1)) ?? runSeeds(folder, 1, seeds)
+    caught =
+      (likely === undefined ? undefined : runSeeds(folder, likely, 1, mutant)) ??
+      runSeeds(folder, 1, seeds, mutant)
   } catch (error) {
     if (!(error instanceof NoVerdict)) throw error
     console.log(error.message)
   }
   takeOut()
-  if (caught !== undefined && !innocentSeeds.has(caught.seed)) {
-    checkInnocent(caught, (from, count) => runSeeds(folder, from, count))
+  if (caught !== undefined && (marginMutants.includes(mutant) || !innocentSeeds.has(caught.seed))) {
+    checkInnocent(caught, (from, count) => runSeeds(folder, from, count, mutant))
     innocentSeeds.add(caught.seed)
   }
   const text = caught === undefined ? 'MISSED' : `seed ${caught.seed}`.padStart(9)

@@ -205,6 +205,39 @@ const shared: ReadonlySet<string> = new Set([
   'timers stay paused after an aborted move',
 ])
 
+/** These need the simulator's `--margin`. */
+export const marginMutants: readonly Mutant[] = [
+  {
+    name: 'a node without a mirror acknowledges writes',
+    file: 'node/cluster/mirrors/in-sync/replica-sets.ts',
+    find: 'inSync.length === 1 && this.#awaitsMirror(unit)',
+    plant: 'false',
+    also: {
+      file: 'runtime/cluster/placement/next-mirrors.ts',
+      find: 'redundancy !== undefined || ',
+      plant: '',
+    },
+  },
+  {
+    name: 'a clean stop takes a vote below the floor',
+    file: 'node/cluster/consensus/voters.ts',
+    find: 'if (hasFloor(facts))',
+    plant: 'if (false)',
+  },
+  {
+    name: 'a returning node trusts its own disk',
+    file: 'node/cluster/mirrors/in-sync/journal-registration.ts',
+    find: 'await checkReturn(this.#context)',
+    plant: 'return',
+  },
+  {
+    name: "a write bypasses a split copy's substitute",
+    file: 'node/cluster/mirrors/in-sync/replica-sets.ts',
+    find: 'members.add(substitute.number)',
+    plant: 'members.delete(substitute.number)',
+  },
+].map((mutant) => Object.assign(mutant, { tests: [] }))
+
 export const simMutants: readonly Mutant[] = [
   ...council,
   ...standing,
@@ -212,6 +245,7 @@ export const simMutants: readonly Mutant[] = [
   ...books,
   ...moves,
   ...journals,
+  ...marginMutants,
   ...mutants.filter(({ name }) => shared.has(name)),
 ]
 

@@ -36,6 +36,22 @@ export function nodeFindings(context: ActorContext): Finding[] {
       // All nodes get the same release, so they share the incident.
       { subject: 'release', severity: 'critical' },
     )
+  const { unavailableShards = 0, unprotectedShards = 0 } = gauges
+  // All nodes see the same shards, so they share the incident.
+  if (unavailableShards > 0)
+    add(
+      'work-stuck',
+      'unavailableShards',
+      `${unavailableShards} shards have no whole live copy, so their entities are unavailable. "doctor" names the nodes to start`,
+      { subject: 'unavailable data', severity: 'critical' },
+    )
+  if (unprotectedShards > 0)
+    add(
+      'work-stuck',
+      'unprotectedShards',
+      `${unprotectedShards} shards have stayed on one disk. Start or add a node`,
+      { subject: 'replication' },
+    )
   if (unindexed > 0)
     add(
       'entities-unindexed',

@@ -114,6 +114,10 @@ export class Sampler implements Disposable {
       stuckItems: now.stuckItems ?? 0,
       unindexed: now.unindexed ?? 0,
       unreadable: now.unreadable ?? 0,
+      ...(now.copies && {
+        unavailableShards: now.copies.unavailable,
+        unprotectedShards: now.copies.unprotected,
+      }),
       messageRate: isComparable ? rate('handled') : Number.NaN,
       errorRate: isComparable ? rate('restarts') + rate('deadLetters') : Number.NaN,
     }

@@ -73,6 +73,8 @@ function isAllowed(
     case 'lease':
     case 'unlease':
       return isOwn(command.member)
+    case 'behind':
+      return isOperator && isOwn(command.member)
     case 'baselines':
       return isOperator && isOwn(command.owner.member)
     case 'release':

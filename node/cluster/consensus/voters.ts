@@ -1,7 +1,11 @@
 // On the leader, keeps the voter set on live nodes, one configuration change at a time.
-import { nextVoterChange } from '../../../runtime/cluster/placement/next-voter-change.ts'
+import {
+  nextVoterChange,
+  nextVoterChangeAboveFloor,
+} from '../../../runtime/cluster/placement/next-voter-change.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { voterIdOf } from './voter-id.ts'
+import { hasFloor } from '../../../runtime/cluster/state/redundancy.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Council } from '../../../runtime/cluster/council/council.ts'
@@ -37,7 +41,8 @@ export class VoterManager {
       this.#absentSinceMs.clear()
       return
     }
-    if (this.#isChanging) return
+    // An outdated state may lack the floor.
+    if (this.#isChanging || council.applied < council.committed) return
     const change = this.#next(council)
     if (change === undefined) return
     this.#isChanging = true
@@ -75,6 +80,7 @@ export class VoterManager {
       const isAwaited = nowMs - sinceMs < voteKeptMs && !this.#isGone(seat)
       if (isAwaited) members.push({ number: seat, kind: 'trusted', status: 'up', isAbsent: true })
     }
+    if (hasFloor(facts)) return nextVoterChangeAboveFloor(members, council.voters, council.leader)
     return preserveQuorum(nextVoterChange(members, council.voters, council.leader), council.voters, present)
   }
 

@@ -1,9 +1,11 @@
 // Detects peers whose replication stalls, and proposes replacements for this node's mirrors.
 import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
-import { nextMirrors } from '../../../runtime/cluster/placement/next-mirrors.ts'
+import { nextMirrors, mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
+import { redundancyOf } from '../../../runtime/cluster/state/redundancy.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ReplicationContext } from './replication-context.ts'
 import type { ReplicatorPool } from './replicator-pool.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
 
 /** How long a mirror may lag before it is replaced. */
 export const mirrorLateMs = 3_000
@@ -42,24 +44,31 @@ export class MirrorMonitor {
   }
 
   check(): void {
-    const { count, facts, member, propose } = this.#deps
+    const { facts, member, propose } = this.#deps
     const self = facts().member(member())
     if (self === undefined || this.#isAsking || this.#isClosed) return
-    const late = new Set(this.#stalledFor(mirrorLateMs))
-    for (const peer of late) this.#everLate.add(peer)
-    const next = nextMirrors([...facts().members()], {
-      of: self,
-      count,
-      late,
-      mayRelieve: (peer) => this.#evensOut() && !this.#everLate.has(peer),
-      held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
-    })
+    const next = this.choose(self)
     if (isSame(next, self.mirrors)) return
     this.#isAsking = true
     const end = (): void => {
       this.#isAsking = false
     }
     propose({ type: 'mirror', number: self.number, mirrors: next }).then(end, end)
+  }
+
+  /** The mirrors that this node should have now. */
+  choose(self: Member): readonly number[] {
+    const { count, facts, voters } = this.#deps
+    const late = new Set(this.#stalledFor(mirrorLateMs))
+    for (const peer of late) this.#everLate.add(peer)
+    return nextMirrors([...facts().members()], {
+      of: self,
+      count,
+      late,
+      mayRelieve: (peer) => this.#evensOut() && !this.#everLate.has(peer),
+      held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
+      redundancy: redundancyOf(facts()) ?? ((voters?.() ?? 0) >= mirroredFrom ? 'mirrors' : undefined),
+    })
   }
 
   close(): void {

@@ -27,6 +27,8 @@ import { holdersOf, shardKey } from '../../../runtime/cluster/state/replica-set.
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { HoldMonitor } from './in-sync/hold-monitor.ts'
 import { BaselineRenewal } from './in-sync/baseline-renewal.ts'
+import { redundancyKey } from '../../../runtime/cluster/state/redundancy.ts'
+import { CopyMonitor } from './in-sync/copy-monitor.ts'
 import type { Append, Claim, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
 import type { Erasures } from './erasure/erasures.ts'
@@ -51,6 +53,7 @@ export class Mirrors implements Mirroring {
   readonly server: ReplicationServer
   readonly baselines: BaselineRenewal
   readonly upgrade: RollingUpgrade
+  readonly copies: CopyMonitor
   /** Set when the mirrors are opened. */
   erasures: Erasures | undefined = undefined
   /** Malformed messages received. */
@@ -76,7 +79,7 @@ export class Mirrors implements Mirroring {
     this.pool = new ReplicatorPool(this.#context, (peer) => ({
       ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
       isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
-      beforeReset: (id) => this.sets.exclude(peer, id),
+      beforeReset: (id, isDiverged) => this.sets.exclude(peer, id, isDiverged),
       damaged: (id) => void this.replaceDamaged([id]),
       acceptsFirst: () =>
         !this.upgrade.isActive && (deps.facts().member(peer)?.supportedLevel ?? 0) >= firstRecordVersion,
@@ -90,6 +93,7 @@ export class Mirrors implements Mirroring {
     this.sets = new ReplicaSets({
       ...shared,
       isLate: (peer) => this.#monitor.late.has(peer),
+      canHaveMirror: (self) => this.#monitor.choose(self).length > 0,
       quorumChanged: () => this.#writes.review(),
     })
     this.#writes = new PendingWrites({ ...shared, sets: this.sets })
@@ -104,12 +108,16 @@ export class Mirrors implements Mirroring {
     this.#damaged = new DamagedCopies(shared)
     this.#hold = new HoldMonitor(shared)
     this.baselines = new BaselineRenewal(shared)
+    this.copies = new CopyMonitor(shared)
     this.#monitor = new MirrorMonitor({
       ...shared,
       latenessChanged: () => this.sets.reviewAll(),
       ticked: () => {
+        // The number of voters changes without an event, and a write may wait for a mirror because of it.
+        if (deps.facts().member(member())?.mirrors.length === 0) this.#writes.review()
         void this.#hold.check()
         this.baselines.check()
+        this.copies.check()
       },
     })
   }
@@ -229,6 +237,7 @@ export class Mirrors implements Mirroring {
       this.sets.review(change.type === 'shard-changed' ? shardKey(change.shard) : change.key)
       this.#scheduleReview('shards')
     } else if (change.type.startsWith('member-') || change.type === 'journal-registered') this.renewed()
+    else if (change.type === 'setting-changed' && change.key === redundancyKey) this.renewed()
   }
 
   /** Called when membership changes or a snapshot skips changes. */

@@ -64,12 +64,13 @@ export function openMirrors(
   if (!(journal instanceof MirroredJournal) || codec === undefined || storage === undefined) return undefined
   const local = { ...view, clock, journal: journal.own }
   const folder = storage.folder.replace(/[^/\\]*$/, 'diverged')
-  const mirrors = new Mirrors({
+  const mirrors: Mirrors = new Mirrors({
     ...local,
     count,
     rejoin: deps.rejoin,
     isRestored: deps.isRestored,
     holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
+    voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.
       const isDropping =
@@ -87,6 +88,7 @@ export function openMirrors(
         { ...local, codec, folder, disk: storage.disk, node: deps.name },
         id,
       )
+      mirrors.copies.diverged++
       context.warn(`The local copy of "${id}" differs from the current one and was saved to ${file}`)
     },
   })

@@ -22,7 +22,7 @@ export interface ReplicaProgressDeps {
   /** The highest epoch of the actor's current home; undefined if this node no longer owns it. */
   ownerOf(id: string): number | undefined
   /** Resolves once the peer does not count as in sync, because a reset is not atomic. */
-  beforeReset?(id: string): Promise<void>
+  beforeReset?(id: string, isDiverged: boolean): Promise<void>
   /** Whether the peer stores an actor's first record without an `open` request. */
   acceptsFirst?(): boolean
   isInSync?(id: string): boolean
@@ -305,7 +305,7 @@ export class ReplicaProgress {
       if (kind === 'whole' || kind === 'end') return { shift: found.seq - sent, sent, isAnew: false }
     }
     const isDiverged = hasDiverged(found, head, await recordAt(sent))
-    await beforeReset?.(id)
+    await beforeReset?.(id, isDiverged)
     if (!this.#isOver && setsAside?.(isDiverged) === true && !(await client.setAside(id))) {
       this.#deps.setFailing(id, !this.#isOver)
       throw this.#lost()

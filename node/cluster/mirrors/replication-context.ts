@@ -16,6 +16,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   readonly isRestored?: boolean | undefined
   /** Whether the cluster should wait for this node's return before it makes new copies. Default: no. */
   holdsPlacement?(): boolean
+  /** The number of the council's voters. */
+  voters?(): number
   /** Resolves after the command is applied locally. */
   propose(command: Command): Promise<CommandResult>
   /** Returns false under backpressure, and then calls `room` when writable. */

@@ -4,6 +4,7 @@ import { encodeCommand } from '../../../runtime/cluster/commands/command-codec.t
 import { Replica } from '../../../runtime/cluster/council/replica.ts'
 import { restoreState, snapshotState } from '../../../runtime/cluster/state/state-snapshot.ts'
 import { StateReplica } from '../consensus/state-replica.ts'
+import { hasFloor, setRedundancy } from '../../../runtime/cluster/state/redundancy.ts'
 import type { CouncilStorage } from '../../../runtime/cluster/council/council.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { Stored } from '../../../runtime/cluster/council/log-frame.ts'
@@ -44,6 +45,7 @@ function recoveredState({ snapshot, entries }: Stored, { peers, reason, atMs }: 
   machine.restore(skipEpochs(machine.snapshot()), replica.applied)
   const decision = { why: reason, atMs, by: 0, facts: [] }
   for (const peer of peers) machine.apply(replica.applied, encodeCommand({ type: 'revoke', peer, decision }))
+  if (hasFloor(machine.facts)) machine.apply(replica.applied, encodeCommand(setRedundancy('mirrors')))
   return replica.snapshot()
 }
 

@@ -73,6 +73,11 @@ export function budgetsWithin(timeoutMs: number, elapsedMs: number, around: Surr
   }
 }
 
+/** For a node whose actors are frozen for good. Only the apps' hooks get time, for the work that needs no actor. */
+export function withoutWaits({ hooksMs }: Budgets): Budgets {
+  return { requestsMs: 0, workMs: 0, movesMs: 0, hooksMs: Math.min(hooksMs, reserve.longestMs) }
+}
+
 /** @throws {Fault} `config-invalid` */
 export function checkStopTimeout(timeoutMs: number | undefined): void {
   if (timeoutMs === undefined) return

@@ -3,9 +3,11 @@ import { pause } from '../../../runtime/scheduling/pause.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { handoffRetryMs } from '../../hosting/shard-handoff/timings.ts'
 import { unfinishedWork } from '../../hosting/threads/unfinished-work.ts'
-import { budgetsWithin, budgetsWithoutTimeout } from './budgets.ts'
+import { budgetsWithin, budgetsWithoutTimeout, withoutWaits } from './budgets.ts'
 import { drainBeforeShutdown, hasConnectedTarget } from './drain.ts'
 import { pollUntil } from './poll.ts'
+import { JointStop } from './joint-stop.ts'
+import { hasFloor } from '../../../runtime/cluster/state/redundancy.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
@@ -42,6 +44,7 @@ export class Shutdown {
   readonly #node: StoppingNode
   readonly #clock: Clock
   readonly #sinceMs: number
+  readonly #joint: JointStop | undefined
   #around: Surroundings = { hasSuccessor: false, hasSockets: false, hasSiblings: false }
   #draining: Promise<void> | undefined
   #waitingSinceMs: number | undefined
@@ -51,6 +54,8 @@ export class Shutdown {
     this.#node = node
     this.#clock = node.runtime.host.clock
     this.#sinceMs = this.#clock.now()
+    const { cluster } = node
+    if (cluster !== undefined && hasFloor(cluster.facts)) this.#joint = new JointStop(cluster, this.#clock)
     this.#stage('workMs', (ms) => node.cluster?.shardHandoff.finishWorkBy(this.#sinceMs + ms))
   }
 
@@ -59,7 +64,7 @@ export class Shutdown {
     const { gate, clients, untilSiblingsDrained } = service
     const { cluster } = this.#node
     this.#around = {
-      hasSuccessor: cluster !== undefined && hasConnectedTarget(cluster),
+      hasSuccessor: cluster !== undefined && hasConnectedTarget(cluster) && this.#joint?.endsQuorum !== true,
       hasSockets: clients.sessions.size > 0,
       hasSiblings: untilSiblingsDrained !== undefined,
     }
@@ -88,6 +93,7 @@ export class Shutdown {
       'settle moves': () => this.#stage('movesMs', (ms) => this.#settleMoves(ms)),
       'kill overdue work': () => this.#stage('workMs', (ms) => this.#unfinished(ms === 0)),
       'stop actors': () => (coordinator ?? runtime).stop(),
+      'serve other stopping nodes': () => this.#joint?.awaitOthers(this.#budgets.requestsMs),
       'leave the cluster': () => cluster?.leave(),
     }
     for (const stage of Object.values(stages)) {
@@ -100,7 +106,8 @@ export class Shutdown {
   get #budgets(): Budgets {
     const { stopTimeoutMs } = this.#node
     if (stopTimeoutMs === undefined) return budgetsWithoutTimeout(this.#around)
-    return budgetsWithin(stopTimeoutMs, this.#clock.now() - this.#sinceMs, this.#around)
+    const budgets = budgetsWithin(stopTimeoutMs, this.#clock.now() - this.#sinceMs, this.#around)
+    return this.#joint?.isStranded === true ? withoutWaits(budgets) : budgets
   }
 
   /** Runs a stage with its budget, or skips it if it has none. */
@@ -139,7 +146,7 @@ export class Shutdown {
 
   #drain(limits: DrainLimits): Promise<void> | undefined {
     const { cluster, behaviour } = this.#node
-    if (cluster === undefined) return undefined
+    if (cluster === undefined || this.#joint?.endsQuorum === true) return undefined
     return drainBeforeShutdown({
       ...limits,
       cluster,

@@ -58,6 +58,7 @@ import { workflowActions, workflowShow } from './workflows/actions.ts'
 import { stuckActions, stuckLs } from './stuck/stuck.ts'
 import { exportStates } from './entities/export-states.ts'
 import { migrate } from './entities/migrate.ts'
+import { clusterShrink } from './cluster/cluster-shrink.ts'
 import type { Command } from '../framework/define.ts'
 
 export const builtInCommands: readonly Command[] = [
@@ -111,6 +112,7 @@ export const builtInCommands: readonly Command[] = [
   filterBlock,
   filterUnblock,
   clusterFinalize,
+  clusterShrink,
   acceptLoss,
   drain,
   definitions,

@@ -51,6 +51,16 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
       statistics.unreadable ?? 0,
     ),
     metric(
+      'shards_by_copies',
+      'Shards with records, by the number of their whole copies on nodes that are up.',
+      statistics.copies?.shards.map((value, copies) => ({ labels: { copies: String(copies) }, value })) ?? [],
+    ),
+    metric(
+      'diverged_copies_total',
+      "Copies that differed from their owner's, and were saved in diverged/.",
+      statistics.copies?.diverged ?? 0,
+    ),
+    metric(
       'index_waiting_entities',
       'Entities that an index has yet to take in.',
       backlogs.map(({ type, waiting, failed = 0 }) => ({

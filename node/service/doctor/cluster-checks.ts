@@ -10,11 +10,13 @@ import { preparedTransactions } from '../../commands/admin/statistics/prepared-t
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { findMissingData } from '../../stores/backup/missing-data.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
 import type { ActorStatistics, NodeReport } from '../../commands/admin/statistics/statistics.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { Finding } from './finding.ts'
+import type { Node } from '../../node.ts'
 
 const thresholds = {
   backupAgeMs: 120_000,
@@ -86,6 +88,7 @@ export const serviceCheck: AppCommand = defineCommand({
       ),
       ...formatFindings(node.formatLevel),
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
+      ...copyFindings(node),
       ...lostWriteFindings(cluster?.facts),
     ]
   },
@@ -190,6 +193,12 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
     )
   if ((statistics.stuckItems ?? 0) > 0)
     yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')
+  if ((statistics.copies?.diverged ?? 0) > 0)
+    yield warning(
+      'copies',
+      `${name} has saved ${statistics.copies?.diverged} differing copies in diverged/`,
+      'After a crash they hold unacknowledged writes. After a disk was rolled back, look there for lost ones.',
+    )
   if (deadLetters > 0)
     yield warning('dead letters', `${name} could not deliver ${deadLetters} messages`, 'Run "dead".')
   for (const { node, lateMs } of replicas.filter((replica) => replica.lateMs > thresholds.replicaLagMs))
@@ -247,6 +256,25 @@ export async function recoveryFindings({ node, backup }: Recovery): Promise<Find
       problem('transaction', `${entity} waits for the decision of ${decider}`, `Run "why ${decider}".`),
     )
   return findings
+}
+
+function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
+  const { unavailable = 0, unprotected = 0 } = cluster?.mirrors?.copies.measure() ?? {}
+  const awaited = cluster === undefined ? [] : findMissingData(cluster.facts).map(({ node }) => node)
+  if (unavailable > 0)
+    yield problem(
+      'copies',
+      `${unavailable} shards have no whole live copy, so their entities are unavailable`,
+      awaited.length === 0
+        ? 'Wait: their copies are being merged.'
+        : `Start ${awaited.join(', ')}. If a journal is gone for good, run "accept-loss NODE".`,
+    )
+  if (unprotected > 0)
+    yield (behaviour.keepsFloor ? problem : warning)(
+      'copies',
+      `${unprotected} shards have stayed on one disk`,
+      'Start or add a node. "mirrors" shows the progress of the copies.',
+    )
 }
 
 function formatFindings(level: number): Finding[] {

@@ -151,4 +151,13 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
   ],
   stopping: [27, record<commands.Stopping>({ type: constant('stopping'), number: uint() })],
   'end-hold': [28, record<commands.EndHold>({ type: constant('end-hold'), since: uint() })],
+  behind: [
+    29,
+    record<commands.Behind>({
+      type: constant('behind'),
+      member: uint(),
+      ahead: field.nodeName,
+      keys: list(field.replicaKey, replicaUpdatesMax),
+    }),
+  ],
 })

@@ -257,6 +257,14 @@ export interface EndHold {
   readonly since: number
 }
 
+/** A returning member has found newer records of these units on another node, and stops counting as in sync. */
+export interface Behind {
+  readonly type: 'behind'
+  readonly member: number
+  readonly ahead: string
+  readonly keys: readonly string[]
+}
+
 /** An operator gives up the records that only this node has. */
 export interface AcceptLoss {
   readonly type: 'accept-loss'
@@ -292,3 +300,4 @@ export type Command =
   | ExpectBack
   | Stopping
   | EndHold
+  | Behind

@@ -6,10 +6,19 @@ import { inSyncMembers, missingHolders, shardIn, shardKey, writerOf } from '../s
 import { isTrusted } from '../state/member.ts'
 import { memberUnknown, refused } from './result.ts'
 import { endHold } from './placement-hold.ts'
-import type { AcceptLoss, RegisterJournal, ReplicaUpdate, SetBaselines, UpdateReplicas } from './command.ts'
+import { formatLevels } from '../../format-level.ts'
+import { isMirrored } from '../state/home.ts'
+import type {
+  AcceptLoss,
+  RegisterJournal,
+  ReplicaUpdate,
+  SetBaselines,
+  UpdateReplicas,
+  Behind,
+} from './command.ts'
 import type { CommandResult } from './result.ts'
 import type { Member } from '../state/member.ts'
-import type { NodeJournal } from '../state/replica-set.ts'
+import type { NodeJournal, SplitCopy } from '../state/replica-set.ts'
 import type { StateTables } from '../state/state-tables.ts'
 
 export function newJournal(node: string): NodeJournal {
@@ -72,11 +81,34 @@ function admitJournal(
 
 function demote(tables: StateTables, node: string, to: 'lost' | 'unverified'): void {
   tables.baselines.deleteNode(node)
-  for (const [key, { inSync, unverified, lost }] of tables.replicas.replicaSets()) {
-    if (!inSync.includes(node) && !unverified.includes(node)) continue
-    const rest = { inSync: without(inSync, node), unverified: without(unverified, node), lost }
-    tables.setReplicas(key, { ...rest, [to]: [...rest[to], node] })
+  for (const [key, set] of tables.replicas.replicaSets()) {
+    const { inSync, unverified } = set
+    const isInSplit = set.split?.former === node || set.split?.substitute === node
+    const rest = {
+      ...set,
+      inSync: without(inSync, node),
+      unverified: without(unverified, node),
+      split: isInSplit ? undefined : set.split,
+    }
+    if (inSync.includes(node) || unverified.includes(node))
+      tables.setReplicas(key, { ...rest, [to]: [...rest[to], node] })
+    else if (isInSplit) tables.setReplicas(key, rest)
   }
+}
+
+/** The baselines still hold, because a journal that is older than they are counts as shorter. */
+export function markBehind(tables: StateTables, { member, ahead, keys }: Behind): CommandResult {
+  const node = tables.members.get(member)?.name
+  if (node === undefined) return memberUnknown(member)
+  const listed = keys.filter((key) => tables.replicas.replicas(key).inSync.includes(node))
+  for (const key of listed) {
+    const set = tables.replicas.replicas(key)
+    const inSync = without(set.inSync, node)
+    const merged = inSync.includes(ahead) ? [node] : [node, ahead]
+    tables.setReplicas(key, { ...set, inSync, unverified: [...set.unverified, ...merged] })
+  }
+  assignWaitingRoots(tables)
+  return { type: 'counted', count: listed.length }
 }
 
 export function updateReplicas(tables: StateTables, { member, updates }: UpdateReplicas): CommandResult {
@@ -89,10 +121,26 @@ export function updateReplicas(tables: StateTables, { member, updates }: UpdateR
   for (const { key, add, remove } of current) {
     const kept = replicas.replicas(key).inSync.filter((node) => !remove.includes(node))
     const added = add.flatMap((number) => registeredName(number) ?? [])
-    tables.setReplicas(key, { inSync: [owner, ...kept, ...added] })
+    const inSync = [owner, ...kept, ...added]
+    const isSole = inSync.every((node) => node === owner)
+    tables.setReplicas(key, { inSync, split: isSole ? splitCopyOf(tables, key, owner) : undefined })
   }
   if (current.some(({ key }) => shardIn(key) !== undefined)) rebalanceShards(tables)
   return { type: 'counted', count: current.length }
+}
+
+/** The copy that remains beside the owner's when it drops its last in-sync replica, and writes to another mirror. */
+function splitCopyOf(tables: StateTables, key: string, owner: string): SplitCopy | undefined {
+  const { members, replicas, homes } = tables
+  const home = homes.get(key)
+  if (tables.formatLevel < formatLevels.splitCopies || (home !== undefined && !isMirrored(home)))
+    return undefined
+  const { inSync } = replicas.replicas(key)
+  const former = inSync.find((node) => node !== owner && replicas.journalOf(node)?.isTrusted === true)
+  const mirrors = members.byName(owner)?.mirrors.flatMap((number) => members.get(number)?.name ?? [])
+  const substitute = replicas.journalOf(mirrors?.find((node) => !inSync.includes(node)) ?? '')
+  if (former === undefined || substitute === undefined) return undefined
+  return { former, substitute: substitute.node, since: substitute.position }
 }
 
 export function setBaselines(tables: StateTables, { owner, peer, shards }: SetBaselines): CommandResult {

@@ -1,8 +1,9 @@
 // Selects the mirrors that replicate a member's journal.
-import { isOpen, keepsJournal } from '../state/member.ts'
+import { isOpen, keepsJournal, isTrusted } from '../state/member.ts'
 import { domainKinds, domainOf } from './failure-domains.ts'
 import { textHash } from './text-hash.ts'
 import type { Member } from '../state/member.ts'
+import type { Redundancy } from '../state/redundancy.ts'
 
 /** Trusted members, with or without a journal, needed for mirroring: two nodes cannot fail over. */
 export const mirroredFrom = 3
@@ -23,6 +24,8 @@ export interface MirrorRequest {
   readonly held?: readonly string[] | undefined
   /** Whether a member may replace a healthy mirror that serves more members than it does. Default: none may. */
   readonly mayRelieve?: (member: number) => boolean
+  /** Set once the cluster has been large enough. Under a floor, a draining member is better than no mirror. */
+  readonly redundancy?: Redundancy | undefined
 }
 
 /**
@@ -34,12 +37,19 @@ export interface MirrorRequest {
  */
 export function nextMirrors(
   members: readonly MirrorMember[],
-  { of, count, late, held = [], mayRelieve }: MirrorRequest,
+  { of, count, late, held = [], mayRelieve, redundancy }: MirrorRequest,
 ): readonly number[] {
   const others = members.filter((one) => one.number !== of.number && isOpen(one))
-  if (count === 0 || (of.mirrors.length === 0 && others.length + 1 < mirroredFrom)) return []
+  const isLargeEnough = redundancy !== undefined || of.mirrors.length > 0 || others.length + 1 >= mirroredFrom
+  if (count === 0 || !isLargeEnough) return []
   // A node without a journal would never acknowledge.
   const fit = others.filter(keepsJournal)
+  if (redundancy === 'floor' && fit.every(({ number }) => late.has(number)))
+    fit.push(
+      ...members.filter(
+        (one) => one.number !== of.number && one.status === 'draining' && isTrusted(one) && keepsJournal(one),
+      ),
+    )
   const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || rendezvousHash(b) - rendezvousHash(a))
   const returned = fit.filter(({ name }) => held.includes(name)).map(({ number }) => number)
   const relieved = relievedMirror()

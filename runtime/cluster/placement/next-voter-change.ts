@@ -1,6 +1,7 @@
 // Chooses the next single change to the council's voters.
 import { isTrusted } from '../state/member.ts'
 import { crowdingOf } from './failure-domains.ts'
+import { floorVoters } from '../state/redundancy.ts'
 import type { Labelled } from './failure-domains.ts'
 import type { VoterChange } from '../council/council.ts'
 import type { Member } from '../state/member.ts'
@@ -47,6 +48,25 @@ export function nextVoterChange(
   if (kept.length > wanted) return removal(removable.at(-1)?.number, voting)
   const areAllUp = kept.every(({ status, isAbsent }) => status === 'up' && isAbsent !== true)
   return areAllUp ? beginSwap(kept, removable, spare) : undefined
+}
+
+/** Like `nextVoterChange`, but keeps `floorVoters` seats. A voter that is away or draining first gets a replacement. */
+export function nextVoterChangeAboveFloor(
+  members: readonly VoterMember[],
+  voters: readonly number[],
+  leader?: number,
+): VoterChange | undefined {
+  const change = nextVoterChange(members, voters, leader)
+  if (change !== undefined && 'add' in change) return change
+  const present = members.filter(({ isAbsent }) => isAbsent !== true)
+  const absent = voters.find((voter) => present.every(({ number }) => number !== voter))
+  if (voters.length > floorVoters) return change && { remove: absent ?? change.remove }
+  const { kept = [], spare = [] } = Object.groupBy(
+    present.filter((member) => isEligible(member, voters)),
+    ({ number }) => (voters.includes(number) ? 'kept' : 'spare'),
+  )
+  const [next] = kept.length < floorVoters ? byCrowding(spare, kept) : []
+  return next && { add: next.number }
 }
 
 /** The first half of a swap that improves the spread. The rules for too many or too few voters complete it. */

@@ -16,7 +16,13 @@ import {
   update,
 } from '../commands/member-handlers.ts'
 import { drain, expectBack, releaseHold, stopping, up } from '../commands/status-handlers.ts'
-import { acceptLoss, registerJournal, setBaselines, updateReplicas } from '../commands/replica-handlers.ts'
+import {
+  acceptLoss,
+  registerJournal,
+  setBaselines,
+  updateReplicas,
+  markBehind,
+} from '../commands/replica-handlers.ts'
 import type { HeldPlacement } from './held-placement.ts'
 import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { CommandResult } from '../commands/result.ts'
@@ -239,6 +245,8 @@ function perform(tables: StateTables, command: Command): CommandResult {
       return registerJournal(tables, command)
     case 'replicas':
       return updateReplicas(tables, command)
+    case 'behind':
+      return markBehind(tables, command)
     case 'baselines':
       return setBaselines(tables, command)
     case 'expect-back':

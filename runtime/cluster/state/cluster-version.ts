@@ -21,6 +21,7 @@ const since: Readonly<Partial<Record<Command['type'], number>>> = {
   'expect-back': 7,
   stopping: 7,
   'end-hold': 7,
+  behind: 8,
 }
 
 /** The lowest version that supports a command. */

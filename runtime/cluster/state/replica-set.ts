@@ -15,6 +15,18 @@ export interface ReplicaSet {
   readonly unverified: readonly string[]
   /** These were replicas, but returned with an empty or older journal. */
   readonly lost: readonly string[]
+  /** The second copy, while only one node is in sync. */
+  readonly split?: SplitCopy | undefined
+}
+
+/** Two nodes that together have every acknowledged record. Writes wait for the substitute for as long as this holds. */
+export interface SplitCopy {
+  /** It was in sync until it was dropped. */
+  readonly former: string
+  /** It has each stream that was written or read since. */
+  readonly substitute: string
+  /** A position in the substitute's log before all of those records. */
+  readonly since: number
 }
 
 /** What the council knows about a node's journal. */
@@ -72,11 +84,18 @@ export function inSyncMembers(facts: Pick<ReplicaFacts, 'replicaMember'>, { inSy
   return inSync.map((node) => facts.replicaMember(node)).filter((member) => member !== undefined)
 }
 
+/** Those of a split copy's two nodes that are up with their journals. */
+export function splitMembers(facts: Pick<ReplicaFacts, 'replicaMember'>, { split }: ReplicaSet): Member[] {
+  if (split === undefined) return []
+  return [split.former, split.substitute].flatMap((node) => facts.replicaMember(node) ?? [])
+}
+
 /** The nodes that the records are waiting for; empty if all acknowledged records can be read now. */
 export function missingHolders(
   facts: Pick<ReplicaFacts, 'replicaMember'>,
   set: ReplicaSet,
 ): readonly string[] {
+  if (splitMembers(facts, set).length === 2) return []
   if (set.inSync.length > 0) return inSyncMembers(facts, set).length > 0 ? [] : set.inSync
   if (set.unverified.length === 0) return set.lost
   return set.unverified.filter((node) => facts.replicaMember(node) === undefined)

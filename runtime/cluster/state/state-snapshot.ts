@@ -21,7 +21,7 @@ import { baselinesMax } from './baseline-table.ts'
 import type { HeldNode, HeldPlacement } from './held-placement.ts'
 import type { Baseline, LogPosition } from './baseline-table.ts'
 import type { Fields } from '../../bytes/schema.ts'
-import type { NodeJournal, ReplicaSet } from './replica-set.ts'
+import type { NodeJournal, ReplicaSet, SplitCopy } from './replica-set.ts'
 import type { Lease, Shard } from './cluster-facts.ts'
 import type { Ended } from './decision.ts'
 import type { Home } from './home.ts'
@@ -33,7 +33,8 @@ const formats = {
   withoutGroups: 4,
   withoutPins: 5,
   withoutBaselines: 6,
-  current: 7,
+  withoutSplits: 7,
+  current: 8,
 } as const
 
 interface Snapshot {
@@ -101,7 +102,8 @@ function formatAt(formatLevel: number): keyof typeof schemas {
   if (formatLevel < replicaSetsVersion) return formats.withoutReplicas
   if (formatLevel < shardGroupsVersion) return formats.withoutGroups
   if (formatLevel < formatLevels.pinnedShards) return formats.withoutPins
-  return formatLevel < formatLevels.baselines ? formats.withoutBaselines : formats.current
+  if (formatLevel < formatLevels.baselines) return formats.withoutBaselines
+  return formatLevel < formatLevels.splitCopies ? formats.withoutSplits : formats.current
 }
 
 /** @throws {Fault} `snapshot-malformed` */
@@ -185,13 +187,16 @@ const endedFields: Fields<Ended> = {
   isVisitor: constant(undefined),
 }
 
-const keyedSet = record<KeyedSet>({
+const setFields: Fields<KeyedSet> = {
   key: field.replicaKey,
   version: uint(),
   inSync: field.nodeNames,
   unverified: field.nodeNames,
   lost: field.nodeNames,
-})
+  split: constant(undefined),
+}
+
+const splitCopy = record<SplitCopy>({ former: field.nodeName, substitute: field.nodeName, since: uint() })
 
 const nodeJournal = record<NodeJournal>({
   node: field.nodeName,
@@ -204,6 +209,7 @@ const nodeJournal = record<NodeJournal>({
 })
 
 const shardsMax = shardCount * shardGroupsMax
+const setsMax = homesMax + stoppedRootsMax + shardsMax
 const shardFields: Fields<Shard> = {
   shard: uint(),
   owner: uint(),
@@ -231,7 +237,7 @@ const fields: Fields<Snapshot> = {
   settings: list(record<Setting>({ key: field.nodeName, value: field.setting }), settingsMax),
   revoked: list(field.peer, revokedPeersMax),
   ended: list(record<Ended>(endedFields), decisionsMax),
-  replicas: list(keyedSet, homesMax + stoppedRootsMax + shardsMax),
+  replicas: list(record<KeyedSet>(setFields), setsMax),
   stoppedRoots: list(field.top, stoppedRootsMax),
   journals: list(nodeJournal, Infinity),
   baselines: constant([]),
@@ -246,18 +252,21 @@ const heldPlacement = record<HeldPlacement>({
   owners: list(uint(), shardsMax),
 })
 
+const fieldsWithBaselines: Fields<Snapshot> = {
+  ...fields,
+  shards: list(record<Shard>({ ...shardFields, writerEpoch: optional(uint()) }), shardsMax),
+  ended: list(record<Ended>({ ...endedFields, isVisitor: optional(flag) }), decisionsMax),
+  baselines: list(record<Baseline>({ shard: uint(), logs: list(logPosition, 2) }), shardsMax * baselinesMax),
+  expectedBack: list(uint(), membersMax),
+  heldPlacement: optional(heldPlacement),
+}
+
 const schemas = {
   [formats.current]: record<Snapshot>({
-    ...fields,
-    shards: list(record<Shard>({ ...shardFields, writerEpoch: optional(uint()) }), shardsMax),
-    ended: list(record<Ended>({ ...endedFields, isVisitor: optional(flag) }), decisionsMax),
-    baselines: list(
-      record<Baseline>({ shard: uint(), logs: list(logPosition, 2) }),
-      shardsMax * baselinesMax,
-    ),
-    expectedBack: list(uint(), membersMax),
-    heldPlacement: optional(heldPlacement),
+    ...fieldsWithBaselines,
+    replicas: list(record<KeyedSet>({ ...setFields, split: optional(splitCopy) }), setsMax),
   }),
+  [formats.withoutSplits]: record<Snapshot>(fieldsWithBaselines),
   [formats.withoutBaselines]: record<Snapshot>(fields),
   [formats.withoutPins]: record<Snapshot>({ ...fields, shards: list(record<Shard>(unpinned), shardsMax) }),
   [formats.withoutGroups]: record<Snapshot>({

@@ -30,13 +30,14 @@ export class StateTables {
   #changes: ClusterChange[] = []
 
   /** Replaces a replica set; omitted lists become empty. */
-  setReplicas(key: string, { inSync = [], unverified = [], lost = [] }: Partial<ReplicaSet>): void {
+  setReplicas(key: string, { inSync = [], unverified = [], lost = [], split }: Partial<ReplicaSet>): void {
     const version = this.replicas.replicas(key).version + 1
     this.replicas.put(key, {
       version,
       inSync: [...new Set(inSync)],
       unverified: [...new Set(unverified)],
       lost,
+      ...(split && { split }),
     })
     const shard = shardIn(key)
     // A merge follows, which can add streams that did not belong to the shard before.

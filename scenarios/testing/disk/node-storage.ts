@@ -84,6 +84,16 @@ export class NodeStorage {
     this.#memory = undefined
   }
 
+  /** @returns a function that puts the journal of the stopped node back as it is now @internal */
+  imageOfJournal(): () => void {
+    const image = this.#disk.clone()
+    return () => {
+      this.loseJournal()
+      for (const file of image.files())
+        if (file.startsWith(`/${journalFolder}/`)) this.#disk.put(file, image.contents(file))
+    }
+  }
+
   /** Flips one bit in the journal of a stopped node. @returns the file, or undefined if there is no data */
   corruptJournal(random: Random): string | undefined {
     const files = this.#disk.files().filter((path) => /^\/journal\/.*\d{16}\.log$/.test(path))

@@ -91,6 +91,7 @@ const clustered: readonly string[] = [
   'accept-loss',
   'cluster rebalance',
   'cluster rollback',
+  'cluster shrink',
   'cluster spread',
   'cluster upgrade',
 ]

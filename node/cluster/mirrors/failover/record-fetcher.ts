@@ -1,4 +1,4 @@
-// Brings an owner in sync before it uses a unit: from one in-sync replica, or by merging all unverified copies.
+// Brings an owner in sync before it uses a unit: from one in-sync replica, or by merging the unverified and split copies.
 import { describeThrown } from '../../../../runtime/thrown.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault } from '../ownership.ts'
@@ -11,6 +11,7 @@ import {
   missingHolders,
   replicaSetsVersion,
   shardIn,
+  splitMembers,
 } from '../../../../runtime/cluster/state/replica-set.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
@@ -74,7 +75,7 @@ export class RecordFetcher {
     }
   }
 
-  /** Merges the owned shards that have only unverified copies. Their durable entities wait for this. */
+  /** Merges the owned shards that have no live in-sync copy. Their durable entities wait for this. */
   async mergeShards(): Promise<void> {
     const { clock, warn } = this.#deps
     if (this.#isMerging) return
@@ -114,7 +115,8 @@ export class RecordFetcher {
     const facts = this.#deps.facts()
     return this.#deps.ownership.shardKeys().filter((key) => {
       const set = facts.replicas(key)
-      return set.inSync.length === 0 && set.unverified.length > 0 && missingHolders(facts, set).length === 0
+      const hasParts = set.unverified.length > 0 || set.split !== undefined
+      return hasParts && inSyncMembers(facts, set).length === 0 && missingHolders(facts, set).length === 0
     })
   }
 
@@ -163,14 +165,18 @@ export class RecordFetcher {
 
   async #sourcesOf({ key, set, member }: Fetch): Promise<Member[]> {
     const facts = this.#deps.facts()
-    if (set.inSync.length > 0)
-      return inSyncMembers(facts, set)
-        .toSorted((a, b) => Number(isTrusted(b)) - Number(isTrusted(a)))
-        .slice(0, 1)
-    if (set.unverified.length > 0 || shardIn(key) !== undefined)
-      return set.unverified
-        .flatMap((node) => facts.replicaMember(node) ?? [])
-        .filter(({ number }) => number !== member)
+    const [missing] = missingHolders(facts, set)
+    // A holder can leave while this fetch waits for its turn.
+    if (missing !== undefined) throw recordsUnreachable(key, missing)
+    const inSync = inSyncMembers(facts, set)
+    if (inSync.length > 0)
+      return inSync.toSorted((a, b) => Number(isTrusted(b)) - Number(isTrusted(a))).slice(0, 1)
+    if (holdersOf(set).length > 0 || shardIn(key) !== undefined) {
+      const unverified = set.unverified.flatMap((node) => facts.replicaMember(node) ?? [])
+      return [...new Set([...unverified, ...splitMembers(facts, set)])].filter(
+        ({ number }) => number !== member,
+      )
+    }
     const latest = await this.#deps.query.findLatest(key)
     return latest === undefined ? [] : [latest]
   }

@@ -33,11 +33,15 @@ export async function recordVersions(
 async function combinedVersion({ journal }: VersionDeps, ids: readonly string[]): Promise<ReplicaVersion> {
   const total = { ...emptyVersion }
   for (const id of ids) {
-    const { seq = 0 } = (await journal.head(id)) ?? {}
-    const [last] = seq === 0 ? [] : await journal.read(id, seq, 1)
-    const { epoch, records } = versionOf({ seq, epoch: last?.epoch ?? 0 })
+    const { epoch, records } = await streamVersion(journal, id)
     total.epoch = Math.max(total.epoch, epoch)
     total.records += records
   }
   return total
+}
+
+export async function streamVersion(journal: VersionDeps['journal'], id: string): Promise<ReplicaVersion> {
+  const { seq = 0 } = (await journal.head(id)) ?? {}
+  const [last] = seq === 0 ? [] : await journal.read(id, seq, 1)
+  return versionOf({ seq, epoch: last?.epoch ?? 0 })
 }

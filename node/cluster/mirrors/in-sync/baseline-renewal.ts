@@ -8,6 +8,8 @@ import type { ComparisonDeps } from './shard-comparison.ts'
 /** Baselines are renewed after this many local records, and after this time if there were fewer. */
 export const renewalRecords = 2_000
 export const renewalMs = 60_000
+/** When writes pause, this many records are enough. */
+const pausedRecords = 200
 /** A comparison that failed is repeated after this time. */
 const retryMs = 10_000
 
@@ -27,6 +29,7 @@ export class BaselineRenewal {
   readonly #extraStreams = new Map<string, ExtraStream>()
   #last: { readonly tip: number; readonly atMs: number; readonly hasFailed: boolean }
   #isRunning = false
+  #tipAtLastCheck = 0
 
   constructor(deps: ComparisonDeps) {
     this.#deps = deps
@@ -36,17 +39,19 @@ export class BaselineRenewal {
   /** Call periodically. */
   check(): void {
     if (this.#isDue()) void this.renew()
+    this.#tipAtLastCheck = this.#deps.journal.tip
   }
 
   /** Never throws: without a new baseline, the previous one still holds. */
   async renew(): Promise<void> {
     const { clock, journal } = this.#deps
     if (this.#isRunning) return
+    const all = this.#pairs()
+    // A node that has just started has no shards or replicas yet. Its renewal stays due.
+    if (all.length === 0) return
     this.#isRunning = true
     const { tip } = journal
-    const all = this.#pairs()
-    // A node that has just started has no shards or replicas yet.
-    let hasFailed = all.length === 0
+    let hasFailed = false
     for (const [peer, pairs] of Map.groupBy(all, (pair) => pair.peer))
       for (const keys of comparisonGroups(
         this.#deps,
@@ -63,6 +68,7 @@ export class BaselineRenewal {
     if (member() === 0 || facts().formatLevel < formatLevels.baselines) return false
     const [records, passedMs] = [journal.tip - this.#last.tip, clock.now() - this.#last.atMs]
     if (this.#last.hasFailed) return passedMs >= retryMs
+    if (journal.tip === this.#tipAtLastCheck && records >= pausedRecords) return true
     return records >= renewalRecords || (records > 0 && passedMs >= renewalMs)
   }
 
@@ -101,6 +107,7 @@ export class BaselineRenewal {
       const isLasting = this.#extraStreams.get(key)?.id === id
       this.#extraStreams.set(key, { peer, id, isLasting, epoch: this.#deps.ownership.ofKey(key)?.epoch })
     }
-    return comparison.failures.size === 0
+    // A shard that has moved away meanwhile must not delay the others' next renewal.
+    return !comparison.failures.keys().some((key) => this.#areInSync(key, peer))
   }
 }

@@ -5,6 +5,7 @@ import { refusalFault } from '../../consensus/refusal-fault.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { importedTypesMax, replicaSetsVersion } from '../../../../runtime/cluster/state/replica-set.ts'
 import { missingLossMarker, writeLossMarker } from './loss-marker.ts'
+import { checkReturn } from './return-check.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Alarm } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
@@ -62,9 +63,9 @@ export class JournalRegistration {
       this.#opened = { ...this.#opened, condition: 'suspect' }
     while (this.#context.member() === member) {
       const state = this.#opened ?? { position: journal.tip, condition: 'intact' }
-      const result = await propose({ type: 'journal', member, importedTypes, ...state }).catch(
-        () => undefined,
-      )
+      const result = await this.#checkReturn(name)
+        .then(() => propose({ type: 'journal', member, importedTypes, ...state }))
+        .catch(() => undefined)
       if (result?.type === 'done') {
         this.#opened = undefined
         if (state.condition === 'damaged' && !isFirstJoin) await this.#dismissDamage()
@@ -79,6 +80,13 @@ export class JournalRegistration {
       }
       await pause(clock, retryMs)
     }
+  }
+
+  /** Only for a journal that the council would trust, and that has been out of this process's hands. */
+  async #checkReturn(name: string): Promise<void> {
+    const { position = Infinity } = this.#context.facts().journalOf(name) ?? {}
+    if (this.#opened?.condition === 'intact' && this.#opened.position >= position)
+      await checkReturn(this.#context)
   }
 
   /** The council now counts this copy as lost, so its actors run again only after a new copy or `accept-loss`. */

@@ -1,5 +1,6 @@
 // Maintains the in-sync sets of the units that this node owns.
-// Invariant: a write waits for every node that is in the committed set or may be added by a pending update.
+// Invariant: a write waits for every node that is in the committed set or may be added by a pending update, and
+// for the substitute of a split copy. Under a floor, that is at least one node.
 import { CatchUpRunner, isActive } from './catch-up.ts'
 import { isOpen } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault, wantedCopiesOf } from '../ownership.ts'
@@ -9,18 +10,22 @@ import {
   inSyncMembers,
   replicaSetsVersion,
   shardIn,
+  splitMembers,
 } from '../../../../runtime/cluster/state/replica-set.ts'
+import { hasFloor } from '../../../../runtime/cluster/state/redundancy.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
 import type { CatchUp } from './catch-up.ts'
 import type { ReplicaState } from './replica-policy.ts'
 import type { Unit } from '../ownership.ts'
 import type { UpdateQueue } from './update-queue.ts'
+import type { Member } from '../../../../runtime/cluster/state/member.ts'
 
 export interface ReplicaSetsDeps extends ReplicationContext {
   readonly pool: ReplicatorPool
   readonly updates: UpdateQueue
   isLate(member: number): boolean
+  canHaveMirror(self: Member): boolean
   /** The result of `quorumOf` may have changed. */
   quorumChanged(): void
 }
@@ -72,7 +77,11 @@ export class ReplicaSets {
     const set = facts.replicas(key)
     const inSync = inSyncMembers(facts, set).map(({ number }) => number)
     if (!inSync.includes(unit.member)) return { members: [], isBlocked: true }
-    const hasAbsent = inSync.length < holdersOf(set).length
+    // An absent replica stays in the set meanwhile, so that the next mirror can become its substitute.
+    if (inSync.length === 1 && this.#awaitsMirror(unit)) return { members: [], isBlocked: true }
+    const substitute = set.split && facts.replicaMember(set.split.substitute)
+    const hasAbsent =
+      inSync.length < holdersOf(set).length || (set.split !== undefined && substitute === undefined)
     if (hasAbsent && this.#transitions.get(key)?.isBlocked !== true) {
       this.#transitionOf(key).isBlocked = true
       this.review(key)
@@ -80,7 +89,9 @@ export class ReplicaSets {
     const { catchUps = [], adding = [] } = this.#transitions.get(key) ?? {}
     const joining = catchUps.filter(({ phase }) => phase === 'closing' || phase === 'complete')
     const members = new Set([...inSync, ...mirrors, ...adding, ...joining.map(({ member }) => member)])
+    if (substitute !== undefined) members.add(substitute.number)
     members.delete(unit.member)
+    if (members.size === 0 && hasFloor(facts)) for (const mirror of this.mirrorsOf(unit)) members.add(mirror)
     // A shard can be too large to wait for. Its mirrors still store each new record with the actor's history.
     const awaitsCopy = shardIn(key) === undefined && inSync.length <= mirrors.length
     return { members: [...members], isBlocked: hasAbsent || awaitsCopy }
@@ -92,8 +103,12 @@ export class ReplicaSets {
       if (phase === 'copying') missed.add(id)
   }
 
-  /** Takes a member out of the set until its copy of the actor is complete again. @throws {Fault} `journal-fenced` */
-  async exclude(member: number, id: string): Promise<void> {
+  /**
+   * Takes a member out of the set until its copy of the actor is complete again.
+   * @param isDiverged whether the reset goes back in the actor's history. Only such a reset ends a split copy.
+   * @throws {Fault} `journal-fenced`
+   */
+  async exclude(member: number, id: string, isDiverged: boolean = true): Promise<void> {
     const key = this.#deps.ownership.ofActor(id)?.key
     if (key === undefined) throw notOwnerFault(id)
     const transition = this.#transitionOf(key)
@@ -102,9 +117,12 @@ export class ReplicaSets {
       else catchUp.missed.add(id)
     }
     this.review(key)
-    if (!this.has(key, member) && transition.adding?.includes(member) !== true) return
+    // A pending update may begin a split copy.
+    const mayBeSplit = this.#isInSplit(key, member) || transition.adding !== undefined
+    const counts = this.has(key, member) || transition.adding?.includes(member) === true
+    if (!counts && !(isDiverged && mayBeSplit)) return
     await new Promise<void>((resume) => transition.resets.push({ member, resume }))
-    await this.exclude(member, id)
+    await this.exclude(member, id, isDiverged)
   }
 
   /** Schedules a check of the unit. Safe to call while a change is being applied. */
@@ -115,6 +133,30 @@ export class ReplicaSets {
 
   reviewAll(): void {
     for (const key of [...this.#transitions.keys(), ...this.#deps.ownership.keys()]) this.review(key)
+  }
+
+  /** Whether the unit's owner has no live mirror, but must or can have one. */
+  #awaitsMirror({ member, isMirrored }: Unit): boolean {
+    const { count, canHaveMirror } = this.#deps
+    const facts = this.#deps.facts()
+    const self = facts.member(member)
+    if (self === undefined || !isMirrored || count === 0) return false
+    if (self.mirrors.some((mirror) => facts.member(mirror) !== undefined)) return false
+    return hasFloor(facts) || canHaveMirror(self)
+  }
+
+  #isInSplit(key: string, member: number): boolean {
+    const facts = this.#deps.facts()
+    return splitMembers(facts, facts.replicas(key)).some(({ number }) => number === member)
+  }
+
+  /** Whether writes must stop waiting for a substitute, or a node of the split copy is about to lose records. */
+  #endsSplit(unit: Unit, transition: Transition): boolean {
+    const { split } = this.#deps.facts().replicas(unit.key)
+    if (split === undefined) return false
+    if (transition.resets.some(({ member }) => this.#isInSplit(unit.key, member))) return true
+    const { isLive, isLate, isMirror } = this.#stateOf(split.substitute, unit, transition)
+    return isLive ? isLate && !isMirror : transition.isBlocked
   }
 
   #reviewDirty(): void {
@@ -165,7 +207,10 @@ export class ReplicaSets {
     const others = inSync.filter((node) => node !== facts().member(unit.member)?.name)
     const states = others.map((node) => this.#stateOf(node, unit, transition))
     const remove = replicasToDrop(states, { count: unit.isMirrored ? count : 0, isBlocked })
-    if (add.length + remove.length === 0 && !(isBlocked && unverified.length + lost.length > 0)) return false
+    // Any update drops the unverified and lost holders, and the split copy.
+    const dropsOthers =
+      (isBlocked && unverified.length + lost.length > 0) || this.#endsSplit(unit, transition)
+    if (add.length + remove.length === 0 && !dropsOthers) return false
     transition.adding = add
     void updates.submit({ key, epoch, version, add, remove }).then(() => {
       transition.adding = undefined

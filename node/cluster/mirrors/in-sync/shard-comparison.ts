@@ -174,16 +174,7 @@ export class ShardComparison {
 
   async #list(side: keyof Marks, listing: Listing): Promise<StreamPage> {
     if (side === 'own') return await listStreams(this.#deps, listing)
-    const { clock, call } = this.#deps
-    const page = await within(clock, { ms: listingMsMax }, call(this.#request.peer, 'list-streams', listing))
-    if (page !== expired) return page as StreamPage
-    throw new Fault(
-      'copies-refused',
-      `Cannot list another node's records: no response for ${listingMsMax} ms`,
-      {
-        hint: 'Check its disk and its link with "doctor".',
-      },
-    )
+    return (await callInTime(this.#deps, this.#request.peer, 'list-streams', listing)) as StreamPage
   }
 
   #hasActive(): boolean {
@@ -196,6 +187,24 @@ export class ShardComparison {
       this.failures.set(key, notOwnerFault(key))
     return !this.failures.has(key)
   }
+}
+
+/** Asks a peer about its records. @throws {Fault} `copies-refused` `node-lost` */
+export async function callInTime(
+  { clock, call }: ReplicationContext,
+  peer: number,
+  method: string,
+  input: unknown,
+): Promise<unknown> {
+  const answer = await within(clock, { ms: listingMsMax }, call(peer, method, input))
+  if (answer !== expired) return answer
+  throw new Fault(
+    'copies-refused',
+    `Cannot list another node's records: no response for ${listingMsMax} ms`,
+    {
+      hint: 'Check its disk and its link with "doctor".',
+    },
+  )
 }
 
 /** This node's and the peer's position in their baseline of a shard. */

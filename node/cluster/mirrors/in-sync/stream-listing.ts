@@ -2,6 +2,7 @@
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
+import type { ReplicaVersion } from '../resume-point.ts'
 
 /** Records or heads that one page examines. */
 const pageCountMax = 2_048
@@ -38,6 +39,11 @@ type ListingDeps = Pick<ReplicationContext, 'journal' | 'ownership'>
 /** Two copies of a stream are equal if their last records have the same mark. */
 export function markOf({ seq, epoch, kind }: JournalRecord): string {
   return `${seq % numberingSpan} ${epoch}${kind === 'end' ? endMark : ''}`
+}
+
+export function versionIn(mark: string): ReplicaVersion {
+  const [records = 0, epoch = 0] = mark.split(' ').map((part) => parseInt(part, 10))
+  return { epoch, records }
 }
 
 export async function listStreams(deps: ListingDeps, listing: Listing): Promise<StreamPage> {

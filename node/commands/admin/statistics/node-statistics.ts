@@ -143,6 +143,7 @@ function clusterStatistics({
   | 'view'
   | 'peers'
   | 'replicas'
+  | 'copies'
   | 'receivedBytes'
 > {
   if (cluster === undefined) return { isFrozen: false, view: 0, peers: [], replicas: [] }
@@ -154,6 +155,7 @@ function clusterStatistics({
     lease: cluster.leaseStatistics,
     ...(slowness && { slowness }),
     syncMs: meter.syncMs,
+    ...(cluster.mirrors && { copies: cluster.mirrors.copies.measure() }),
     view: cluster.facts.view,
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)

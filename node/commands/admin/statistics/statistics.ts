@@ -7,6 +7,7 @@ import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
 import type { LatencyHistogram } from '../../../../runtime/diagnostics/handler-latency.ts'
 import type { FaultRecord } from '../../../../runtime/fault.ts'
 import type { MemberStatus } from '../../../../runtime/cluster/state/member.ts'
+import type { CopyStatistics } from '../../../../runtime/cluster/state/live-copies.ts'
 
 /** The live actors of one definition in one thread. */
 export interface DefinitionStatistics {
@@ -69,6 +70,8 @@ export interface NodeStatistics extends MessageCounters {
   readonly unindexed?: number
   /** Entities whose stored data the app has failed to read in the last ten minutes. Absent from a node before version 0.6.0. */
   readonly unreadable?: number
+  /** In an embedded cluster, from version 0.7.0. */
+  readonly copies?: CopyStatistics
   /** Payload bytes by the node that has sent them, since its connection opened. */
   readonly receivedBytes?: Readonly<Record<string, number>>
   /** The node has no lease and runs no actors. */

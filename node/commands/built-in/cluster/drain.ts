@@ -13,7 +13,7 @@ import type { Cluster } from '../../../cluster/cluster.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { FaultRecord } from '../../../../runtime/fault.ts'
 import type { Command } from '../../framework/define.ts'
-import type { CommandContext } from '../../framework/context.ts'
+import type { CommandContext, MainContext } from '../../framework/context.ts'
 import type { Home } from '../../../../runtime/cluster/state/home.ts'
 import type { MemberStatus } from '../../../../runtime/cluster/state/member.ts'
 
@@ -66,30 +66,35 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   },
   examples: ['drain b', 'drain b --dry-run', 'drain b --undo'],
   view: async () => (await import('./drain.view.ts')).drain,
-  async run({ node: name, undo, noMove, dryRun }, { node, ...context }) {
-    const cluster = requireCluster(node, 'drain')
-    const absent = undo ? undefined : await drainAbsent(cluster, name, dryRun)
-    if (absent !== undefined) return absent
-    const { number } = requireMember(cluster.facts, name, 'drain')
-    const isPerNode = perNodeMatcher(node.definitions)
-    const isWanted = (home: Home): boolean => !isPerNode(home)
-    const nothingMoved: DrainProgress = { moved: 0, pausedMsMax: 0, faults: new Map(), isWanted }
-    if (dryRun) return await answerOf(cluster, name, nothingMoved)
-    const order = undo ? cluster.councilClient.proposals.order({ type: 'up', number }) : cluster.drain(number)
-    await unlessAborted<unknown>(context.signal, order)
-    if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
-    const report = progressReporter(cluster, number, context.progress)
-    const away = await moveRootsOff(cluster, number, isWanted, { ...context, progress: report })
-    const timeoutMs = Math.max(shardsMsMax, cluster.shardHandoff.taskWaitMs() ?? 0)
-    await awaitShardHandoff(cluster, number, {
-      clock: node.runtime.host.clock,
-      signal: context.signal,
-      timeoutMs,
-      report,
-    })
-    return await answerOf(cluster, name, away)
-  },
+  run: runDrain,
 })
+
+export async function runDrain(
+  { node: name, undo, noMove, dryRun }: DrainInput,
+  { node, ...context }: MainContext,
+): Promise<DrainResult> {
+  const cluster = requireCluster(node, 'drain')
+  const absent = undo ? undefined : await drainAbsent(cluster, name, dryRun)
+  if (absent !== undefined) return absent
+  const { number } = requireMember(cluster.facts, name, 'drain')
+  const isPerNode = perNodeMatcher(node.definitions)
+  const isWanted = (home: Home): boolean => !isPerNode(home)
+  const nothingMoved: DrainProgress = { moved: 0, pausedMsMax: 0, faults: new Map(), isWanted }
+  if (dryRun) return await answerOf(cluster, name, nothingMoved)
+  const order = undo ? cluster.councilClient.proposals.order({ type: 'up', number }) : cluster.drain(number)
+  await unlessAborted<unknown>(context.signal, order)
+  if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
+  const report = progressReporter(cluster, number, context.progress)
+  const away = await moveRootsOff(cluster, number, isWanted, { ...context, progress: report })
+  const timeoutMs = Math.max(shardsMsMax, cluster.shardHandoff.taskWaitMs() ?? 0)
+  await awaitShardHandoff(cluster, number, {
+    clock: node.runtime.host.clock,
+    signal: context.signal,
+    timeoutMs,
+    report,
+  })
+  return await answerOf(cluster, name, away)
+}
 
 /** Ends the wait for a node's return. @returns undefined if the cluster does not wait for it */
 async function drainAbsent(

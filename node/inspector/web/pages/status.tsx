@@ -45,7 +45,17 @@ export function HealthNotice({ view: { nodes, council, lost } }: { view: Cluster
       </Notice>
     )
   const hosts = nodes.filter((node) => !isVisitor(node))
+  const { unavailable = 0, unprotected = 0 } =
+    hosts.find(({ statistics }) => statistics?.copies)?.statistics?.copies ?? {}
+  if (unavailable > 0)
+    return (
+      <Notice tone="bad">
+        <strong>Data is unavailable.</strong> No node that is up has a whole copy of{' '}
+        {plural(unavailable, 'shard')}.
+      </Notice>
+    )
   const problems = [
+    ...(unprotected > 0 ? [`${plural(unprotected, 'shard')} on one disk only`] : []),
     ...hosts
       .filter((node) => nodeState(node).tone !== 'good')
       .map((node) => `${node.name} is ${nodeState(node).text}`),

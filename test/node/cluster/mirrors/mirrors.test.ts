@@ -211,5 +211,9 @@ test('a stalled replica is dropped only after a grace period if its replacement 
   await nodes.clock.advance(5_000)
   expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([false, ['a', 'b']])
   await nodes.clock.advance(6_000)
-  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([true, ['a']])
+  // The write still waits, because another node could be the mirror.
+  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([false, ['a']])
+  nodes.decide({ type: 'mirror', number: a, mirrors: [c] })
+  await nodes.clock.advance(1_000)
+  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([true, ['a', 'c']])
 })

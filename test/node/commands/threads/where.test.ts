@@ -85,6 +85,7 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   'filter unblock': [[{}, main]],
   drain: [[{}, main]],
   'cluster finalize': [[{}, main]],
+  'cluster shrink': [[{ nodes: 'b' }, main]],
   'accept-loss': [[{}, main]],
   definitions: [[{}, main]],
   entities: [[{}, main]],

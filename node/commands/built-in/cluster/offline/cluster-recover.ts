@@ -105,7 +105,13 @@ export const clusterRecover: Command = defineCommand<RecoverInput, RecoverResult
             `${style.characters.ok} this node is now the only voter; start it, then the other survivors`,
           )
         : 'Nothing was changed. To recover, name each lost node with --lost NAME.'
-      return [...pairLines(pairs, style), outcome].join('\n')
+      const warning =
+        'Until three nodes are up again, a write can be on one disk, and the cluster depends on this node.'
+      return [
+        ...pairLines(pairs, style),
+        ...(isRecovered ? [style.paint('warning', warning)] : []),
+        outcome,
+      ].join('\n')
     },
   },
 })
