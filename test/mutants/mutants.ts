@@ -174,7 +174,7 @@ const lives: readonly Mutant[] = [
   {
     name: 'a graceful stop has no deadline',
     file: 'runtime/lifecycle/termination.ts',
-    find: 'const deadline = new Deadline(() => killPermanently(cell))',
+    find: 'const deadline = new Deadline(() => killOverdue(cell))',
     plant: 'const deadline = new Deadline(() => undefined)',
   },
   {

@@ -28,6 +28,25 @@ const ofOwnRelease: readonly Difference[] = [
   ],
 ]
 
+/** Of every release up to 0.6.0. */
+const beforeSecondFaults: readonly Difference[] = [
+  [
+    'test/node/journal/index-unwritable.test.ts: with a file that is too short stops actors',
+    'A damaged index stopped actors until a restart, although the log had their records.',
+  ],
+  [
+    'test/node/mirrors/mirrors.test.ts: a stalled replica is dropped only after',
+    'A write was acknowledged from one disk, although another node could be the mirror.',
+  ],
+]
+
+/** Of 0.4.0 and later, which lack only `cluster shrink`. */
+const commandLists: readonly Difference[] = [
+  'test/node/console/json.test.ts: there is a line for each command',
+  'test/node/console/json.test.ts: cluster shrink answers',
+  'test/node/commands/threads/where.test.ts: covers every command',
+].map((name) => [name, "No wrong result: it lists its own release's commands."])
+
 const indexedTitle: Difference = [
   'test/actors/graph/graph.test.ts: stops an expensive query',
   'No wrong result: its query is no longer expensive, because titles are indexed.',
@@ -35,6 +54,7 @@ const indexedTitle: Difference = [
 
 export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
+    ...beforeSecondFaults,
     indexedTitle,
     [
       'test/actors/academy/classes.test.ts: an exported avatar continues',
@@ -82,6 +102,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.3.0': [
+    ...beforeSecondFaults,
     indexedTitle,
     ...ofOwnRelease,
     [
@@ -119,11 +140,15 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.4.0': [
+    ...beforeSecondFaults,
+    ...commandLists,
     indexedTitle,
     ...ofOwnRelease,
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
   '0.5.0': [
+    ...beforeSecondFaults,
+    ...commandLists,
     ...ofOwnRelease.filter(([name]) => !name.startsWith('test/transports/link/record')),
     [
       'test/node/live/large-state.test.ts: a view copies only the items',
@@ -144,6 +169,8 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
   '0.6.0': [
+    ...beforeSecondFaults,
+    ...commandLists,
     ...ofOwnRelease.filter(([name]) => !/^test\/(transports|hostile)\//.test(name)),
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],

@@ -7,8 +7,8 @@ import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
 import { teller } from '../teller.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 
-const load = ['account.ts', 'teller.ts'].map((file) => new URL(file, import.meta.url).pathname)
-const askerFile = new URL('asker.ts', import.meta.url).pathname
+const load = ['../account.ts', '../teller.ts'].map((file) => new URL(file, import.meta.url).pathname)
+const askerFile = new URL('../asker.ts', import.meta.url).pathname
 const names = ['a', 'b', 'c']
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
 const all = (balance) => keys.map(() => balance)
