@@ -196,7 +196,11 @@ export class RestartGroup {
       // A dropped sibling must not trigger auto-shutdown.
       cell.flags |= stopOrdered
       finish(cell, how)
-    } else this.#supervisor.halted(next, how)
+    } else {
+      this.#supervisor.halted(next, how)
+      // A move may be waiting for this child, whose next successful start can be far away.
+      cell.wake()
+    }
   }
 
   #nextToBegin(): Cell | undefined {
