@@ -3,7 +3,7 @@ import { Ask, timeoutOf } from './ask.ts'
 import { tryActivate, activateAndDeliver, activateAndOffer } from './activation.ts'
 import { checkAskCycle } from './ask-chain.ts'
 import { Cell } from '../cell.ts'
-import { absent, closed, ended } from '../cell-flags.ts'
+import { absent, closed, detached, ended } from '../cell-flags.ts'
 import { contextMessage, outsideOfActors, contextOwner, inheritedMetadata } from '../context.ts'
 import { kill, requestStop } from '../lifecycle/termination.ts'
 import { Envelope } from './envelope.ts'
@@ -79,6 +79,12 @@ export class LocalRef implements Ref {
     if (successor === undefined || (successor.flags & absent) !== 0) return undefined
     this.#cell = successor
     return successor
+  }
+
+  /** For an actor's own ref. Unlike `cell`, it is also set right after a move, while direct delivery is off. */
+  get runningCell(): Cell | undefined {
+    const cell = this.cellOrLast
+    return cell !== undefined && (cell.flags & (ended | detached)) === 0 ? cell : undefined
   }
 
   /** The current cell, or else the last known one. */

@@ -166,7 +166,7 @@ async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
 function keepsWaiting<P>(self: CronSelf<P>, spec: CronSpec<P>): boolean {
   const { job, nextMs, stuck } = self.state
   if (stuck === undefined || job === undefined || nextMs === undefined) return false
-  const { host, cell } = localRef(self.ref)
+  const { host, runningCell: cell } = localRef(self.ref)
   const laterMs = job.catchUp === 'each' ? Infinity : (nextCronTime(job, nextMs) ?? Infinity)
   if (laterMs <= self.now()) setNext(self, laterMs)
   else if (stuck.codeId !== codeIdOf(spec, host)) clearStuck(self)
@@ -201,7 +201,7 @@ function clearStuck<P>(self: CronSelf<P>): void {
   if (stuck === undefined) return
   // The occurrence gets its retries again. One attempt still counts, so that `skip` does not take it for missed.
   self.state = { ...state, attempts: 1 }
-  localRef(self.ref).cell?.extras.durable?.stuck.remove('cron', '')
+  localRef(self.ref).runningCell?.extras.durable?.stuck.remove('cron', '')
 }
 
 function setNext<P>(self: CronSelf<P>, nextMs: number | undefined): void {

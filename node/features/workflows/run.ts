@@ -261,7 +261,7 @@ export class WorkflowRun {
     await self.forget()
     self.state = newHistory(self.state.id)
     this.#driver = new RunDriver(self, this.#code)
-    const { host, cell } = localRef(self.ref)
+    const { host, runningCell: cell } = localRef(self.ref)
     if (cell !== undefined) host.passivateSoon(cell)
   }
 
@@ -313,7 +313,7 @@ export class WorkflowRun {
     const hadEnded = hasEnded(this.#self.state)
     const wasStuck = awaitsFix(this.#self.state) || this.#stuckStep !== undefined
     await this.#driver.advance(change)
-    const { host, cell } = localRef(this.#self.ref)
+    const { host, runningCell: cell } = localRef(this.#self.ref)
     if (wasStuck || awaitsFix(this.#self.state)) this.#reportStuck()
     if (!hadFailed && hasFailed(this.#self.state)) countFailure(host, this.#self.path)
     if (!hadFailed && !hadEnded && cell !== undefined) countRun(cell, this.#self.state)
@@ -325,7 +325,7 @@ export class WorkflowRun {
 
   #reportStuck(): void {
     const { state, ref } = this.#self
-    const { stuck } = localRef(ref).cell?.extras.durable ?? {}
+    const { stuck } = localRef(ref).runningCell?.extras.durable ?? {}
     if (!awaitsFix(state) || state.divergence === undefined) {
       // Such a step is attempted every minute, and is stuck until an attempt ends well.
       if (this.#stuckStep !== undefined && state.steps.get(this.#stuckStep)?.status === 'running') return
@@ -350,7 +350,7 @@ export class WorkflowRun {
 
   /** Deleting the run would drop its reliable messages. */
   get #owesReport(): boolean {
-    const durable = localRef(this.#self.ref).cell?.extras.durable as Durable | undefined
+    const durable = localRef(this.#self.ref).runningCell?.extras.durable as Durable | undefined
     return (durable?.deliveryState.unackedCount ?? 0) > 0
   }
 

@@ -1,5 +1,7 @@
 // Stored work that meets a bug waits, is listed, and continues once and in order.
 import { expect, test } from 'vitest'
+import { settling } from '../../../runtime/cell-flags.ts'
+import { localRef } from '../../../runtime/messaging/ref.ts'
 import { defineActor, defineCron, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 
@@ -177,6 +179,21 @@ test.each([
   await t.node.advance(minute)
   expect(await t.ask('ada', 'items')).toHaveLength(runs)
   expect((await t.call('stuck ls')).total).toBe(0)
+})
+
+test('a cron occurrence that fails right after a move is listed as stuck', async () => {
+  await using t = await setUp()
+  const cron = defineCron('hourly', {
+    run(self) {
+      // The router sets this flag until the routes to the previous home have drained.
+      localRef(self.ref).cellOrLast!.flags |= settling
+      throw new TypeError('a bug')
+    },
+    retry: { attemptsMax: 1 },
+  })
+  const { nextMs } = await t.node.entity(cron, 'job').ask('schedule', { pattern: '0 * * * *' } as never)
+  await t.node.advance(nextMs! - t.node.clock.wall() + 1_000)
+  expect((await t.call('stuck ls')).items).toMatchObject([{ kind: 'cron', path: 'hourly/job' }])
 })
 
 test.each(['every', 'after'])(
