@@ -84,7 +84,11 @@ export function contextMessage(): Envelope | undefined {
 
 /** Runs code that is not an async handler on behalf of an owner, without any of the caller's stores. */
 export function asOwner<T>(owner: Owner, run: () => T): T {
-  return outside.runInAsyncScope(() => owners.run(owner, run))
+  return outside.runInAsyncScope(() => {
+    if (!scopeUndoesEnter) return owners.run(owner, run)
+    owners.enterWith(owner)
+    return run()
+  })
 }
 
 /** Like `asOwner`, but keeps the caller's stores. */
@@ -143,11 +147,16 @@ function noticeStorage(this: AsyncLocalStorage<unknown>, store: unknown): void {
 }
 if (!Reflect.set(prototype, 'enterWith', noticeStorage)) hasOtherStorage = true
 
-let isTrackingTurns = false
+let tracksTurn: (() => boolean) | undefined
 
-/** From now on, synchronous handlers of this thread also have an owner. That costs a context for each turn. */
-export function trackTurns(): void {
-  isTrackingTurns = true
+/** While `isWanted`, synchronous handlers of this thread also have an owner. That costs a context for each turn. */
+export function trackTurns(isWanted: () => boolean = () => true): void {
+  tracksTurn = isWanted
+}
+
+/** Gives the rest of a tracked turn to the incarnation that a restart within the turn has started. */
+export function replaceTurnOwner(owner: Owner): void {
+  if (owners.getStore() !== undefined) owners.enterWith(owner)
 }
 
 /** Gives each call a clean context, so that one actor's `enterWith` does not reach the next actor. */
@@ -156,7 +165,7 @@ export function isolated<A, B, R>(
   ownerOf: (first: A) => Owner,
 ): (first: A, second: B) => R {
   return (first, second) => {
-    if (isTrackingTurns) return asOwner(ownerOf(first), () => run(first, second))
+    if (tracksTurn?.() === true) return asOwner(ownerOf(first), () => run(first, second))
     return hasOtherStorage ? outside.runInAsyncScope(run, undefined, first, second) : run(first, second)
   }
 }

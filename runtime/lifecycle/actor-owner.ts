@@ -9,29 +9,44 @@ import { failStart } from './start.ts'
 import { describeThrown } from '../thrown.ts'
 import { Bug } from '../invariant.ts'
 import type { Cell } from '../cell.ts'
+import type { Clock } from '../contracts/clock.ts'
 import type { Owner } from '../context.ts'
 
 /** An error that nothing catches is logged, and then supervised like a failed task if its incarnation still runs. */
 export function ownerOf(cell: Cell): Owner {
-  const { incarnation } = cell
-  return {
-    clock: cell.host.clock,
-    get path() {
-      return cell.path
-    },
-    rejected(reason) {
-      cell.host.events.emit('log', cell, rejectionLine(reason))
-      if (mustFail(cell, incarnation, reason)) outOfContext(() => failAsTask(cell, reason))
-    },
-    threw(error) {
-      const isAlive = (cell.flags & (ended | detached)) === 0
-      if (!isAlive || error instanceof Bug || !behaviourOf(cell.host).containsCallbackErrors) return false
-      const message = `Uncaught exception in a callback: ${describeThrown(error).message}`
-      const stack = Error.isError(error) ? error.stack : undefined
-      cell.host.events.emit('log', cell, { level: 'error', message, details: { stack } })
-      if (mustFail(cell, incarnation, error)) outOfContext(() => failRunningCode(cell, error))
-      return true
-    },
+  return new ActorOwner(cell)
+}
+
+class ActorOwner implements Owner {
+  readonly clock: Clock
+  readonly #cell: Cell
+  readonly #incarnation: number
+
+  constructor(cell: Cell) {
+    this.clock = cell.host.clock
+    this.#cell = cell
+    this.#incarnation = cell.incarnation
+  }
+
+  get path(): string {
+    return this.#cell.path
+  }
+
+  rejected(reason: unknown): void {
+    const cell = this.#cell
+    cell.host.events.emit('log', cell, rejectionLine(reason))
+    if (mustFail(cell, this.#incarnation, reason)) outOfContext(() => failAsTask(cell, reason))
+  }
+
+  threw(error: unknown): boolean {
+    const cell = this.#cell
+    const isAlive = (cell.flags & (ended | detached)) === 0
+    if (!isAlive || error instanceof Bug || !behaviourOf(cell.host).containsCallbackErrors) return false
+    const message = `Uncaught exception in a callback: ${describeThrown(error).message}`
+    const stack = Error.isError(error) ? error.stack : undefined
+    cell.host.events.emit('log', cell, { level: 'error', message, details: { stack } })
+    if (mustFail(cell, this.#incarnation, error)) outOfContext(() => failRunningCode(cell, error))
+    return true
   }
 }
 

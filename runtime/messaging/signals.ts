@@ -1,7 +1,8 @@
 // Processes `down` and restart signals.
 import { runIdleCallback } from '../lifecycle/start.ts'
 import { busy, committing, signalsBlocked, down, halting } from '../cell-flags.ts'
-import { inContextOf } from '../context.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { inContextOf, withOwner } from '../context.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
@@ -42,10 +43,7 @@ function runDownHook(cell: Cell, signal: Signal & { type: 'down' }): void {
   let isAsync = false
   try {
     const run = (): unknown => hook.call(cell.definition.spec, self, signal.ref, signal.exit)
-    result = runHook(
-      host,
-      cell.extrasIfAny?.durable === undefined ? run : () => runInActorContext(cell, self, run),
-    )
+    result = runHook(host, () => runInActorContext(cell, self, run))
     isAsync = isThenable(result)
   } catch (error) {
     if ((cell.flags & committing) === 0) downFailed(cell, error)
@@ -60,9 +58,11 @@ function runDownHook(cell: Cell, signal: Signal & { type: 'down' }): void {
   if (isAsync) awaitDown(cell, result as PromiseLike<unknown>)
 }
 
-/** Attributes a hook's sends to its durable actor. */
+/** Attributes a hook's sends to its durable actor, and its callbacks to any actor. */
 function runInActorContext(cell: Cell, self: unknown, run: () => unknown): unknown {
-  return inContextOf(new Envelope(cell, 'down', undefined, undefined, undefined), run, self)
+  if (cell.extrasIfAny?.durable !== undefined)
+    return inContextOf(new Envelope(cell, 'down', undefined, undefined, undefined), run, self)
+  return behaviourOf(cell.host).containsCallbackErrors ? withOwner(cell.host.ownerOf(cell), run) : run()
 }
 
 /** A hook completes only when its writes are durable. */

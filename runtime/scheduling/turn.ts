@@ -17,7 +17,7 @@ import {
   replying,
   working,
 } from '../cell-flags.ts'
-import { inNewContextOf, outOfContext } from '../context.ts'
+import { inNewContextOf, outOfContext, replaceTurnOwner } from '../context.ts'
 import { endIncarnation } from '../lifecycle/termination.ts'
 import { noteGate } from '../durable/gate-of.ts'
 import { handlerFault, publishHandlerBug } from '../durable/failure-kind.ts'
@@ -48,6 +48,7 @@ const afterHandlerFlags = stashing | traced | committing | replying
 /** Processes up to `budget` signals and messages and returns the count. */
 export function takeTurn(cell: Cell, budget: number): number {
   let count = 0
+  let { incarnation } = cell
   for (;;) {
     if (cell.signals !== undefined) count += processSignals(cell, budget - count)
     if ((cell.flags & blocked) !== 0) {
@@ -63,6 +64,10 @@ export function takeTurn(cell: Cell, budget: number): number {
       break
     }
     count++
+    if (cell.incarnation !== incarnation) {
+      incarnation = cell.incarnation
+      replaceTurnOwner(cell.host.ownerOf(cell))
+    }
     if (envelope.origin !== undefined) cell.host.shedder.taken(cell, envelope)
     handle(cell, envelope)
   }

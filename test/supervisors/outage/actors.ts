@@ -47,8 +47,11 @@ export const remoteTill = defineSupervisor('remote-till', {
   children: [{ name: 'till', actor: counter, place: { node: 'c' } }],
 })
 export const remoteLink = defineSupervisor('remote-link', {
- strategy: 'rest-for-one',
- children: [{ name: 'link', actor: client, place: { node: 'c' }, backoff: { minMs: 10, maxMs: 10 } }, { name: 'till', actor: client }],
+  strategy: 'rest-for-one',
+  children: [
+    { name: 'link', actor: client, place: { node: 'c' }, backoff: { minMs: 10, maxMs: 10 } },
+    { name: 'till', actor: client },
+  ],
 })
 export const ownShop = defineActor('own-shop', {
   async started(self) {

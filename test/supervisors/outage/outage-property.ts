@@ -41,7 +41,12 @@ export async function expectHealing(
   const faults = {
     restart: () => node.lookup(pick(parents)).kill(),
     // A placed child may not exist at the moment.
-    move: (name) => cluster.through(node.move(node.lookup(pick(roots)), { node: name }).catch((fault) => expect(fault.code, fault.message).toBe('actor-unknown'))),
+    move: (name) =>
+      cluster.through(
+        node
+          .move(node.lookup(pick(roots)), { node: name })
+          .catch((fault) => expect(fault.code, fault.message).toBe('actor-unknown')),
+      ),
     loseThread: (name) =>
       cluster.through(cluster.node(name).node.coordinator.workerPool.inSlot(1).thread.terminate()),
     async loseNode(name) {

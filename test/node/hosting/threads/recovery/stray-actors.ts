@@ -10,6 +10,7 @@ export const room = defineActor('room', {
 
 export const careless = defineActor('careless', {
   state: () => ({ count: 0 }),
+  down: () => void setImmediate(() => JSON.parse('{')),
   on: {
     count: (self) => ++self.state.count,
     rejectAsync: async () => void fail(),
@@ -18,6 +19,18 @@ export const careless = defineActor('careless', {
       setImmediate(() => {
         throw new Error('fatal')
       })
+    },
+    throwLaterSync: () => void setImmediate(() => JSON.parse('{')),
+    crash: () => JSON.parse('{'),
+    throwAfterRestart(self) {
+      self.ref.tell('crash')
+      self.ref.tell('throwLaterSync')
+      self.ref.tell('count')
+    },
+    throwAfterDown(self) {
+      const child = self.spawn(room)
+      self.watch(child)
+      child.stop()
     },
     awaitThrow: async () =>
       await new Promise(() => {

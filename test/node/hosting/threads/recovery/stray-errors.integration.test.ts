@@ -71,6 +71,20 @@ test.each([0, 1])('with 0.7 and %i threads, a throwing callback restarts only it
   expect(printedBy({ threads, compatibility: '0.7' }, body)).toBe('handler-failed 1,2\n')
 })
 
+test.each([
+  ['throwLaterSync', 1],
+  ['throwAfterRestart', 1],
+  ['throwAfterDown', 0],
+])('with 0.7, the callback of %s restarts only its actor, with %i threads', (message, threads) => {
+  const body = `
+    const actor = await node.spawn(careless)
+    await actor.ask('count')
+    await actor.ask('${message}')
+    while ((await actor.ask('count')) !== 1) await setTimeout(20)
+    console.log(String(await join()))`
+  expect(printedBy({ threads, compatibility: '0.7' }, body)).toBe('2\n')
+})
+
 test("with 0.7, a stopped actor's callback and the host's own still end their threads", () => {
   const body = `
     await (await node.spawn(careless)).ask('stopAndThrow')
