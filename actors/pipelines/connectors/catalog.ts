@@ -48,6 +48,7 @@ const batchRows = onRead('count', 'the number of messages or changes after which
 const severalFiles: Options = {
   onlyNew: onRead('boolean', 'read only the files that earlier runs have not read'),
   series: onRead('boolean', 'count a copy of a file once, and fail if a file lacks a used column'),
+  fileColumn: onRead('text', "a column to add, with the name of each row's file"),
   rename: onRead('map', 'the name to use for each column that some files call otherwise'),
 }
 const onGap: OptionSpec = {
@@ -306,6 +307,7 @@ const builtIn: readonly Connector[] = [
       pageParam: onRead('text', 'the query parameter for the page number'),
       offsetParam: onRead('text', 'the query parameter for the number of records read'),
       cursorParam: onRead('text', 'the query parameter for the last value of the cursor'),
+      cursorFilter: onRead('text', 'the text to send in cursorParam, such as "Modified ge {cursor}"'),
     },
     load: async () => (await import('./http/driver.ts')).http,
   },

@@ -14,6 +14,8 @@ export type ReadFile = (file: LocalFile, workspace: Workspace) => Promise<FileTa
 
 export interface FileTable {
   readonly name: string
+  /** Several if they were read as one. Each then has its number of rows, if those were counted. */
+  readonly files: readonly (LocalFile & { readonly rows?: number })[]
   readonly table: Table
   /** Reads the file again, with these columns as the text that it has. */
   readAsText(workspace: Workspace, names: readonly string[]): Promise<Table>

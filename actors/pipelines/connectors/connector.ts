@@ -39,6 +39,8 @@ export interface ReadContext extends ConnectorContext {
   readonly position?: unknown
   /** The connector may skip rows below this cursor, but not those without a value. The caller applies the exact filter. */
   readonly cursor?: Cursor | undefined
+  /** The source's `cursor`, when a verification reads all rows without that option. */
+  readonly cursorField?: string | undefined
   /** Only these columns are needed. A connector that leaves out the others says so with `isProjected`. */
   readonly columns?: readonly string[] | undefined
   /** Set for a preview, which needs only this many rows and must not consume or create anything. */
@@ -49,6 +51,10 @@ export interface ReadContext extends ConnectorContext {
   readonly replacesChildren?: readonly boolean[] | undefined
   /** No sink would store a row twice if it were read again. */
   readonly allowsRepeats?: boolean | undefined
+  /** Every sign that a listing is incomplete fails the task. Otherwise some signs only alert. */
+  readonly isStrict?: boolean | undefined
+  /** What the last successful run has alerted of is only a warning. */
+  readonly alertsOnce?: boolean | undefined
   /** The task's policy for changed columns. */
   readonly drift?: string | undefined
   /** Set in a run. See `WriteContext`. */
@@ -75,6 +81,11 @@ export interface ReadResult {
   readonly position?: unknown
   /** The table has every row, but only the columns that were asked for. */
   readonly isProjected?: boolean
+  /**
+   * The source changed while it was read, so rows may have been skipped, and a cursor must not advance.
+   * `outdatedRows` are the positions of the rows of which the table also has a later version.
+   */
+  readonly shift?: { readonly outdatedRows: readonly number[] } | undefined
 }
 
 export interface TableSchema {

@@ -15,6 +15,8 @@ import { compareFiles } from './series/copies.ts'
 import { hasPlainLayout, readJoined } from './series/joined-csv.ts'
 import { checkUsedColumns, hideRenamed, newName, withNames } from './series/file-columns.ts'
 import { refuseMixedTimes } from '../formats/local-times.ts'
+import { usesFileNames, withFileNames } from './series/name-column.ts'
+import { placeFirstRejected, reportOddValues } from './series/odd-values.ts'
 import type { Transform } from 'node:stream'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -24,12 +26,14 @@ import type { S3Options } from 'troupe'
 import type { FileTable, LocalFile } from './combine-files.ts'
 import type { Driver, ReadContext, ReadResult } from './connector.ts'
 import type { Listed } from './new-files.ts'
+import type { FindLine } from './series/odd-values.ts'
 
 interface FileOptions extends FormatOptions {
   readonly path: string
   readonly format?: FormatName
   readonly hide?: readonly string[]
   readonly onlyNew?: boolean
+  readonly fileColumn?: string
 }
 
 export function fileDriver(format: FormatName): Driver<FileOptions> {
@@ -135,15 +139,23 @@ async function readFiles(
   const format = await formats[formatName]()
   if (names.length === 0) throw fileMissing(options.path)
   let { previous } = typing
+  const isPattern = options.path.includes('*') || options.series === true
+  const nearlyTyped = new Set<string>()
+  const onNearlyTyped = (column: string): void => void nearlyTyped.add(newName(column, options.rename))
+  const findLine: FindLine = async ({ name, path }, cells) =>
+    format.findLine?.(workspace, await gunzip(workspace, name, path), options, cells)
 
   async function read({ name, path }: LocalFile, target: Workspace): Promise<FileTable> {
     const settings = { ...options, ...typing, previous, limit }
     try {
       const file = await gunzip(target, name, path)
-      const table = await format.read(target, file, settings)
+      const namesPlaces = isPattern && target === workspace
+      const table = await format.read(target, file, { ...settings, ...(namesPlaces && { onNearlyTyped }) })
+      if (namesPlaces) await placeFirstRejected(workspace, { name, path }, findLine)
       previous = table.columns
       return {
         name,
+        files: [{ name, path }],
         table: await withNames(target, table, options.rename),
         async readAsText(scratch, columns) {
           const types = { ...settings.types }
@@ -163,18 +175,28 @@ async function readFiles(
   for (const name of names.toSorted()) files.push({ name, path: await open(name) })
   const isSeries = options.series === true
   const isText = /^(csv|jsonl)$/.test(formatName) && !/\.gz$/i.test(options.path)
-  const { counted, position } = await compareFiles(files, { isSeries, isText, read }, context)
+  const { fileColumn } = options
+  const usesNames = usesFileNames(fileColumn, context)
+  const { counted, position } = await compareFiles(files, { isSeries, isText, usesNames, read }, context)
   const tables: FileTable[] = []
   if (isSeries && isText && formatName === 'csv' && hasPlainLayout(options))
-    tables.push(...(await readJoined(counted, read, workspace)))
+    tables.push(
+      ...(await readJoined(counted, read, workspace, { countsRows: fileColumn !== undefined, limit })),
+    )
   else for (const file of counted) tables.push(await read(file, workspace))
   checkUsedColumns(tables, isSeries, context)
   context.onFiles?.(counted.map(({ name }) => name))
   const [first, second] = tables
   const all = first && !second ? first.table : await combineFiles(workspace, tables)
   await refuseMixedTimes(workspace, all, typing)
-  const hidden = options.hide?.map((name) => newName(name, options.rename)) ?? []
-  return { table: hideRenamed(all, tables, hidden), position }
+  if (isPattern) await reportOddValues(workspace, all, tables, { nearlyTyped, findLine })
+  const hidden = (options.hide ?? [])
+    .filter((name) => name !== fileColumn)
+    .map((name) => newName(name, options.rename))
+  return {
+    table: await withFileNames(workspace, hideRenamed(all, tables, hidden), tables, fileColumn),
+    position,
+  }
 }
 
 async function gunzip(workspace: Workspace, name: string, file: string): Promise<string> {

@@ -124,13 +124,13 @@ export class ColumnProfile {
 
   /** What the user should check about the latest choice. Each sentence continues the name of the column. */
   get warnings(): readonly string[] {
-    if (!this.#isNearlyTyped()) return this.#assumptions
+    if (!this.isNearlyTyped()) return this.#assumptions
     const misfit = this.#misfit?.slice(0, 40)
     return [`is read as text, because of values such as "${misfit}"; declare its type to reject such rows`]
   }
 
   /** Whether a column of a file is text although most values are amounts or dates. Codes with leading zeros do not count. */
-  #isNearlyTyped(): boolean {
+  isNearlyTyped(): boolean {
     if (this.#misfit === undefined || this.plan.families !== undefined || /^[+0]\d+$/.test(this.#misfit))
       return false
     const bare = this.#firstValues.map((value) => value.normalize('NFKC').replace(/ ?[\p{Sc}%] ?/u, ''))

@@ -37,6 +37,10 @@ export interface TypingOptions extends Conventions {
   readonly textColumns?: readonly string[] | undefined
   /** Set if the rows join those of earlier runs. It receives the inferred types. */
   readonly history?: Pick<FieldHistory, 'add' | 'planOf'> | undefined
+  /** The file is one of many. Only some may have the footer, or values in a column. */
+  readonly series?: boolean
+  /** Replaces the warning about a column that is text because of a few values. */
+  readonly onNearlyTyped?: (column: string) => void
   /** Set if fields must keep their columns from run to run. */
   readonly fieldNames?: Pick<FieldNames, 'assign'> | undefined
 }
@@ -94,7 +98,9 @@ export async function typeColumns(
   const table = await convert(workspace, relation, profiles, options)
   await options.history?.add(workspace, relation, profiles, table.columns)
   for (const profile of profiles) {
-    for (const warning of profile.warnings) workspace.warn(`${quoteName(profile.plan.name)} ${warning}`)
+    if (options.onNearlyTyped !== undefined && profile.isNearlyTyped())
+      options.onNearlyTyped(profile.plan.name)
+    else for (const warning of profile.warnings) workspace.warn(`${quoteName(profile.plan.name)} ${warning}`)
   }
   return table
 }
@@ -108,6 +114,7 @@ async function convert(
   await examine(workspace, `${relation} LIMIT ${sampleRows}`, profiles)
   const rest = `${relation} OFFSET ${sampleRows}`
   await examine(workspace, rest, profiles, needsAllValues)
+  if (options.series === true) await examineLateColumns(workspace, relation, profiles)
   try {
     return await convertOrFail(workspace, relation, conversionsOf(profiles, options))
   } catch (error) {
@@ -116,6 +123,23 @@ async function convert(
   }
   await examine(workspace, rest, profiles, (profile) => !needsAllValues(profile))
   return convertOrReject(workspace, relation, conversionsOf(profiles, options))
+}
+
+/** Samples the columns that start empty from their first values, which would otherwise cause the slow second attempt. */
+async function examineLateColumns(
+  workspace: Workspace,
+  relation: string,
+  profiles: readonly ColumnProfile[],
+): Promise<void> {
+  const empty = profiles.filter(
+    ({ isOpen, hasText, plan }) => isOpen && !hasText && plan.families === undefined,
+  )
+  if (empty.length === 0) return
+  const hasValue = empty.map((profile) => `c${profiles.indexOf(profile)} IS NOT NULL`).join(' OR ')
+  await examine(workspace, `${relation} WHERE ${hasValue} LIMIT ${sampleRows}`, profiles, (profile) =>
+    empty.includes(profile),
+  )
+  if (empty.some(({ hasText }) => hasText)) await examineLateColumns(workspace, relation, profiles)
 }
 
 /** The conversion would not notice a long number in a field of doubles, nor a value after many words for null. */

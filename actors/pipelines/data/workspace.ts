@@ -3,6 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { quoteName, quoteText, scan, toText, uniqueNames } from './columns.ts'
 import { rowDecoder } from './json.ts'
@@ -22,6 +23,8 @@ export interface WorkspaceOptions {
   readonly signal?: AbortSignal | undefined
   readonly memoryMiB?: number | undefined
   readonly log?: ((message: string) => void) | undefined
+  /** Gets the reason when a wait begins, and undefined when it ends. */
+  readonly onWait?: ((reason: string | undefined) => void) | undefined
   /** Where to create the temporary folder. Default: the system's. */
   readonly parent?: string | undefined
 }
@@ -33,6 +36,12 @@ export class Workspace implements AsyncDisposable {
   readonly warnings: string[] = []
   /** The warnings that suggest a wrong result. */
   readonly alerts: string[] = []
+  /** The alerts that say that rows are missing. */
+  readonly losses: string[] = []
+  /** For each column that odd values have turned into text, a sentence with one of them and its place. */
+  readonly oddValues: Map<string, string> = new Map()
+  /** The first rejected row. A reader of several files adds its file and line. */
+  firstRejected: { readonly row: string; place?: string } | undefined
   /** Set by a sink that has not found its table. */
   isTargetNew = false
   readonly #options: WorkspaceOptions
@@ -59,6 +68,30 @@ export class Workspace implements AsyncDisposable {
   alert(message: string): void {
     this.warn(message)
     if (this.alerts.length < taskWarningsMax) this.alerts.push(message.slice(0, 500))
+  }
+
+  /** An alert that stands before the other alerts and warnings, so that they cannot displace it. */
+  alertOfLoss(message: string): void {
+    const text = message.slice(0, 500)
+    if (this.losses.includes(text) || this.losses.length === taskWarningsMax) return
+    this.log(message)
+    for (const list of [this.warnings, this.alerts]) {
+      list.splice(this.losses.length, 0, text)
+      list.splice(taskWarningsMax)
+    }
+    this.losses.push(text)
+  }
+
+  /** A wait that the run shows, and that does not count towards the task's timeout. */
+  async waitFor(subject: string, delayMs: number): Promise<void> {
+    const reason = `${subject} until ${new Date(Date.now() + delayMs).toISOString().replace(/\.\d+/, '')}`
+    this.log(`Waiting for ${reason}`)
+    this.#options.onWait?.(reason)
+    try {
+      await setTimeout(delayMs, undefined, { signal: this.signal })
+    } finally {
+      this.#options.onWait?.(undefined)
+    }
   }
 
   /** The zone in which SQL takes the date of an instant, and prints it. Call it before `confine`. */
@@ -169,6 +202,7 @@ export class Workspace implements AsyncDisposable {
 
   /** Keeps a row that the task could not process, as JSON or as it was read. */
   reject(reason: string, row: string): void {
+    this.firstRejected ??= { row }
     this.#rejected ??= this.spool()
     this.#rejected.add([reason.toWellFormed(), row.toWellFormed()])
   }

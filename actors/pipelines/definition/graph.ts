@@ -89,3 +89,13 @@ export function consumersOf(pipeline: Pipeline, name: string): Consumers {
     .map(String)
   return { sinks, transforms, paths, isDirect: sinks.length > 0 && sinks.length === reached.size }
 }
+
+/** The tasks after a source with `fileColumn` decide which of its files are copies, also outside a run. */
+export function transformsForFileNames(
+  pipeline: Pipeline,
+  name: string,
+): Consumers['transforms'] | undefined {
+  return pipeline.tasks[name]?.read?.['fileColumn'] === undefined
+    ? undefined
+    : consumersOf(pipeline, name).transforms
+}

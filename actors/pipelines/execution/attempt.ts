@@ -7,6 +7,7 @@ import { openBatch } from '../storage/artifact-store.ts'
 import { resolveEndpoint, withDriver } from './endpoint.ts'
 import { inWorkspace } from './inspect.ts'
 import { checkRejected, performTask } from './perform-task.ts'
+import { AttemptTimeout } from './attempt-timeout.ts'
 import type { FaultRecord } from 'troupe'
 import type { Table } from '../data/columns.ts'
 import type { Consumers } from '../definition/graph.ts'
@@ -14,6 +15,7 @@ import type { Params, Pipeline, TaskSpec } from '../definition/pipeline.ts'
 import type { Batch } from '../storage/artifact-store.ts'
 import type { Environment } from './environment.ts'
 import type { Checkpoint, Checkpoints } from './checkpoint.ts'
+import type { ReadContext } from '../connectors/connector.ts'
 
 /** Time for one attempt of a pipeline task. */
 const taskTimeoutMsDefault = 3_600_000
@@ -25,7 +27,7 @@ export function timeoutOf(pipeline: Pipeline, task: TaskSpec): number {
   return task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0)
 }
 
-export interface TaskJob {
+export interface TaskJob extends Pick<ReadContext, 'isStrict' | 'alertsOnce'> {
   readonly project: string
   readonly name: string
   readonly task: TaskSpec
@@ -53,6 +55,9 @@ export interface Outcome {
   checkpoint?: Checkpoint | undefined
   warnings?: readonly string[] | undefined
   alerts?: readonly string[]
+  /** See `Workspace`. */
+  losses?: readonly string[]
+  oddValues?: readonly (readonly [column: string, sentence: string])[]
   /** The last of the files that a source has read. */
   files?: readonly string[]
   isTargetNew?: boolean
@@ -65,20 +70,21 @@ export async function runAttempt(
   environment: Environment,
   cancel: AbortSignal,
   log: (message: string) => void,
+  onWait?: (reason: string | undefined) => void,
 ): Promise<Outcome> {
   const { name, task, timeoutMs } = job
-  const timeout = new AbortController()
-  using _ = setTimeout(() => {
-    timeout.abort(
-      new Fault('task-expired', `The task timed out after ${timeoutMs} ms`, { hint: 'Raise its timeoutMs.' }),
-    )
-  }, timeoutMs)
+  using timeout = new AttemptTimeout(timeoutMs)
   const signal = AbortSignal.any([cancel, timeout.signal])
   const outcome: Outcome = {}
   try {
     await using workspace = new Workspace({
       signal,
       log,
+      onWait(reason) {
+        if (reason === undefined) timeout.resume()
+        else timeout.pause()
+        onWait?.(reason)
+      },
       memoryMiB: task.memoryMiB,
       parent: environment.temporaryFolder,
     })
@@ -118,6 +124,8 @@ export async function runAttempt(
     outcome.checkpoint = result.checkpoint
     if (workspace.warnings.length > 0) outcome.warnings = workspace.warnings
     if (workspace.alerts.length > 0) outcome.alerts = workspace.alerts
+    if (workspace.losses.length > 0) outcome.losses = workspace.losses
+    if (workspace.oddValues.size > 0) outcome.oddValues = [...workspace.oddValues]
     if (workspace.isTargetNew) outcome.isTargetNew = true
   } catch (error) {
     outcome.fault = Fault.wrap(

@@ -41,6 +41,8 @@ export interface Checkpoint extends Progress {
   readonly scope?: string
   /** The progress in other data that the task has read, by scope. */
   readonly others?: Readonly<Record<string, Progress>>
+  /** A hash of the warning about files that the source did not read. */
+  readonly unread?: string
   /** The former name of the task, whose checkpoint this one replaces. */
   readonly replaces?: string | undefined
 }

@@ -122,7 +122,7 @@ export async function fetchCandidates(
 }
 
 export async function applyCursor(
-  { table: all, index, ids }: Fetched,
+  { table: all, index, ids, shift }: Fetched,
   options: CursorOptions,
   last: CursorState,
   context: CursorContext,
@@ -162,7 +162,10 @@ export async function applyCursor(
   const whole = index ?? all
   const start = await valueOf(whole, column, windowStart(column, options), context)
   // Without the check, the rows before the window are forgotten, so it never moves back.
-  const cursor = isComplete ? start : await later(start, last.cursor, context)
+  // After a shift it stays, and the next run finds the skipped rows among the remembered ones.
+  const cursor = isComplete
+    ? start
+    : await later(shift === undefined ? start : undefined, last.cursor, context)
   const highest = await later(
     await valueOf(all, column, `max(${quoteName(column.name)})`, context),
     seen?.highest,
@@ -180,12 +183,15 @@ export async function applyCursor(
     cursor === undefined ? 'true' : `coalesce(TRY_CAST(value AS ${column.type}) >= ${boundOf(cursor)}, true)`
   const text = isComplete ? 'NULL::VARCHAR' : toText({ name: 'value', type: column.type })
   const unfetched = ids === undefined ? 'false' : `id IN (SELECT id FROM ${scan(ids)})`
+  // An outdated version has left the source, and must not hide a skipped row with the same cursor value.
+  const isOutdated = `position IN (SELECT unnest([${shift?.outdatedRows.join(', ') ?? ''}]::BIGINT[]))`
+  const presentId = shift === undefined ? 'id' : `if(${isOutdated}, NULL, id)`
   // A row that has left the source keeps its content, because a later export may have it again.
   const select = `WITH present AS (FROM ${scan(present)}),
       fewer AS (SELECT id FROM (SELECT id, count(*) AS known_size FROM ${known} SEMI JOIN present USING (id) GROUP BY id)
         JOIN (SELECT id, count(*) AS size FROM present GROUP BY id) USING (id) WHERE size < known_size),
       absent AS (FROM ${known} AS entry WHERE NOT EXISTS (FROM present WHERE present.id = entry.id))
-    FROM (SELECT content, id, ${text} AS value FROM present
+    FROM (SELECT content, ${presentId} AS id, ${text} AS value FROM present
       UNION ALL SELECT content, if(${unfetched}, id, NULL), value FROM absent ANTI JOIN present USING (content)
       UNION ALL SELECT content, NULL, value FROM ${known} SEMI JOIN fewer USING (id) ANTI JOIN present USING (content))
     WHERE ${isComplete ? 'true' : `${isKept} AND (value IS NOT NULL OR id IS NOT NULL)`}`

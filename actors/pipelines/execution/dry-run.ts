@@ -4,7 +4,7 @@ import { Fault } from 'troupe'
 import { scan } from '../data/columns.ts'
 import { hasUnknownColumns, tableOf } from '../data/records.ts'
 import { Workspace } from '../data/workspace.ts'
-import { consumersOf, taskOrder } from '../definition/graph.ts'
+import { consumersOf, taskOrder, transformsForFileNames } from '../definition/graph.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
 import { formerCheckpoints } from './checkpoint.ts'
 import { localEnvironment } from './environment.ts'
@@ -118,6 +118,7 @@ export function evaluate(
           inputs,
           checkpoint,
           timeZone: pipeline.timeZone,
+          transforms: transformsForFileNames(pipeline, name),
           consumers: review && task.read && consumersOf(pipeline, name),
           formerCheckpoints: review && formerCheckpoints(options.checkpoints ?? {}, pipeline, name),
           taskId: 'troupe_preview',

@@ -133,6 +133,11 @@ function* problems(specs: ReadonlyMap<string, OptionSpec>, options: Options): Ge
   if (specs.has('table') && has('table') === has('query')) yield 'needs either "table" or, to read, "query"'
   for (const name of ['cursorLookBack', 'cursorKey', 'cursorCheck', 'onEdit'])
     if (has(name) && !has('cursor')) yield `needs "cursor" for "${name}"`
+  if (has('cursorFilter') && specs.has('cursorParam')) {
+    if (!has('cursor') || !has('cursorParam')) yield 'needs "cursor" and "cursorParam" for "cursorFilter"'
+    if (!/\{cursor(:ms)?\}/.test(String(options['cursorFilter'])))
+      yield 'needs {cursor} or {cursor:ms} in "cursorFilter"'
+  }
   if (options['series'] === true && options['onlyNew'] === true)
     yield 'reads all files of a "series" in each run, so it cannot have "onlyNew"'
   if (options['mode'] === 'upsert' && !has('key')) yield 'needs "key" to upsert'

@@ -28,7 +28,11 @@ import type { Endpoint, Params, TaskSpec } from '../definition/pipeline.ts'
 import type { EndpointScope, Resolved } from './endpoint.ts'
 import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 
-export interface TaskContext extends WriteContext, EndpointScope, Pick<ReadContext, 'onFiles'> {
+export interface TaskContext
+  extends
+    WriteContext,
+    EndpointScope,
+    Pick<ReadContext, 'onFiles' | 'transforms' | 'isStrict' | 'alertsOnce'> {
   readonly timeZone?: string | undefined
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */
   readonly mode: 'run' | 'dry-run' | 'validate'
@@ -72,14 +76,15 @@ export async function performTask(
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,
       drift: task.drift,
-      transforms: context.consumers?.transforms,
+      transforms: context.consumers?.transforms ?? context.transforms,
       scope: scopeOf(stable),
       origin: source.options['cursor'] === undefined ? undefined : originOf(task.read, stable, params),
       ...needs,
     })
-    alertOfUnreadFiles(task.read, source, context)
+    const unread = alertOfUnreadFiles(task.read, source, context)
+    const checkpoint = { ...result.checkpoint, ...(unread !== undefined && { unread }) }
     // A message cannot be corrected in its broker, so a bad one would block all later ones.
-    return { ...result, toleratesRejected: source.connector.isBroker === true }
+    return { ...result, checkpoint, toleratesRejected: source.connector.isBroker === true }
   }
   if ((task.sql ?? task.check) !== undefined) await workspace.useTimeZone(context.timeZone)
   if (task.sql !== undefined) return { table: await query(task.sql, context) }
@@ -136,22 +141,27 @@ export async function performTask(
   return { table: input }
 }
 
+/** Returns what the next run needs to recognize the same alert. */
 function alertOfUnreadFiles(
   read: Endpoint,
   { connector, options }: Resolved,
-  { consumers, workspace }: TaskContext,
-): void {
+  { consumers, workspace, checkpoint, alertsOnce }: TaskContext,
+): string | undefined {
   // A path with variables chooses its file on purpose.
   if (
     connector.isLocal !== true ||
     connector.options['series'] === undefined ||
     String(read['path']).includes('${')
   )
-    return
+    return undefined
   const warning =
     consumers?.paths &&
     unreadFilesWarning(String(options['path']), options['series'] === true, consumers.paths)
-  if (warning !== undefined) workspace.alert(warning)
+  if (warning === undefined) return undefined
+  const digest = hash('sha256', warning).slice(0, 12)
+  if (alertsOnce === true && checkpoint?.unread === digest) workspace.warn(warning)
+  else workspace.alertOfLoss(warning)
+  return digest
 }
 
 /** The variables of a run and the location of the pipeline's folder do not make a source or sink another one. */
@@ -187,7 +197,8 @@ export async function checkRejected(
   if (rejected === undefined) return
   const [first] = await workspace.rows(rejected, 1)
   const count = rejected.rows === 1 ? '1 row was rejected' : `${rejected.rows} rows were rejected, such as`
-  const message = `${count}: ${String(first?.['reason']).slice(0, 300)}`
+  const place = workspace.firstRejected?.place
+  const message = `${count}: ${String(first?.['reason']).slice(0, 300)}${place === undefined ? '' : ` (${place})`}`
   if (
     rejected.rows >
     (task.rejectedMax ?? (!isTolerated && (task.check?.onFailure ?? 'fail') === 'fail' ? 0 : Infinity))

@@ -22,7 +22,10 @@ import type { Resolved } from './endpoint.ts'
 import type { SinkNeeds } from './targets.ts'
 
 export interface SourceRequest
-  extends ConnectorContext, Partial<SinkNeeds>, Pick<ReadContext, 'transforms' | 'onFiles'> {
+  extends
+    ConnectorContext,
+    Partial<SinkNeeds>,
+    Pick<ReadContext, 'transforms' | 'onFiles' | 'cursorField' | 'isStrict' | 'alertsOnce'> {
   readonly checkpoint?: Checkpoint | undefined
   readonly formerCheckpoints?: Checkpoints | undefined
   /** Identifies the selected data. Default: by the resolved options. */
@@ -184,7 +187,10 @@ function progressOf(
     workspace.warn(
       'Earlier runs read another source or used other parameters, so this one is read from its start',
     )
-  const change = targetChange(progress?.targets, request.targets)
+  // These sources have a position, but still read all their rows in each run.
+  const readsAll =
+    !isIncremental(resolved) && (options['series'] === true || resolved.connector.name === 'http')
+  const change = readsAll ? undefined : targetChange(progress?.targets, request.targets)
   const isRepeatable = resolved.connector.name === 'entities' && allowsRepeats
   const restarts =
     change !== undefined &&

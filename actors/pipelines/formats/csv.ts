@@ -14,11 +14,11 @@ import { isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
 import { tolerantOptions } from '../../shared/text/csv.ts'
 import { sniffCsv } from './csv-dialect.ts'
 import { isStandard, Standardizer } from './csv-standardizer.ts'
+import { Workspace } from '../data/workspace.ts'
 import type { Sniffed } from './csv-dialect.ts'
 import type { Marks } from './csv-standardizer.ts'
 import type { Options } from 'csv-parse'
 import type { Table, TextRow } from '../data/columns.ts'
-import type { Workspace } from '../data/workspace.ts'
 import type { Format, FormatOptions } from './format.ts'
 import type { Layout } from './layout.ts'
 
@@ -44,6 +44,35 @@ export const csv: Format = {
         : original
     const dialect = await detectDialect(workspace, file, { ...options, encoding })
     return readDialect(workspace, file, encoding, dialect, options)
+  },
+
+  async findLine({ signal, folder }, file, options, wanted) {
+    // The first reading has already reported its assumptions.
+    await using scratch = new Workspace({ signal, parent: folder })
+    try {
+      const encoding = await chooseEncoding(scratch, file, options)
+      const { layout, ...sniffed } = await detectDialect(scratch, file, { ...options, encoding })
+      const expected = Object.entries(wanted).map(([column, value]) => ({
+        index: layout.names.findIndex((name) => name === column || options.rename?.[name] === column),
+        value: value ?? '',
+      }))
+      let line = 1
+      for await (const { cells, number } of parseRows(
+        file,
+        { ...sniffed, layout: { ...layout, start: 0 } },
+        encoding,
+      )) {
+        signal.throwIfAborted()
+        if (number > layout.start && expected.every(({ index, value }) => (cells[index] ?? '') === value))
+          return line
+        line += cells.join().split(/\r\n?|\n/).length
+      }
+    } catch (error) {
+      // A file with other quotes or escapes may not parse as it is.
+      signal.throwIfAborted()
+      if (!Fault.is(error)) throw error
+    }
+    return undefined
   },
 
   async write(workspace, table, { delimiter = ',', header = true, escapeFormulas = true }) {
@@ -193,7 +222,7 @@ async function mayHaveFooter(file: string, options: FormatOptions): Promise<bool
 
 export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'series'>): boolean {
   // A total may have no label.
-  if (series === true && /\n[,;\t|].*\s*$/.test(tail)) return true
+  if (series === true && /\n[,;\t|].*\s*$/.test(tail) && !endsInRecord(tail)) return true
   return tail
     .split(/[\r\n]/)
     .map((line) => line.split(/[,;\t|"]/))
@@ -201,6 +230,14 @@ export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'se
     .slice(-totalRowsFromEndMax)
     .map((cells) => [cells.find(isFilled) ?? null])
     .some((label) => totalLabel(label) !== undefined || isNoteRow(label, Infinity))
+}
+
+/** Where the first column is empty, a last row is a record if it has words and the same cells filled as the row above. */
+function endsInRecord(tail: string): boolean {
+  const [above = '', last = ''] = tail.trimEnd().split(/\r?\n/).slice(-2)
+  const [aboveShape, lastShape] = [above, last].map((line) => line.replaceAll(/"[^"]*"|[^,;\t|]+/g, 'x'))
+  const isTotal = last.split(/[,;\t|"]/).some((cell) => totalLabel([cell]) !== undefined)
+  return aboveShape === lastShape && /\p{L}/u.test(last) && !isTotal
 }
 
 function parserOptions(delimiter: string): Options {

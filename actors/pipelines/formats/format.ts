@@ -1,7 +1,7 @@
 // The interface of a file format.
 import { stat } from 'node:fs/promises'
 import { Fault } from 'troupe'
-import type { Table } from '../data/columns.ts'
+import type { Row, Table } from '../data/columns.ts'
 import type { TypingOptions } from '../data/typing.ts'
 import type { Workspace } from '../data/workspace.ts'
 
@@ -14,8 +14,6 @@ export interface FormatOptions extends TypingOptions {
   readonly header?: boolean
   readonly skipRows?: number
   readonly footerRows?: number
-  /** The file is one of many, of which only some may have the footer. */
-  readonly series?: boolean
   readonly sheet?: string
   readonly records?: string
   readonly escapeFormulas?: boolean
@@ -25,6 +23,13 @@ export interface FormatOptions extends TypingOptions {
 
 export interface Format {
   read(workspace: Workspace, file: string, options: FormatOptions): Promise<Table>
+  /** The line at which the first row with these cells begins. A column may have its name from `rename`. */
+  findLine?(
+    workspace: Workspace,
+    file: string,
+    options: FormatOptions,
+    cells: Row,
+  ): Promise<number | undefined>
   /** Returns a file with the rows in this format. The caller must not change it. */
   write(workspace: Workspace, table: Table, options: FormatOptions): Promise<string>
 }

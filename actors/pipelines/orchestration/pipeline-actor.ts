@@ -53,7 +53,7 @@ export const pipelineActor = defineActor('pipeline', {
     /** Saving the latest text again adds no version. */
     async save(
       self: PipelineSelf,
-      { pipeline, incremental, baseVersion, ...details }: SaveRequest,
+      { pipeline, incremental, baseVersion, isStrict: startsStrict, ...details }: SaveRequest,
     ): Promise<number> {
       const { state } = self
       if (state.current !== undefined) requireLive(state)
@@ -71,8 +71,10 @@ export const pipelineActor = defineActor('pipeline', {
         ? state.nextMs
         : setTimer(self, { ...state, current: { pipeline, incremental } })
       const version = { ...details, version: latest + 1, savedMs: self.now() }
+      const isStrict = state.current === undefined ? startsStrict : state.current.isStrict
+      const current = { pipeline, incremental, ...(isStrict === true && { isStrict }) }
       await self.persistAll([
-        ['saved', { id: state.id || randomUUID(), current: { pipeline, incremental }, version }],
+        ['saved', { id: state.id || randomUUID(), current, version }],
         ['changed', { nextMs }],
       ])
       return version.version
@@ -147,12 +149,13 @@ export const pipelineActor = defineActor('pipeline', {
 
     async finished(
       self: PipelineSelf,
-      { alerts = [], newTargets = [], ...result }: RunResult,
+      { alerts = [], losses = [], newTargets = [], ...result }: RunResult,
     ): Promise<void> {
       const run = { ...requireRun(self.state, result.number), ...result, endedMs: self.now() }
       const anomalies = [
-        ...alerts,
+        ...losses,
         ...findLosses(run, self.state.runs, newTargets),
+        ...alerts.filter((alert) => !losses.includes(alert)),
         ...findAnomalies(run, self.state.runs),
       ]
       reportRun(self, self.state, { ...run, anomalies })

@@ -19,7 +19,7 @@ import { catalogActor } from './catalog-actor.ts'
 import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
 import { runActor } from './run-actor.ts'
-import { needsLevel5, needsLevel7 } from './task-level.ts'
+import { needsLevel5, needsLevel7, needsLevel8 } from './task-level.ts'
 import { changedKeyIssues } from '../review/changed-key.ts'
 import type { Node, RefOf } from 'troupe'
 import type { Column, Table } from '../data/columns.ts'
@@ -31,7 +31,10 @@ import type { PipelineInfo, TriggerRequest } from './pipeline-actor.ts'
 import type { RunSummary } from './pipeline-state.ts'
 import type { TaskState } from './run-state.ts'
 
-export interface TaskView extends Pick<TaskState, 'status' | 'attempt' | 'node' | 'logs' | 'fault'> {
+export interface TaskView extends Pick<
+  TaskState,
+  'status' | 'attempt' | 'node' | 'logs' | 'fault' | 'waitingFor'
+> {
   readonly name: string
   readonly kind: TaskKind
   readonly dependencies: readonly string[]
@@ -55,6 +58,8 @@ export interface SaveOptions {
   readonly author: string
   readonly message?: string | undefined
   readonly baseVersion?: number | undefined
+  /** Applies only to a new pipeline. Default: by the compatibility. */
+  readonly isStrict?: boolean | undefined
   readonly params?: Params | undefined
   readonly signal: AbortSignal
 }
@@ -83,7 +88,8 @@ export async function savePipeline(
   source: unknown,
   options: SaveOptions,
 ): Promise<Saved> {
-  const { signal, params, ...details } = options
+  const { signal, params, isStrict: wantsStrict, ...details } = options
+  const isStrict = wantsStrict === true || node.behaviour.createsStrictPipelines
   const { name } = await parsePipeline(source)
   const client = new PipelineClient(node, project, name)
   const environment = projectEnvironment(node, project)
@@ -105,6 +111,12 @@ export async function savePipeline(
       formatLevels.pipelineReports,
       'save a pipeline with title, timeZone, series, rename or hide',
     )
+  if (needsLevel8(pipeline))
+    requireFormatLevel(
+      node,
+      formatLevels.pipelineSourceOptions,
+      'save a pipeline with fileColumn or cursorFilter',
+    )
   if (node.formatLevel < formatLevels.pipelineEntities)
     for (const [task, spec] of Object.entries(pipeline.tasks))
       if (await needsLevel5(spec, pipeline, environment))
@@ -125,7 +137,9 @@ export async function savePipeline(
       )
   }
   await askCatalog(node, (ref) => ref.ask('addPipeline', { project, name }))
-  const version = await client.ask((ref) => ref.ask('save', { pipeline, incremental, text, ...details }))
+  const version = await client.ask((ref) =>
+    ref.ask('save', { pipeline, incremental, text, ...details, ...(isStrict && { isStrict }) }),
+  )
   return {
     project,
     name,
@@ -229,6 +243,7 @@ export class PipelineClient {
           fault,
           durationMs,
           ...counts,
+          ...(status === 'running' && task.waitingFor !== undefined && { waitingFor: task.waitingFor }),
           ...(task.files && { files: task.files }),
         },
       ]

@@ -69,7 +69,14 @@ export interface PipelineState extends Settings {
   readonly name: string
   /** Distinguishes equally named pipelines of different installations in slots and sessions. */
   id: string
-  current: { readonly pipeline: Pipeline; readonly incremental: readonly string[] } | undefined
+  current:
+    | {
+        readonly pipeline: Pipeline
+        readonly incremental: readonly string[]
+        /** Decided by the first save. See `ReadContext`. */
+        readonly isStrict?: boolean | undefined
+      }
+    | undefined
   versions: readonly Version[]
   runs: readonly RunSummary[]
   lastNumber: number

@@ -75,7 +75,7 @@ export const runActor = defineActor('pipeline-run', {
         endSpan(self, job, { task: name, startedMs: before.startedMs, error })
         return advance(self, { [name]: task })
       }
-      if (task.node !== before.node || task.logged !== before.logged)
+      if (task.node !== before.node || task.logged !== before.logged || task.waitingFor !== before.waitingFor)
         await self.persist('tasksChanged', { [name]: task })
       poll(self, name)
     },
@@ -190,6 +190,7 @@ function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
     sourceCursor: task.write && cursorOf(pipeline, name),
     timeoutMs: timeoutOf(pipeline, task),
     timeZone: pipeline.timeZone,
+    isStrict: job.isStrict,
   }
 }
 

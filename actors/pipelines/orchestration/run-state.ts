@@ -28,6 +28,8 @@ export interface TaskState extends Readonly<Outcome> {
   readonly startedMs?: number
   readonly endedMs?: number | undefined
   readonly retryAtMs?: number
+  /** The rate limit that a running task waits for, with the time of its reset. */
+  readonly waitingFor?: string | undefined
 }
 
 export type Tasks = Readonly<Record<string, TaskState>>
@@ -39,6 +41,7 @@ export interface RunJob {
   readonly number: number
   readonly pipeline: Pipeline
   readonly incremental: readonly string[]
+  readonly isStrict?: boolean | undefined
   readonly params: Params
   readonly logicalMs: number
   readonly startedMs?: number
@@ -56,6 +59,8 @@ export interface RunResult {
   /** The first warnings of the tasks, each after the name of its task. */
   readonly warnings?: readonly string[]
   readonly alerts?: readonly string[]
+  /** The alerts that say that rows are missing. */
+  readonly losses?: readonly string[]
   /** The sinks that keep rows in a fixed table, and had to create it. */
   readonly newTargets?: readonly string[]
   readonly fault: FaultRecord | undefined
@@ -133,6 +138,7 @@ export function schedule(pipeline: Pipeline, tasks: Tasks, isCancelled: boolean,
       const cleared = {
         logged: 0,
         node: undefined,
+        waitingFor: undefined,
         endedMs: undefined,
         fault: undefined,
         rejected: undefined,
@@ -162,8 +168,11 @@ export function afterProgress(
     const fault = { code: 'task-interrupted', message, hint: 'Check whether the task makes its node crash.' }
     return { ...task, status: 'failed', endedMs: nowMs, fault }
   }
-  const { node, logs, outcome } = progress
-  const task = withLog({ ...before, ...outcome, node, logged: logs.length }, ...logs.slice(before.logged))
+  const { node, logs, outcome, waitingFor } = progress
+  const task = withLog(
+    { ...before, ...outcome, node, waitingFor, logged: logs.length },
+    ...logs.slice(before.logged),
+  )
   if (outcome === undefined) return task
   const { fault } = outcome
   if (fault === undefined) return { ...task, status: 'succeeded', endedMs: nowMs }
@@ -184,6 +193,19 @@ function keepsRows(write: Endpoint = {}): boolean {
   return /^(append|upsert)$/.test(String(write['mode'])) && !JSON.stringify(write).includes('${')
 }
 
+/** A query that fails on a column of text quotes the first value that it meets, which is rarely the odd one. */
+function oddValuesBefore(pipeline: Pipeline, tasks: Tasks, failed = ''): string[] {
+  if (tasks[failed]?.fault?.code !== 'sql-failed') return []
+  const steps = taskOrder(pipeline, [failed], (task) => task.inputs ?? [])
+  const code = steps
+    .map(([, { sql, check }]) => sql ?? JSON.stringify(check))
+    .join('\n')
+    .toLowerCase()
+  return steps
+    .flatMap(([name]) => tasks[name]?.oddValues ?? [])
+    .flatMap(([column, sentence]) => (code.includes(column.toLowerCase()) ? sentence : []))
+}
+
 export function resultOf(
   { number, pipeline, incremental }: RunJob,
   tasks: Tasks,
@@ -199,24 +221,26 @@ export function resultOf(
   const isSuccess = entries.every(([, { status }]) => status === 'succeeded')
   const [name, failed] = entries.find(([, { status }]) => status === 'failed') ?? []
   const unsuccessful = isCancelled ? 'cancelled' : 'failed'
+  const linesOf = (kind: 'losses' | 'alerts' | 'warnings'): string[] =>
+    entries.flatMap(([task, state]) => (state[kind] ?? []).map((line) => `${task}: ${line}`))
+  const losses = linesOf('losses').slice(0, runWarningsMax)
+  const afterLosses = (lines: readonly string[]): string[] =>
+    [...new Set([...losses, ...lines])].slice(0, runWarningsMax)
   return {
     number,
     status: isSuccess ? 'succeeded' : unsuccessful,
     rowsRead: rowsOf('read'),
     rowsWritten: rowsOf('write'),
     rowsRejected: entries.reduce((sum, [, { rejected }]) => sum + (rejected?.rows ?? 0), 0),
-    warnings: entries
-      .flatMap(([task, { warnings = [] }]) => warnings.map((warning) => `${task}: ${warning}`))
-      .slice(0, runWarningsMax),
-    alerts: entries
-      .flatMap(([task, { alerts = [] }]) => alerts.map((alert) => `${task}: ${alert}`))
-      .slice(0, runWarningsMax),
+    warnings: afterLosses(linesOf('warnings')),
+    alerts: afterLosses(linesOf('alerts')),
+    ...(losses.length > 0 && { losses }),
     newTargets: entries.flatMap(([task, { isTargetNew }]) =>
       isTargetNew && keepsRows(pipeline.tasks[task]?.write) ? task : [],
     ),
     fault: failed?.fault && {
       code: failed.fault.code,
-      message: `${name}: ${failed.fault.message}`,
+      message: [`${name}: ${failed.fault.message}`, ...oddValuesBefore(pipeline, tasks, name)].join('. '),
       hint: failed.fault.hint,
     },
     isPartlyLoaded:

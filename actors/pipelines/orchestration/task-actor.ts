@@ -28,6 +28,7 @@ export interface Poll {
 export interface Progress {
   readonly node: string
   readonly logs: readonly LogLine[]
+  readonly waitingFor?: string | undefined
   readonly outcome?: Outcome | undefined
 }
 
@@ -35,6 +36,7 @@ interface Attempt {
   readonly number: number
   readonly logs: LogLine[]
   readonly cancel: AbortController
+  waitingFor?: string | undefined
   outcome?: Outcome
 }
 
@@ -91,7 +93,17 @@ function start(self: TaskSelf, number: number, job: TaskJob): void {
     if (attempt.logs.length < taskLogLinesMax)
       attempt.logs.push({ atMs: Date.now(), message: message.slice(0, 1000) })
   }
-  self.task((signal) => runAttempt(job, environment, AbortSignal.any([signal, attempt.cancel.signal]), log), {
+  const alertsOnce = job.isStrict === true || self.node.behaviour.alertsOnceOfFiles
+  const onWait = (reason: string | undefined): void => void (attempt.waitingFor = reason)
+  const run = (signal: AbortSignal): Promise<Outcome> =>
+    runAttempt(
+      { ...job, alertsOnce },
+      environment,
+      AbortSignal.any([signal, attempt.cancel.signal]),
+      log,
+      onWait,
+    )
+  self.task(run, {
     key: 'attempt',
     done: 'done',
     failed: 'abandon',
@@ -102,7 +114,12 @@ function progressOf(self: TaskSelf): Progress | null {
   const { attempt } = self.resources.slot
   return attempt === undefined
     ? null
-    : { node: self.node.name, logs: [...attempt.logs], outcome: attempt.outcome }
+    : {
+        node: self.node.name,
+        logs: [...attempt.logs],
+        waitingFor: attempt.waitingFor,
+        outcome: attempt.outcome,
+      }
 }
 
 function answer(self: TaskSelf): void {

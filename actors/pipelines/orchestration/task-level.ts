@@ -24,10 +24,20 @@ export async function needsLevel5(
   )
 }
 
-const hasNewOption = ({ read = {} }: TaskSpec): boolean =>
-  (read.connector === undefined || isBuiltIn(read.connector)) &&
-  ['series', 'rename', 'hide'].some((option) => option in read)
+function hasSourceOption({ tasks }: Pipeline, options: readonly string[]): boolean {
+  return Object.values(tasks).some(
+    ({ read = {} }) =>
+      (read.connector === undefined || isBuiltIn(read.connector)) && options.some((option) => option in read),
+  )
+}
 
-export function needsLevel7({ title, timeZone, tasks }: Pipeline): boolean {
-  return (title ?? timeZone) !== undefined || Object.values(tasks).some(hasNewOption)
+export function needsLevel7(pipeline: Pipeline): boolean {
+  return (
+    (pipeline.title ?? pipeline.timeZone) !== undefined ||
+    hasSourceOption(pipeline, ['series', 'rename', 'hide'])
+  )
+}
+
+export function needsLevel8(pipeline: Pipeline): boolean {
+  return hasSourceOption(pipeline, ['fileColumn', 'cursorFilter'])
 }

@@ -30,8 +30,9 @@ function aligned(rows: readonly (readonly string[])[]): string[] {
   )
 }
 
-export function taskText({ status, rows, rejected, durationMs }: TaskView): string {
+export function taskText({ status, rows, rejected, durationMs, waitingFor }: TaskView): string {
   const parts: string[] = [status]
+  if (waitingFor !== undefined) parts.push(`waiting for ${waitingFor}`)
   if (rows !== undefined) parts.push(`${rows} ${rows === 1 ? 'row' : 'rows'}`)
   if (rejected > 0) parts.push(`${rejected} rejected`)
   if (durationMs >= (status === 'running' ? 1000 : 1)) parts.push(seconds(durationMs))

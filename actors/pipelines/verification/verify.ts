@@ -5,7 +5,7 @@ import { planLoad } from '../connectors/load-plan.ts'
 import { inScope, ruleOf, withoutStale } from '../connectors/load-rule.ts'
 import { changeColumn, hasChanges, quoteName, scan, withDeclarations } from '../data/columns.ts'
 import { Workspace } from '../data/workspace.ts'
-import { consumersOf, cursorOf, taskOrder } from '../definition/graph.ts'
+import { consumersOf, cursorOf, taskOrder, transformsForFileNames } from '../definition/graph.ts'
 import { resolveEndpoint, withDriver } from '../execution/endpoint.ts'
 import { performTask } from '../execution/perform-task.ts'
 import { readSource } from '../execution/read-source.ts'
@@ -86,6 +86,9 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
           workspace,
           limit,
           parents,
+          transforms: transformsForFileNames(pipeline, name),
+          drift: pipeline.tasks[name]?.drift,
+          cursorField: options['cursor'] as string | undefined,
           infersFieldsPerRun: environment.infersFieldsPerRun,
         },
       )

@@ -64,6 +64,7 @@ export function PipelineEditor({
       project,
       definition: text,
       baseVersion,
+      strict: true,
       message: message || undefined,
     })
     change(null)

@@ -8,7 +8,13 @@ import type { ReactNode } from 'react'
 
 export async function startRequest(project: string, input: object): Promise<void> {
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
-  const { id } = await call<{ id: string }>('agents start', { project, full: true, timeZone, ...input })
+  const { id } = await call<{ id: string }>('agents start', {
+    project,
+    full: true,
+    strict: true,
+    timeZone,
+    ...input,
+  })
   navigate('agents', { project, id })
 }
 

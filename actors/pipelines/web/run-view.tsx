@@ -89,6 +89,14 @@ function Run({
         <Stat label="Rows written" value={count(run.rowsWritten)} />
         <Stat label="Rows rejected" value={count(run.rowsRejected)} />
       </Stats>
+      {run.tasks.map(
+        ({ name, waitingFor }) =>
+          waitingFor && (
+            <Notice key={name} tone="info">
+              {name} is waiting for {waitingFor}
+            </Notice>
+          ),
+      )}
       {run.fault && (
         <Notice tone="bad">
           {run.fault.message}. {run.fault.hint}

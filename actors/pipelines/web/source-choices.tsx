@@ -2,7 +2,7 @@
 import { Button, call, Field, Notice, Row, Stack, useCommand } from 'troupe/inspector'
 import { useState } from 'react'
 import { answersOf } from '../data/question.ts'
-import { hasDateInName, seriesPattern } from '../definition/file-names.ts'
+import { fitsPattern, generatedFileColumn, hasDateInName, seriesPattern } from '../definition/file-names.ts'
 import type { ReactNode } from 'react'
 import type { Endpoint } from '../definition/pipeline.ts'
 import type { SourceTable } from '../execution/inspect.ts'
@@ -14,6 +14,8 @@ interface TablesProps {
   /** Names the source among the choices. A sheet is `FILE/SHEET`. */
   readonly id: string
   readonly source: Endpoint
+  /** A new series gets a column for the names of its files. */
+  readonly isNew?: boolean
   readonly choices: Choices
   readonly choose: (id: string, options: Endpoint) => void
 }
@@ -27,6 +29,8 @@ export function useSourceChoices(
   existing: Choices = {},
 ): { fields: ReactNode; sources: () => Promise<Endpoint[]> } {
   const [series, setSeries] = useState<Record<string, boolean>>({})
+  const [patterns, setPatterns] = useState<Record<string, string>>({})
+  const patternOf = (name: string): string => patterns[name] ?? seriesPattern(name)
   const [choices, setChoices] = useState<Choices>({})
   const choose: TablesProps['choose'] = (id, options) =>
     setChoices((all) => ({ ...all, [id]: { ...all[id], ...options } }))
@@ -34,7 +38,7 @@ export function useSourceChoices(
 
   function sourceOf(name: string): Endpoint {
     if (!name.includes('.')) return { connection: name }
-    const files = isSeries(name) ? { path: seriesPattern(name), series: true } : { path: name }
+    const files = isSeries(name) ? { path: patternOf(name), series: true } : { path: name }
     return /\.xlsx$/i.test(name) ? { ...files, sheet: '*' } : files
   }
 
@@ -64,12 +68,23 @@ export function useSourceChoices(
           {isFile(name) && (
             <Field
               type="checkbox"
-              label={`This file and later ones like it: ${seriesPattern(name).replace('[0-9]', '')}`}
+              label={`This file and later ones like it: ${patternOf(name).replace('[0-9]', '')}`}
               checked={isSeries(name)}
               onChange={(value) => setSeries({ ...series, [name]: value === 'true' })}
             />
           )}
-          <Tables id={name} source={sourceOf(name)} {...common} />
+          {isSeries(name) && (
+            <Field
+              label="Pattern of the file names (* is any text, and [0-9] is a digit)"
+              required
+              value={patternOf(name)}
+              onChange={(value) => setPatterns({ ...patterns, [name]: value })}
+            />
+          )}
+          {isSeries(name) && !fitsPattern(name, patternOf(name)) && (
+            <Notice tone="warn">The pattern does not match {name}</Notice>
+          )}
+          <Tables isNew id={name} source={sourceOf(name)} {...common} />
         </Stack>
       ))}
     </>
@@ -78,7 +93,7 @@ export function useSourceChoices(
 }
 
 function Tables(props: TablesProps): ReactNode {
-  const { project, id, source, choices, choose } = props
+  const { project, id, source, choices, choose, isNew = false } = props
   const { hide = [], ...read } = { ...source, ...choices[id] } as Endpoint & { hide?: string[] }
   const { data: tables, error } = useCommand<SourceTable[]>('connector schema', { project, source: read })
   if (error !== undefined)
@@ -103,6 +118,7 @@ function Tables(props: TablesProps): ReactNode {
     (table) => source['table'] === undefined || table.read['table'] === source['table'],
   )
   const columns = new Set(own.flatMap((table) => table.columns.map(({ name }) => name)))
+  if (isNew && source['series'] === true) columns.add(generatedFileColumn)
   function toggle(column: string, isHidden: boolean): void {
     const next = isHidden ? [...hide, column] : hide.filter((other) => other !== column)
     choose(id, { hide: next.length > 0 ? next : undefined })

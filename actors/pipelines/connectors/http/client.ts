@@ -4,6 +4,7 @@ import { setTimeout } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { isRecord } from '../../data/json.ts'
 import { documentBytesMax } from '../../formats/format.ts'
+import { quotaDelayMs, retryAfterMs } from './rate-limit.ts'
 
 export interface ClientOptions {
   readonly url: string
@@ -24,6 +25,11 @@ export interface Reply {
   /** The start of an error's text, without credentials. */
   readonly problem?: string
 }
+
+type QuotaWait = (delayMs: number) => Promise<void>
+
+/** Time that an HTTP source waits for one reset of a rate limit. A later reset fails the task. */
+const quotaWaitMsMax = 90_000_000
 
 const attemptsMax = 6
 const redirects = new Set([301, 302, 303, 307, 308])
@@ -52,7 +58,11 @@ export class ApiClient {
   readonly #signal: AbortSignal
   #token: string | undefined
 
-  constructor(options: ClientOptions, signal: AbortSignal) {
+  readonly #waitForQuota: QuotaWait | undefined
+
+  /** Without `waitForQuota`, as in a preview, only `Retry-After` is awaited, for up to five minutes. */
+  constructor(options: ClientOptions, signal: AbortSignal, waitForQuota?: QuotaWait) {
+    this.#waitForQuota = waitForQuota
     this.#options = options
     this.#signal = signal
     this.#token = options.token
@@ -84,17 +94,15 @@ export class ApiClient {
         reply = await this.#fetch(url, { headers, ...(post && { method: 'POST', body: post.body }) })
       } catch (error) {
         if (isWrite || Fault.is(error) || attempt >= attemptsMax) throw error
-        await this.#wait(attempt, '')
+        await this.#wait(attempt)
         continue
       }
       const location = post === undefined ? reply.headers.get('location') : null
       if (reply.status === 401 && oauthUrl !== undefined && !hasNewToken) this.#token = undefined
       else if (attempt >= attemptsMax) return reply
       else if (location !== null && redirects.has(reply.status)) url = new URL(location, url)
-      else if (isTransient(reply, isWrite)) {
-        await this.#wait(attempt, reply.headers.get('retry-after') ?? '')
-        hasNewToken = false
-      } else return reply
+      else if (await this.#waitToRetry(reply, attempt, isWrite)) hasNewToken = false
+      else return reply
     }
   }
 
@@ -184,9 +192,26 @@ export class ApiClient {
       .trim()
   }
 
-  #wait(attempt: number, retryAfter: string): Promise<void> {
-    const askedMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - Date.now()
-    const delayMs = askedMs >= 0 ? Math.min(askedMs, 300_000) : 100 * 2 ** attempt
+  /** Returns false at once if another request would get the same reply. */
+  async #waitToRetry(reply: Reply, attempt: number, isWrite: boolean): Promise<boolean> {
+    const quotaMs = quotaDelayMs(reply) ?? 0
+    if (quotaMs > 0 && this.#waitForQuota !== undefined) {
+      if (quotaMs > quotaWaitMsMax)
+        throw new Fault(
+          'connector-failed',
+          `The rate limit of ${reply.url.origin} resets only in ${Math.round(quotaMs / 3_600_000)} hours`,
+          {
+            hint: 'Rerun this run after the reset. It continues at the same page.',
+          },
+        )
+      await this.#waitForQuota(quotaMs)
+    } else if (isTransient(reply, isWrite)) await this.#wait(attempt, retryAfterMs(reply.headers))
+    else return false
+    return true
+  }
+
+  #wait(attempt: number, askedMs?: number): Promise<void> {
+    const delayMs = askedMs === undefined ? 100 * 2 ** attempt : Math.min(askedMs, 300_000)
     return setTimeout(delayMs, undefined, { signal: this.#signal })
   }
 }

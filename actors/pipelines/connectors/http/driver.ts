@@ -7,24 +7,40 @@ import { Listing } from './listing.ts'
 import { isRecord } from '../../data/json.ts'
 import { listingsOf, postOf } from './requests.ts'
 import { SavedPages } from './saved-pages.ts'
+import { cursorText, withNestedFields } from './cursor-value.ts'
+import { ShiftDetector } from './shift-detector.ts'
 import type { Row } from '../../data/columns.ts'
-import type { Driver, ReadContext } from '../connector.ts'
+import type { Driver, ReadContext, ReadResult } from '../connector.ts'
 import type { ClientOptions, Reply } from './client.ts'
-import type { PagingOptions } from './listing.ts'
+import type { PagingOptions, Batch } from './listing.ts'
+import type { Repeats } from './shift-detector.ts'
 
 interface HttpOptions extends ClientOptions, PagingOptions {
   readonly path?: string | undefined
   readonly search?: Readonly<Record<string, string | string[]>>
+  readonly cursor?: string
+  readonly cursorKey?: readonly string[]
   readonly cursorParam?: string
+  readonly cursorFilter?: string
 }
+
+type List = (url: URL) => AsyncIterable<Batch>
+
+/** Before a longer wait, the pages are stored, so that a restart of the node does not spend the quota again. */
+const briefWaitMs = 2000
+/** Readings of one parent's listing that keeps changing. */
+const childReadings = 3
 
 export const http: Driver<HttpOptions> = {
   async read(options, context) {
-    const { workspace, cursor, limit = Infinity, typing, loadId } = context
-    const writer = new RecordWriter(workspace)
-    const client = new ApiClient(options, workspace.signal)
+    const { workspace, typing, loadId, isStrict } = context
     await using saved = loadId === undefined ? undefined : new SavedPages(context)
     await saved?.load()
+    async function waitForQuota(delayMs: number): Promise<void> {
+      if (delayMs > briefWaitMs) await saved?.save()
+      await workspace.waitFor(`the rate limit of ${new URL(options.url).host}`, delayMs)
+    }
+    const client = new ApiClient(options, workspace.signal, saved && waitForQuota)
     const request = async (url: URL): Promise<Reply> =>
       options.body === undefined
         ? client.send(url)
@@ -33,19 +49,10 @@ export const http: Driver<HttpOptions> = {
       send: (url: URL) => saved?.through(url, () => request(url)) ?? request(url),
       excerpt: client.excerpt.bind(client),
     }
-    for await (const { path, parent } of listingsOf(options.path, context)) {
-      const rowsBefore = writer.rows
-      const url = firstUrl({ ...options, path })
-      if (cursor !== undefined && options.cursorParam !== undefined)
-        url.searchParams.set(options.cursorParam, cursor.value)
-      for await (const records of new Listing(pages, options, workspace).read(url)) {
-        for (const record of records)
-          writer.add(parent ? { ...(isRecord(record) ? record : { value: record }), ...parent } : record)
-        if (writer.rows >= limit) break
-      }
-      if (parent !== undefined && writer.rows === rowsBefore) addChildless(writer, parent, context)
-      if (writer.rows >= limit) break
-    }
+    const list: List = (url) => new Listing(pages, { ...options, isStrict }, workspace).read(url)
+    const writer = new RecordWriter(workspace)
+    if (context.parents === undefined) return await readListing(list, writer, options, context)
+    await addChildren(list, writer, options, context)
     return { table: await writer.finish(typing) }
   },
 
@@ -58,6 +65,74 @@ export const http: Driver<HttpOptions> = {
       offset += lines.length
     }
   },
+}
+
+async function readListing(
+  list: List,
+  writer: RecordWriter,
+  options: HttpOptions,
+  context: ReadContext,
+): Promise<ReadResult> {
+  const { workspace, cursor, limit = Infinity, typing } = context
+  const url = firstUrl(options)
+  if (cursor !== undefined && options.cursorParam !== undefined)
+    url.searchParams.set(options.cursorParam, cursorText(cursor, options.cursorFilter))
+  const nested = [options.cursor ?? context.cursorField ?? '', ...(options.cursorKey ?? [])].filter((name) =>
+    name.includes('.'),
+  )
+  const detector = new ShiftDetector(options.cursorKey, context.position as Repeats | undefined)
+  for await (const { records, total } of list(url)) {
+    for (const record of detector.add(records, total)) writer.add(withNestedFields(record, nested))
+    if (writer.rows >= limit) break
+  }
+  const result = { table: await writer.finish(typing), position: detector.repeats }
+  if (detector.evidence === undefined) return result
+  workspace.warn(
+    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again`,
+  )
+  // A rejected row changes the positions of the rows after it.
+  return {
+    ...result,
+    shift: { outdatedRows: workspace.firstRejected === undefined ? detector.outdatedRows : [] },
+  }
+}
+
+async function addChildren(
+  list: List,
+  writer: RecordWriter,
+  options: HttpOptions,
+  context: ReadContext,
+): Promise<void> {
+  for await (const { path, parent } of listingsOf(options.path, context)) {
+    const records = await readChildren(list, firstUrl({ ...options, path }), context)
+    for (const record of records)
+      writer.add({ ...(isRecord(record) ? record : { value: record }), ...parent })
+    if (records.length === 0) addChildless(writer, parent, context)
+    if (writer.rows >= (context.limit ?? Infinity)) return
+  }
+}
+
+/** The next run may not have this parent, so a listing that has shifted is read again at once. */
+async function readChildren(
+  list: List,
+  url: URL,
+  { workspace, limit = Infinity }: ReadContext,
+): Promise<unknown[]> {
+  let repeats: Repeats | undefined
+  for (let reading = 1; ; reading++) {
+    const detector = new ShiftDetector(undefined, repeats)
+    const children = []
+    for await (const { records, total } of list(url)) {
+      for (const record of detector.add(records, total)) children.push(record)
+      if (children.length >= limit) return children
+    }
+    if (detector.evidence === undefined) return children
+    repeats = detector.repeats
+    if (reading < childReadings) continue
+    workspace.alertOfLoss("A parent's listing kept changing while it was read, so records may be missing")
+    workspace.log(`The changing listing is ${url.pathname}`)
+    return children
+  }
 }
 
 /** A row with only the parent's columns makes a sink with `parent` delete the children of earlier runs. */

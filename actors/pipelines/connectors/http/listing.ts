@@ -5,7 +5,8 @@ import { isRecord, parseDataJson, valueAt } from '../../data/json.ts'
 import { encodeValue } from '../../data/records.ts'
 import { listName, listPaths, recordsIn, reportRecordsChoice } from '../../formats/json.ts'
 import { requireSuccess } from './client.ts'
-import { signalsOf, withParam } from './signals.ts'
+import { signalsOf, withParam, adjacentSignalsOf } from './signals.ts'
+import { errorsOf, partialFlagOf, partialLists } from './partial-data.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { ApiClient, Reply } from './client.ts'
 import type { Signals } from './signals.ts'
@@ -21,13 +22,19 @@ export interface PagingOptions {
   readonly offsetParam?: string
   readonly paging?: 'auto' | 'none'
   readonly checkTotal?: boolean
+  /** See `ReadContext`. */
+  readonly isStrict?: boolean | undefined
 }
 
 interface Page extends Signals {
+  /** Consulted where the other signals end the listing. They fail only a strict pipeline. */
+  readonly adjacent: Signals
   readonly url: URL
   readonly document: unknown
   readonly records: readonly unknown[]
 }
+
+export type Batch = Pick<Page, 'records' | 'total'>
 
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value))
 const identityOf = (record: unknown): string => digestOf((isRecord(record) ? record['id'] : null) ?? record)
@@ -46,6 +53,7 @@ export class Listing {
   #path: string | undefined
   #pages = 0
   #rows = 0
+  readonly #warned = new Set<string>()
 
   constructor(client: Pick<ApiClient, 'send' | 'excerpt'>, options: PagingOptions, workspace: Workspace) {
     this.#client = client
@@ -55,7 +63,7 @@ export class Listing {
   }
 
   /** Yields the records of each page. */
-  async *read(first: URL): AsyncGenerator<readonly unknown[]> {
+  async *read(first: URL): AsyncGenerator<Batch> {
     const { pageParam, offsetParam, paging, checkTotal = true } = this.#options
     const counter = pageParam ?? offsetParam
     const start = Number(first.searchParams.get(counter ?? ''))
@@ -77,7 +85,7 @@ export class Listing {
         // An API that counts from 1 may answer page 0 with its first page, or with everything.
         const known = new Set(zero.records.map(identityOf))
         if (records.length > 0 && records.every((record) => known.has(identityOf(record)))) zero = undefined
-        else yield this.#counted(zero.records)
+        else yield this.#accept(zero)
       }
       const digest = digestOf(counter === undefined ? [reply.headers.get('link'), reply.text] : records)
       if (records.length > 0 && seen.has(digest)) {
@@ -89,22 +97,65 @@ export class Listing {
       seen.add(digest)
       if (this.#pages > httpPagesMax)
         throw pagingInvalid(`${url.pathname} has more than ${httpPagesMax} pages`)
-      if (zero === undefined || digest !== digestOf(zero.records)) yield this.#counted(records)
+      if (zero === undefined || digest !== digestOf(zero.records)) yield this.#accept(page)
       if (paging === 'none') return
       last = page
-      url = this.#nextUrl(url, page)
+      url = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
     }
-    if (last === undefined && zero !== undefined) yield this.#counted(zero.records)
-    const total = (last ?? zero)?.total ?? 0
-    if (checkTotal && isWhole && this.#rows < total)
-      throw pagingInvalid(
-        `${first.pathname} reports ${total} records, but its pages ended after ${this.#rows}`,
-      )
+    if (last === undefined && zero !== undefined) yield this.#accept(zero)
+    const end = last ?? zero
+    if (checkTotal && isWhole && end !== undefined) this.#checkTotal(first, end)
   }
 
-  #counted(records: readonly unknown[]): readonly unknown[] {
+  #checkTotal({ pathname }: URL, { total = 0, adjacent }: Page): void {
+    const highest = Math.max(total, adjacent.total ?? 0)
+    if (this.#rows >= highest) return
+    const fault = pagingInvalid(
+      `${pathname} reports ${highest} records, but its pages ended after ${this.#rows}`,
+    )
+    if (this.#rows < total) throw fault
+    this.#reportMissing(fault)
+  }
+
+  /** The message may quote data, so it is a warning beside the alert. */
+  #reportMissing(fault: Fault, kind: string = fault.message): void {
+    if (this.#options.isStrict === true) throw fault
+    this.#workspace.alertOfLoss(
+      'The API says that its response is incomplete, so records or values are missing',
+    )
+    this.#warnOnce(kind, `${fault.message}. ${fault.hint}`)
+  }
+
+  #warnOnce(kind: string, message: string): void {
+    if (!this.#warned.has(kind)) this.#workspace.warn(message)
+    this.#warned.add(kind)
+  }
+
+  #accept(page: Page): Batch {
+    const { records, total = page.adjacent.total } = page
+    const { paging, checkTotal = true } = this.#options
+    this.#checkErrors(page)
+    for (const list of paging === 'none' ? [] : partialLists(records, checkTotal))
+      this.#warnOnce(
+        list,
+        `Some records have only the first items of "${list}"; read that list with a source of its own`,
+      )
     this.#rows += records.length
-    return records
+    return { records, total: checkTotal ? total : undefined }
+  }
+
+  #checkErrors({ url, document }: Page): void {
+    const { own, others } = errorsOf(document, this.#path)
+    const quote = (errors: unknown[]): string => this.#client.excerpt(JSON.stringify(errors), url)
+    if (others.length > 0)
+      this.#warnOnce('other errors', `${url.pathname} returned errors outside the records: ${quote(others)}`)
+    const flag = this.#path === undefined ? undefined : partialFlagOf(document, this.#path)
+    if (own.length === 0 && flag === undefined) return
+    const sign = own.length > 0 ? `errors: ${quote(own)}` : `"${flag}"`
+    const fault = new Fault('connector-failed', `${url.pathname} returned partial data with ${sign}`, {
+      hint: 'Run it again, request smaller pages, or leave out the fields that fail.',
+    })
+    this.#reportMissing(fault, 'partial data')
   }
 
   /** Returns undefined if the API counts its pages from 1. */
@@ -148,8 +199,10 @@ export class Listing {
     const isEmpty = reply.status === 204 || list === null || (list === undefined && !isFirst)
     const records = isEmpty ? [] : recordsIn(document, this.#path)
     const envelope = this.#path === undefined ? undefined : document
+    const content = { envelope, listPath: this.#path, records, rows: this.#rows + records.length }
     return {
-      ...signalsOf(reply, envelope, records, this.#rows + records.length),
+      ...signalsOf(reply, content),
+      adjacent: adjacentSignalsOf(reply.url, content),
       url: reply.url,
       document,
       records,
@@ -158,7 +211,12 @@ export class Listing {
 
   #findRecords(reply: Reply, document: unknown): string | undefined {
     if (!isRecord(document)) return undefined
-    const { more, isLast, total, isNumbered = false } = signalsOf(reply, document, [], 0)
+    const {
+      more,
+      isLast,
+      total,
+      isNumbered = false,
+    } = signalsOf(reply, { envelope: document, records: [], rows: 0 })
     const lists = listPaths(document).filter((path) => !/links?$/i.test(path))
     const isPaged = more !== undefined || isLast || isNumbered
     const path = listName(document) ?? (isPaged && lists.length === 1 ? lists[0] : undefined)
@@ -169,6 +227,22 @@ export class Listing {
     const hasOneList = path !== undefined && lists.length <= 1 && (isPaged || total !== undefined)
     if (!hasOneList) reportRecordsChoice(this.#workspace, document)
     return path
+  }
+
+  #adjacentUrl(url: URL, { adjacent, flag, isLast, records }: Page): URL | undefined {
+    const { pageParam, offsetParam, next: path, tokenParam } = this.#options
+    if ((pageParam ?? offsetParam) !== undefined) return undefined
+    const hasToken = path === undefined && !isLast && records.length > 0
+    const more = adjacent.flag ?? flag ?? (hasToken ? adjacent.more : undefined)
+    if (more === undefined) return undefined
+    if (path === undefined && tokenParam !== undefined && adjacent.token) {
+      const next = withParam(url, tokenParam, adjacent.token)
+      if (next.href !== url.href) return next
+    }
+    this.#reportMissing(
+      pagingInvalid(`${more} announces another page, but the way to request it is not known`),
+    )
+    return undefined
   }
 
   #nextUrl(url: URL, page: Page): URL | undefined {
@@ -195,7 +269,7 @@ export class Listing {
       const [, text] = encodeValue(value)
       next = tokenParam === undefined ? new URL(text, page.url) : withParam(url, tokenParam, text)
     } else if (tokenParam !== undefined && more !== undefined && valueAt(page.document, more) !== undefined) {
-      next = withParam(url, tokenParam, encodeValue(valueAt(page.document, more))[1])
+      next = withParam(url, tokenParam, page.token ?? encodeValue(valueAt(page.document, more))[1])
     } else if (next === undefined && more !== undefined) {
       throw pagingInvalid(`${more} announces another page, but the way to request it is not known`)
     }

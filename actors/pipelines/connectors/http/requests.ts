@@ -12,11 +12,8 @@ const placeholder = /\{([^{}]+)\}/g
 export async function* listingsOf(
   path: string | undefined,
   { parents, workspace }: ReadContext,
-): AsyncGenerator<{ path: string | undefined; parent?: Row }> {
-  if (parents === undefined) {
-    yield { path }
-    return
-  }
+): AsyncGenerator<{ path: string | undefined; parent: Row }> {
+  if (parents === undefined) return
   const names = [...new Set(Array.from(path?.matchAll(placeholder) ?? [], ([, name = '']) => name))]
   if (names.length === 0)
     throw new Fault('option-invalid', 'The source has an input, but its path names no column', {

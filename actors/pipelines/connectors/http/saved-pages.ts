@@ -1,7 +1,8 @@
-// Keeps the pages of an attempt that an outage has ended, so that the next attempt continues at the failed page.
+// Keeps the pages of an attempt that waits or is interrupted, so that the next attempt continues at the failed page.
 import { hash, randomUUID } from 'node:crypto'
-import { appendFile, copyFile, open } from 'node:fs/promises'
+import { appendFile, copyFile, open, rm } from 'node:fs/promises'
 import { isTransient } from './client.ts'
+import { quotaDelayMs } from './rate-limit.ts'
 import type { FileHandle } from 'node:fs/promises'
 import type { ReadContext } from '../connector.ts'
 import type { Reply } from './client.ts'
@@ -20,7 +21,9 @@ export class SavedPages implements AsyncDisposable {
   readonly #file: string
   #handle: FileHandle | undefined
   #earlier: AsyncIterator<string> | undefined
-  #count = 0
+  /** The stored copy of the pages. */
+  #key: string | undefined
+  #hasNewPages = false
   /** After any other failure, such as an expired page token, the next attempt must start again. */
   #isOutage = false
 
@@ -36,7 +39,7 @@ export class SavedPages implements AsyncDisposable {
     if (key === undefined) return
     const file = workspace.file('jsonl')
     await copyFile(await store.get(key, workspace), file)
-    await store.remove(key)
+    this.#key = key
     this.#handle = await open(file)
     this.#earlier = this.#handle.readLines()[Symbol.asyncIterator]()
     workspace.log('Continuing after the pages of the last attempt')
@@ -50,7 +53,7 @@ export class SavedPages implements AsyncDisposable {
     this.#isOutage = true
     const reply =
       saved?.request === request ? { ...saved, url, headers: new Headers(saved.headers) } : await send()
-    this.#isOutage = isTransient(reply)
+    this.#isOutage = isTransient(reply) || quotaDelayMs(reply) !== undefined
     // The links of a redirected page are relative to an address that is not saved.
     if (this.#isOutage || reply.url.href !== url.href) return reply
     const headers = [...reply.headers].filter(([name]) => name !== 'set-cookie')
@@ -58,13 +61,28 @@ export class SavedPages implements AsyncDisposable {
       this.#file,
       `${JSON.stringify({ request, status: reply.status, headers, text: reply.text })}\n`,
     )
-    this.#count++
+    this.#hasNewPages ||= saved?.request !== request
     return reply
   }
 
+  async save(): Promise<void> {
+    if (!this.#hasNewPages) return
+    const { store, workspace } = this.#context
+    // A store may take over the file that it is given, and this one still grows.
+    const copy = workspace.file('jsonl')
+    await copyFile(this.#file, copy)
+    const key = `${this.#folder}/${randomUUID()}.jsonl`
+    await store.put(key, copy)
+    await rm(copy, { force: true })
+    if (this.#key !== undefined) await store.remove(this.#key)
+    this.#key = key
+    this.#hasNewPages = false
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    const { store, workspace } = this.#context
     await this.#handle?.close()
-    if (this.#isOutage && this.#count > 0)
-      await this.#context.store.put(`${this.#folder}/${randomUUID()}.jsonl`, this.#file)
+    if (this.#isOutage || workspace.signal.aborted) await this.save()
+    else if (this.#key !== undefined) await store.remove(this.#key)
   }
 }

@@ -1,5 +1,7 @@
 // Recognizes what a page of an API says about the rest of its listing.
 import { isExactNumber, isRecord } from '../../data/json.ts'
+import type { Row } from '../../data/columns.ts'
+import type { Reply } from './client.ts'
 
 export interface Signals {
   /** Names the field or header that announces another page. */
@@ -11,6 +13,10 @@ export interface Signals {
   readonly isNumbered?: boolean
   /** The next page, if the style is a known one. */
   readonly next: URL | undefined
+  /** The value for `tokenParam`. */
+  readonly token?: string | undefined
+  /** Names a field such as `has_more`. Unlike a token, it is never set on the last page. */
+  readonly flag?: string | undefined
 }
 
 interface Field {
@@ -27,23 +33,31 @@ const morePath = /(^|\.)(hasmore|hasnext|more)(page|pages|results|records|items)
 const lastPath = /(^|\.)(islast|islastpage|last|done)$/
 const totalPath = /(^|\.)(total(count|size|results|items|records|elements|entries)?|count)$/
 
+/** An object that describes the list beside it. */
+const pagingName = /^_*(pag(e|es|er|ing|ination)|meta|link|cursor|next|info|summary|response_?meta)/i
+const listNames = ['nodes', 'edges', 'data', 'items', 'results', 'records', 'rows', 'value', 'values']
+
 export function withParam(url: URL, name: string, value: string | number): URL {
   const result = new URL(url)
   result.searchParams.set(name, String(value))
   return result
 }
 
-/** The single values of the first three levels, outside lists. */
-function fieldsOf(value: unknown, path: readonly string[] = []): Field[] {
+/** The single values outside lists, in the objects that `enters` accepts. */
+function fieldsOf(
+  value: unknown,
+  enters: (object: Row, path: readonly string[]) => boolean,
+  path: readonly string[] = [],
+): Field[] {
   if (Array.isArray(value)) {
     const link: unknown = /links?$/i.test(path.at(-1) ?? '')
       ? value.find((each) => isRecord(each) && (each['rel'] ?? each['relation']) === 'next')
       : undefined
-    return isRecord(link) ? fieldsOf(link['href'] ?? link['url'], [...path, 'next']) : []
+    return isRecord(link) ? fieldsOf(link['href'] ?? link['url'], enters, [...path, 'next']) : []
   }
   if (isRecord(value)) {
-    if (path.length === 3) return []
-    return Object.entries(value).flatMap(([key, item]) => fieldsOf(item, [...path, key]))
+    if (path.length > 0 && !enters(value, path)) return []
+    return Object.entries(value).flatMap(([key, item]) => fieldsOf(item, enters, [...path, key]))
   }
   const text = path.join('.')
   const plain = text.toLowerCase().replaceAll(/[_-]/g, '')
@@ -67,17 +81,47 @@ function paramOf({ name }: Field): string | undefined {
   return rest === '' ? undefined : rest.charAt(0).toLowerCase() + rest.slice(1)
 }
 
-/**
- * @param envelope the document around the records, if there is one
- * @param rows the number of records so far, including `records`
- */
-export function signalsOf(
-  { url, headers }: { url: URL; headers: Headers },
-  envelope: unknown,
-  records: readonly unknown[],
-  rows: number,
+export interface PageContent {
+  /** The document around the records, if there is one. */
+  readonly envelope: unknown
+  /** Where the records are, if that is known. */
+  readonly listPath?: string | undefined
+  readonly records: readonly unknown[]
+  /** The number of records so far, including `records`. */
+  readonly rows: number
+}
+
+const leadsTo = (listPath: string, path: readonly string[]): boolean =>
+  listPath.startsWith(`${path.join('.')}.`)
+const isAboutPaging = (path: readonly string[]): boolean => pagingName.test(path.at(-1) ?? '')
+const hasOwnList = (object: Row): boolean => listNames.some((name) => Array.isArray(object[name]))
+
+/** From the headers and the first three levels of the document, apart from objects that have another list. */
+export function signalsOf(reply: Pick<Reply, 'url' | 'headers'>, page: PageContent): Signals {
+  const { envelope, listPath } = page
+  const enters = (object: Row, path: readonly string[]): boolean =>
+    path.length < 3 &&
+    (listPath === undefined || leadsTo(listPath, path) || isAboutPaging(path) || !hasOwnList(object))
+  return interpret(isRecord(envelope) ? fieldsOf(envelope, enters) : [], reply, page)
+}
+
+/** From the fields beside the list and from objects such as `pageInfo`, at any depth. */
+export function adjacentSignalsOf(url: URL, page: PageContent): Signals {
+  const { envelope, listPath = '' } = page
+  const enters = (object: Row, path: readonly string[]): boolean =>
+    leadsTo(listPath, path) || (isAboutPaging(path) && !hasOwnList(object))
+  const holder = listPath.slice(0, listPath.lastIndexOf('.') + 1)
+  const fields = (isRecord(envelope) ? fieldsOf(envelope, enters) : []).filter(
+    ({ path }) => path.startsWith(holder) || pagingName.test(path),
+  )
+  return interpret(fields, { url, headers: new Headers() }, page)
+}
+
+function interpret(
+  fields: Field[],
+  { url, headers }: Pick<Reply, 'url' | 'headers'>,
+  { records, rows }: PageContent,
 ): Signals {
-  const fields = isRecord(envelope) ? fieldsOf(envelope) : []
   for (const [name, value] of headers) {
     if (!/^x-(wp-)?(total|next)/.test(name)) continue
     const short = name.replace(/^x-(wp-)?/, '')
@@ -105,6 +149,8 @@ export function signalsOf(
     return { more: undefined, isLast: true, total, next: undefined }
 
   const more = (filled[0] ?? flag)?.path
+  const token =
+    filled.find(({ value }) => value !== true) ?? fields.find(({ plain }) => plain.endsWith('endcursor'))
   function next(): URL | undefined {
     const address = filled.find(({ value }) => /^(https?:\/\/|\/.*\?|\?)/.test(String(value)))
     const named = address ?? filled.find(({ plain }) => /(link|url|uri|href)$/.test(plain))
@@ -124,6 +170,8 @@ export function signalsOf(
   return {
     more,
     isLast: false,
+    flag: flag?.path,
+    token: token?.value?.toString(),
     total,
     isNumbered: (offset ?? page) !== undefined && (total ?? pages) !== undefined,
     next: next(),

@@ -1,25 +1,23 @@
-// Finds the files of a pattern that repeat another one, and those that a series has lost.
-import { createHash, hash } from 'node:crypto'
+// Finds the files of a pattern that repeat another one.
+import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { Fault } from 'troupe'
 import { quoteName, scaleOf, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
-import { stemOf } from '../../definition/file-names.ts'
+import { periodsAmong, stemOf } from '../../definition/file-names.ts'
+import { alertOfLostFiles, alertOfOverlaps, headId } from './file-alerts.ts'
 import type { Table } from '../../data/columns.ts'
 import type { LocalFile, ReadFile } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
+import type { Edges, SeriesPosition } from './file-alerts.ts'
 
 /** Files in one series. */
 const seriesFilesMax = 5_000
 const headRows = 32
 const headBytes = 16_384
 
-interface Content extends LocalFile {
-  /** The first rows. */
-  readonly head: readonly string[]
-  /** The last rows of a text file. */
-  readonly tail: readonly string[]
+interface Content extends LocalFile, Edges {
   /** A file that is equal for equal rows, apart from line ends. */
   readonly rowsPath: string
 }
@@ -27,7 +25,12 @@ interface Content extends LocalFile {
 /** A series leaves out its copies. Any other pattern counts them, with a warning. Throws `value-ambiguous`. */
 export async function compareFiles(
   files: readonly LocalFile[],
-  { isSeries, isText, read }: { isSeries: boolean; isText: boolean; read: ReadFile },
+  {
+    isSeries,
+    isText,
+    usesNames,
+    read,
+  }: { isSeries: boolean; isText: boolean; usesNames: boolean; read: ReadFile },
   context: ReadContext,
 ): Promise<{ counted: readonly LocalFile[]; position?: Record<string, string> }> {
   const { workspace } = context
@@ -55,7 +58,12 @@ export async function compareFiles(
       rowsPath: table?.file ?? file.path,
     })
   }
-  const copies = await findCopies(contents, async (file) =>
+  const known = (context.position ?? {}) as SeriesPosition
+  // Where the pipeline uses the names, only files of one period can repeat each other.
+  const periodOf = usesNames
+    ? periodsAmong([...files.map(({ name }) => name), ...Object.keys(known)])
+    : (): string => ''
+  const copies = await findCopies(contents, periodOf, async (file) =>
     digestOf(isSeries && isText ? await valuesOf((await read(file, scratch)).table, scratch) : file.rowsPath),
   )
   const outcome = isSeries ? 'is counted once' : 'is counted twice; set series to true to count it once'
@@ -66,14 +74,11 @@ export async function compareFiles(
   if (!isSeries) return { counted: files }
   const counted = contents.filter((file) => !copies.has(file))
   refuseRivals(contents, copies)
-  alertOfOverlaps(counted, workspace)
   const position = Object.fromEntries(counted.map((file) => [file.name, headId(file)]))
-  alertOfLostFiles(position, context)
+  alertOfLostFiles(known, contents, periodOf, workspace)
+  alertOfOverlaps(counted, context.alertsOnce === true ? known : {}, periodOf, workspace)
   return { counted, position }
 }
-
-const headId = ({ head }: Pick<Content, 'head'>): string =>
-  hash('sha256', head.join('\n'), 'base64url').slice(0, 12)
 
 /** Without the header, unless the file is JSON. */
 async function firstLines(path: string): Promise<string[]> {
@@ -107,12 +112,13 @@ function withoutDialect(line: string): string {
 /** Maps each copy to its original, which has the shortest name. Only files that begin alike are read to their ends. */
 async function findCopies(
   files: readonly Content[],
+  periodOf: (name: string) => string,
   digest: (file: Content) => Promise<string>,
 ): Promise<Map<Content, Content>> {
   const copies = new Map<Content, Content>()
   for (const alike of Map.groupBy(
     files.filter(({ head }) => head.length > 0),
-    headId,
+    (file) => `${headId(file)} ${periodOf(file.name)}`,
   ).values()) {
     if (alike.length === 1) continue
     const originals = new Map<string, Content>()
@@ -165,29 +171,4 @@ function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Co
       )
     }
   }
-}
-
-/** An export that begins or ends with the rows of another file is cumulative, or corrects it. */
-function alertOfOverlaps(files: readonly Content[], workspace: Workspace): void {
-  const owners = new Map<string, string>()
-  for (const { name, head, tail } of files) {
-    for (const [verb, edge] of Object.entries({ begins: head, ends: tail }))
-      for (const [owner, rows] of Map.groupBy(edge, (row) => owners.get(row)))
-        if (owner !== undefined && rows.length > 1 && rows.length >= edge.length / 2)
-          workspace.alert(
-            `${name} ${verb} with rows of ${owner}, and both files are counted; delete one if it is outdated`,
-          )
-    for (const row of [...head, ...tail]) owners.set(row, name)
-  }
-}
-
-function alertOfLostFiles(now: Readonly<Record<string, string>>, { position, workspace }: ReadContext): void {
-  const ids = new Set(Object.values(now))
-  const lost = Object.entries((position ?? {}) as typeof now).filter(
-    ([name, id]) => (!(name in now) || now[name] === headId({ head: [] })) && !ids.has(id),
-  )
-  if (lost.length > 0)
-    workspace.alert(
-      `Files of the last run are gone or empty, and their rows have left the result: ${lost.map(([name]) => name).join(', ')}`,
-    )
 }

@@ -1,6 +1,7 @@
 // Gives the columns of several files the same names, and finds a file that lacks one.
 import { Fault } from 'troupe'
 import { nameList, quoteName, scan } from '../../data/columns.ts'
+import { fileList } from '../../definition/file-names.ts'
 import type { Column, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { FileTable } from '../combine-files.ts'
@@ -43,6 +44,7 @@ export function checkUsedColumns(
   const used = [...all.values()].filter(
     (column) => (usesAll && has(firstColumns, column)) || codes.some((code) => mentions(code, column)),
   )
+  const gaps = new Map<string, string[]>()
   for (const { name, table } of files) {
     const lacking = used.filter((column) => !has(table.columns, column))
     if (lacking.length === 0 || table.rows === 0) continue
@@ -51,7 +53,11 @@ export function checkUsedColumns(
       throw new Fault('column-unknown', `${problem}, but ${nameList(table.columns)}`, {
         hint: 'Upload a corrected file, or set rename on the source, as {NAME IN THE FILE: USUAL NAME}. "drift: warn" reads a missing column as empty.',
       })
-    workspace.warn(`${problem}, so its rows have no values there`)
+    gaps.getOrInsert(nameList(lacking), []).push(name)
+  }
+  for (const [columns, [first, ...others]] of gaps) {
+    const more = others.length === 0 ? '' : `. The same applies to ${fileList(others)}`
+    workspace.warn(`${first} has no column ${columns}, so its rows have no values there${more}`)
   }
 }
 
@@ -66,11 +72,11 @@ export function hideRenamed(all: Table, files: readonly FileTable[], hidden: rea
   }
 }
 
-function has(columns: readonly Column[], wanted: Pick<Column, 'name'>): boolean {
+export function has(columns: readonly Column[], wanted: Pick<Column, 'name'>): boolean {
   return columns.some(({ name }) => name.toLowerCase() === wanted.name.toLowerCase())
 }
 
-function mentions(code: string, { name }: Column): boolean {
+export function mentions(code: string, { name }: Pick<Column, 'name'>): boolean {
   const escaped = RegExp.escape(name.replaceAll('"', '""'))
   return new RegExp(`(?<![\\p{L}\\d_]|\\bAS "?)${escaped}(?![\\p{L}\\d_(])`, 'iu').test(code)
 }

@@ -3,11 +3,12 @@
 import { isUtf8 } from 'node:buffer'
 import { appendFile, readFile, rename, stat } from 'node:fs/promises'
 import { Fault } from 'troupe'
-import { familyOf } from '../../data/columns.ts'
+import { familyOf, quoteName, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { mayEndInFooter } from '../../formats/csv.ts'
 import type { FormatOptions } from '../../formats/format.ts'
 import type { FileTable, LocalFile, ReadFile } from '../combine-files.ts'
+import type { Table } from '../../data/columns.ts'
 
 /** A larger file gains nothing. */
 const joinedFileBytes = 16 * 2 ** 20
@@ -31,11 +32,13 @@ export async function readJoined(
   files: readonly LocalFile[],
   read: ReadFile,
   workspace: Workspace,
+  { countsRows, limit = Infinity }: { countsRows: boolean; limit?: number | undefined },
 ): Promise<FileTable[]> {
   const tables: FileTable[] = []
   for (const group of await joinFiles(files, workspace)) {
     const joined = group.files.length > 1 ? await readGroup(group, read, workspace) : undefined
-    if (joined !== undefined) tables.push(joined)
+    const table = joined !== undefined && countsRows ? await withRowCounts(joined, limit) : joined
+    if (table !== undefined) tables.push(table)
     else for (const file of group.files) tables.push(await read(file, workspace))
   }
   return tables
@@ -71,19 +74,20 @@ function headerOf(bytes: Buffer): string | undefined {
 
 /** Undefined unless the files read together as the first one reads alone: without remarks, and with the same types. */
 async function readGroup(
-  { files: [first], path }: Group,
+  { files, path }: Group,
   read: ReadFile,
   workspace: Workspace,
 ): Promise<FileTable | undefined> {
   await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+  const [first] = files
   try {
     const alone = await read(first, scratch)
     const joined = await read({ name: first.name, path }, scratch)
     const isRegular = scratch.warnings.length === 0 && (await scratch.rejectedRows()) === undefined
-    if (!isRegular || shapeOf(alone) !== shapeOf(joined)) return undefined
+    if (!isRegular || !(await keepsTypes(alone.table, joined.table, scratch))) return undefined
     const file = workspace.file('parquet')
     await rename(joined.table.file, file)
-    return { ...joined, table: { ...joined.table, file } }
+    return { ...joined, files, table: { ...joined.table, file } }
   } catch (error) {
     workspace.signal.throwIfAborted()
     if (Fault.is(error)) return undefined
@@ -91,6 +95,32 @@ async function readGroup(
   }
 }
 
-function shapeOf({ table }: FileTable): string {
-  return table.columns.map(({ name, type }) => `${name} ${familyOf(type)}`).join()
+/** A column that is empty in the first file has no type to keep. */
+async function keepsTypes(alone: Table, joined: Table, scratch: Workspace): Promise<boolean> {
+  if (alone.columns.length !== joined.columns.length) return false
+  for (const [index, { name, type }] of alone.columns.entries()) {
+    const other = joined.columns[index]
+    if (other?.name !== name) return false
+    if (familyOf(other.type) === familyOf(type)) continue
+    if ((await scratch.value(`SELECT count(${quoteName(name)}) FROM ${scan(alone)}`)) !== '0') return false
+  }
+  return true
+}
+
+/** Undefined unless the counts add up to the rows that the reader has found. */
+async function withRowCounts(joined: FileTable, limit: number): Promise<FileTable | undefined> {
+  const files = []
+  for (const file of joined.files)
+    files.push({ ...file, rows: countRecords(await readFile(file.path, 'latin1')) - 1 })
+  const total = files.reduce((sum, { rows }) => sum + rows, 0)
+  return Math.min(total, limit) === joined.table.rows ? { ...joined, files } : undefined
+}
+
+/** Line breaks in quoted fields and blank rows do not count. */
+function countRecords(text: string): number {
+  const lines = text.includes('"') ? text.replaceAll(/(?<![^,;\t|\n"])"[^"]*"/g, 'x') : text
+  const filledLine = /[^ \t\r\n,;|][^\r\n]*/g
+  let count = 0
+  while (filledLine.test(lines)) count++
+  return count
 }

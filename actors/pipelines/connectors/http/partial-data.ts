@@ -1,0 +1,70 @@
+// Finds what a successful response says about data that it leaves out, apart from further pages of its listing.
+import { isRecord, valueAt } from '../../data/json.ts'
+import type { Row } from '../../data/columns.ts'
+
+const partialFlag = /^(incomplete_?(results|search)?|(is_?)?partial(_?results)?|timed_?out)$/i
+const moreFields = [
+  'pageInfo.hasNextPage',
+  'hasNextPage',
+  'has_more',
+  'hasMore',
+  'nextRecordsUrl',
+  'paging.next',
+]
+const totalFields = ['totalCount', 'total_count', 'totalSize']
+
+/** A GraphQL error has the path of its field, which may belong to another part of the document. */
+export function errorsOf(
+  document: unknown,
+  listPath: string | undefined,
+): { own: unknown[]; others: unknown[] } {
+  const errors = valueAt(document, 'errors')
+  const isEnvelope = listPath === undefined ? valueAt(document, 'data') !== undefined : listPath !== 'errors'
+  const list = `${listPath ?? 'data'}.`
+  const holder = listPath === undefined ? list : listPath.slice(0, listPath.lastIndexOf('.') + 1)
+  const { own = [], others = [] } = Object.groupBy(
+    isEnvelope && Array.isArray(errors) ? (errors as unknown[]) : [],
+    (error) => {
+      const path = valueAt(error, 'path')
+      if (!Array.isArray(path) || !list.startsWith('data.')) return 'own'
+      const field = `data.${path.join('.')}.`
+      return field.startsWith(list) || list.startsWith(field) || field.startsWith(`${holder}pageInfo.`)
+        ? 'own'
+        : 'others'
+    },
+  )
+  return { own, others }
+}
+
+/** Names a field such as `incomplete_results` that is true at the top of the document or beside the list. */
+export function partialFlagOf(document: unknown, listPath: string): string | undefined {
+  return [document, valueAt(document, listPath.replace(/\.?[^.]*$/, ''))]
+    .flatMap((holder) => (isRecord(holder) ? Object.entries(holder) : []))
+    .find(([name, value]) => value === true && partialFlag.test(name))?.[0]
+}
+
+/** The paths of the lists inside records that have only their first items. */
+export function partialLists(records: readonly unknown[], checksTotal: boolean): Set<string> {
+  const found = new Set<string>()
+  function visit(object: unknown, prefix: string): void {
+    if (!isRecord(object)) return
+    for (const [name, value] of Object.entries(object)) {
+      if (typeof value !== 'object') continue
+      if (Array.isArray(value) && isPartial(object, name, checksTotal)) found.add(prefix + name)
+      for (const item of [value].flat()) visit(item, `${prefix}${name}.`)
+    }
+  }
+  for (const record of records) visit(record, '')
+  return found
+}
+
+function isPartial(holder: Row, name: string, checksTotal: boolean): boolean {
+  if ([...moreFields, `${name}@odata.nextLink`].some((path) => Boolean(valueAt(holder, path)))) return true
+  // The `total` beside the items of an order is an amount.
+  const totals = 'maxResults' in holder ? ['total'] : totalFields
+  const lengths = Object.values(holder).map((value) => (Array.isArray(value) ? value.length : 0))
+  return (
+    checksTotal &&
+    totals.some((field) => typeof holder[field] === 'number' && holder[field] > Math.max(...lengths))
+  )
+}

@@ -1,0 +1,66 @@
+// Adds the column with the name of each row's file.
+import { Fault } from 'troupe'
+import { quoteName, quoteText, scan, withDeclarations } from '../../data/columns.ts'
+import { hasUnknownColumns } from '../../data/records.ts'
+import { has, mentions } from './file-columns.ts'
+import type { Table } from '../../data/columns.ts'
+import type { Workspace } from '../../data/workspace.ts'
+import type { FileTable } from '../combine-files.ts'
+import type { ReadContext } from '../connector.ts'
+
+interface Span {
+  readonly name: string
+  readonly firstRow: number
+}
+
+const passesAllColumns = /^\s*(select\s+(\w+\.)?\*\s*(,|from\b)|from\b(?!.*\bselect\b))/is
+const exclusion = /\bexclude\s*(\([^)]*\)|\S+)/gi
+
+/** Whether a query or script names the column, or the column reaches a sink. A preview shows it. */
+export function usesFileNames(name: string | undefined, { transforms }: ReadContext): boolean {
+  if (name === undefined) return false
+  if (transforms === undefined || transforms.length === 0) return true
+  return transforms.some((steps) => {
+    const codes = steps.filter((step) => typeof step === 'string')
+    return (
+      codes.some((code) => mentions(code.replaceAll(exclusion, ''), { name })) ||
+      codes.every((code) => passesAllColumns.test(code))
+    )
+  })
+}
+
+/** `all` has the rows of `parts` in their order. Throws `option-invalid`. */
+export async function withFileNames(
+  workspace: Workspace,
+  all: Table,
+  parts: readonly FileTable[],
+  column: string | undefined,
+): Promise<Table> {
+  if (column === undefined || hasUnknownColumns(all)) return all
+  if (has(all.columns, { name: column }))
+    throw new Fault('option-invalid', `The files already have a column ${quoteName(column)}`, {
+      hint: 'Give fileColumn another name.',
+    })
+  const spans: Span[] = []
+  let firstRow = 0
+  for (const { files, table } of parts) {
+    const end = firstRow + table.rows
+    for (const { name, rows = table.rows } of files) {
+      spans.push({ name, firstRow })
+      // A preview has only the first rows of joined files.
+      firstRow = Math.min(end, firstRow + rows)
+    }
+  }
+  const row = has(all.columns, { name: 'file_row_number' }) ? 'row_number() OVER () - 1' : 'file_row_number'
+  const table = await workspace.table(
+    `SELECT *, ${nameAt(row, spans)} AS ${quoteName(column)} FROM ${scan(all)}`,
+  )
+  return withDeclarations(table, all.columns)
+}
+
+/** A binary search in SQL. Unlike a join, it keeps the order of the rows. */
+function nameAt(row: string, spans: readonly Span[]): string {
+  if (spans.length === 1) return quoteText(spans[0]?.name ?? '')
+  const middle = Math.floor(spans.length / 2)
+  return `CASE WHEN ${row} < ${spans[middle]?.firstRow} THEN ${nameAt(row, spans.slice(0, middle))} ELSE ${nameAt(row, spans.slice(middle))} END`
+}

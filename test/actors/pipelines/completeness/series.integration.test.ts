@@ -1,0 +1,83 @@
+// A series knows the file of each row, and says which files and values are missing or odd.
+import { rmSync } from 'node:fs'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { seriesPattern } from '../../../../actors/pipelines/definition/file-names.ts'
+import { csv } from '../../../../actors/pipelines/formats/csv.ts'
+import { project } from '../fixtures.ts'
+
+const series = { path: 's_*.csv', series: true }
+const named = { ...series, fileColumn: 'file' }
+const report = (read, sql) => ({
+  tasks: {
+    a: { read },
+    query: { inputs: ['a'], sql },
+    load: { inputs: ['query'], write: { path: 'out.sqlite', table: 't', mode: 'replace' } },
+  },
+})
+const filesOf = (count, textOf) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`s_${10 + index}.csv`, textOf(10 + index)]))
+
+test.for([
+  ['store1042_2026-03-01.csv', 'store1042_[0-9]*.csv'],
+  ['store2026_20260301.csv', 'store2026_[0-9]*.csv'],
+  ['03-01-2020.csv', '[0-9]*.csv'],
+  ['sales_7.csv', 'sales_[0-9]*.csv'],
+])('%s belongs to %s', ([name, pattern]) => expect(seriesPattern(name)).toBe(pattern))
+
+test.for([undefined, 4])('each row has the name of its file, with the limit %s', async (limit) => {
+  const bodies = ['N,a\nN,"b\n""c""\nd"\n', 'N,e\n\n,\nN,5" disk', '', 'N,f\r\n', 'N,""\nN,g\n\n']
+  const { read, put } = project(filesOf(10, (day) => `day,item\n${bodies[day % 5].replaceAll('N', day)}`))
+  put('s_30.csv', 'item;day\nh;30\n')
+  const { rows } = await read(named, { limit })
+  expect(rows.length).toBeGreaterThanOrEqual(limit ?? 15)
+  expect(rows.map(({ file }) => file)).toEqual(rows.map(({ day }) => `s_${day}.csv`))
+  await expect(read({ ...series, fileColumn: 'Day' })).rejects.toThrow('already have a column')
+})
+
+test.for([
+  ['SELECT file FROM a', 2],
+  ['FROM a', 2],
+  ['SELECT n FROM (SELECT * FROM a)', 1],
+])('%s counts %i of the equal files', async ([sql, count]) => {
+  const names = ['s_1.csv', 's_2.csv', 's_2 (1).csv', 's_2 - Copy.csv']
+  const { run } = project(Object.fromEntries(names.map((name) => [name, 'item,n\na,1\n'])))
+  expect((await run(report(named, sql))).rowsWritten).toBe(count)
+})
+
+test('lost files come first, even if they begin like others, and known overlaps take one line', async () => {
+  vi.stubEnv('TROUPE_COMPATIBILITY', '0.7')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const common = Array.from({ length: 40 }, (_, row) => `item${row},1\n`).join('')
+  const { run, path } = project(filesOf(20, (day) => `item,n\n${common}last,${day}\n`))
+  expect((await run(report(series, 'FROM a'))).anomalies).toHaveLength(1)
+  for (let day = 15; day < 30; day++) rmSync(path(`s_${day}.csv`))
+  const { anomalies, warnings } = await run(report(series, 'SELECT n FROM a'))
+  expect(anomalies).toEqual([expect.stringMatching(/gone or empty.*15 files, such as s_15.csv/)])
+  expect(warnings).toEqual([anomalies[0], expect.stringContaining('with rows of')])
+})
+
+test('files with columns that start empty are read as one', async () => {
+  const { read } = project(
+    filesOf(
+      6,
+      (day) => `code,item,n\n${`${day === 13 ? 7 : ''},item${day},${day > 13 ? '1.5' : ''}\n`.repeat(900)}`,
+    ),
+  )
+  const expected = await read({ ...named, series: false })
+  using reads = vi.spyOn(csv, 'read')
+  expect((await read(named)).rows).toEqual(expected.rows)
+  expect(reads).toHaveBeenCalledTimes(2)
+})
+
+test.for([
+  ['among good ones', '14.03.2026,"a\nb"\n\nsoon,c\n15.03.2026,d\n', {}, /"soon" \(s_12.csv, line 5\)/],
+  ['in the first row', '2026-03-14,a\n15.03.2026,b\n16.03.2026,c\n', {}, /"2026-03-14" \(s_12.csv, line 2\)/],
+  ['in a whole file', 'soon,a\nlater,b\n', {}, /"soon" \(s_12.csv, line 2\)/],
+  ['of a declared type', '14.03.2026,a\nsoon,b\n', { types: { day: 'DATE' } }, /DATE \(s_12.csv, line 3\)/],
+])('an error names the file and line of an odd date %s', async ([, body, options, expected]) => {
+  const { run, put } = project(filesOf(2, (day) => `day,item\n${day + 10}.03.2026,a\n`))
+  put('s_12.csv', `day,item\n${body}`)
+  expect((await run(report({ ...series, ...options }, 'SELECT day::DATE FROM a'))).fault.message).toMatch(
+    expected,
+  )
+})
