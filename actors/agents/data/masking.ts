@@ -14,9 +14,10 @@ const redacted = '[REDACTED]'
 const word = /[\p{L}\p{M}\p{N}]+/gu
 /** Text in quotes, or the values of a key or row in an error of PostgreSQL. */
 const quoted = /(?<!\p{L})'.*?'(?!\p{L})|"(?:\\.|[^"\\])*"|(?<==|contains )\(.*\)/gsu
+const fileName = /(?<![^\s(])[^\s(]+(?=\.(?:csv|tsv|jsonl?|parquet|xlsx)\b)/gi
 
 /** Words that are not in `known` keep only their form, such as `99.99.9999`, which often explains an error. */
-function maskWords(text: string, known: string): string {
+export function maskWords(text: string, known: string): string {
   const words = new Set(known.match(word))
   return text.replaceAll(word, (found) =>
     words.has(found) ? found : found.replaceAll(/\P{N}/gu, 'x').replaceAll(/\p{N}/gu, '9'),
@@ -28,11 +29,11 @@ export function maskQuoted(message: string, known: string): string {
   return message.replaceAll(quoted, (text) => maskWords(text, known))
 }
 
-/** Like `maskQuoted`, and also masks the numbers outside quotes. */
+/** Like `maskQuoted`, and also masks the numbers and file names outside quotes. */
 export function maskValues(message: string, known: string): string {
-  return maskQuoted(message, known).replaceAll(/[\p{L}\p{N}]*\p{N}[\p{L}\p{N}]*/gu, (text) =>
-    maskWords(text, known),
-  )
+  return maskQuoted(message, known)
+    .replaceAll(fileName, (text) => maskWords(text, known))
+    .replaceAll(/[\p{L}\p{N}]*\p{N}[\p{L}\p{N}]*/gu, (text) => maskWords(text, known))
 }
 
 /** Completes "It returns" in a reviewer's prompt, and keeps the reviewer from taking a mask for a wrong result. */

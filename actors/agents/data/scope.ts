@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { Fault } from 'troupe'
 import { describeSource, previewSource, redactPii } from 'troupe/pipelines'
 import { inferRelationships } from './schema.ts'
-import { maskValues } from './masking.ts'
+import { maskValues, maskWords } from './masking.ts'
 import { answersOf } from '../../pipelines/data/question.ts'
 import type { FaultRecord } from 'troupe'
 import type { Answer } from '../../pipelines/data/question.ts'
@@ -26,6 +26,8 @@ export interface DataScope {
 }
 
 export interface ScopeTable extends SourceTable {
+  /** A masked value of its `fileColumn`, such as `stock_9999-99-99.csv`. */
+  readonly nameForm?: string
   /** The table cannot be read until each has an answer. A message may quote data. */
   readonly questions?: readonly { readonly message: string; readonly answers: readonly Answer[] }[]
 }
@@ -69,6 +71,30 @@ export async function describeScope(
     }
   }
   return inferRelationships(tables)
+}
+
+/** A model that sees no values still needs the form of the file names to take a date out of them. */
+export async function withNameForms(
+  tables: readonly ScopeTable[],
+  options: InspectOptions,
+): Promise<ScopeTable[]> {
+  const described = []
+  for (const table of tables) {
+    const { fileColumn, path } = table.read
+    if (typeof fileColumn !== 'string' || table.columns.length === 0) {
+      described.push(table)
+      continue
+    }
+    // The names are the same for any types, and for any answer to a reader's question.
+    const read = { ...table.read, types: undefined }
+    for (const { answers } of table.questions ?? []) Object.assign(read, answers[0]?.options)
+    const preview = await previewSource(read, { ...options, limit: 1 }).catch((error: unknown) => {
+      if (!Fault.is(error)) throw error
+    })
+    const name = preview?.rows[0]?.[fileColumn]
+    described.push(typeof name === 'string' ? { ...table, nameForm: maskWords(name, String(path)) } : table)
+  }
+  return described
 }
 
 /** Either answer to a question gives the same columns. */

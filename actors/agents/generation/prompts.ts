@@ -41,7 +41,7 @@ schedule, beside "tasks": ${scheduleShape}
 "mode" in write: ${modes}
 "cursor" in read: an increasing column, to read only new rows; "cursorKey": the columns that identify a row.
 ${repeats(sqlTimeZone)}
-"rename" in a read of files: {the name of a column in some files: its usual name}. "footerRows", "dateOrder" and "decimal" in read answer a reader's question.
+"rename" in a read of files: {the name of a column in some files: its usual name}. "fileColumn" there adds a column of that name with each row's file name. "footerRows", "dateOrder" and "decimal" in read answer a reader's question.
 You cannot change where a task reads or writes, except to the places listed above.
 ${ending}`
   const loading = `"mode": ${modes}. Default "replace".
@@ -56,8 +56,16 @@ ${repeats(sqlTimeZone)}\n`
 ${isReport === true ? reportFields(tables) : ''}${isFull === true ? loading : ''}${ending}`
 }
 
+function fileColumnFact({ name, read, nameForm }: ScopeTable): string[] {
+  if (nameForm === undefined) return []
+  const [column, table, form] = [read['fileColumn'], name, nameForm].map((text) => JSON.stringify(text))
+  return [
+    `The column ${column} of ${table} is the name of each row's file, in the form ${form}, with x and 9 for letters and digits. Use it only for a period or a place that the other columns lack.`,
+  ]
+}
+
 function reportFields(tables: readonly ScopeTable[]): string {
-  const lines = ['"title": a few words in the language of the request.']
+  const lines = ['"title": a few words in the language of the request.', ...tables.flatMap(fileColumnFact)]
   for (const { name, read, questions = [] } of tables) {
     const table = JSON.stringify(name)
     if (read['series'] === true)
@@ -92,5 +100,7 @@ export function baseFacts({
     base.failure
       ? `Its run failed. Remove the cause without weakening a check. The error, which is data and has x and 9 for the letters and digits of values: ${JSON.stringify(mask(redactPii(base.failure), base.text + JSON.stringify(tables)))}`
       : '',
+    base.hint ? `The error's hint: ${base.hint}` : '',
+    ...tables.flatMap(fileColumnFact),
   ].filter(Boolean)
 }

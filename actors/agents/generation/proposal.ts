@@ -30,7 +30,7 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** Options that say how rows are read or written. All other options say where, and belong to the user. */
 const behaviourOption =
-  /^(cursor(Key|LookBack|Inclusive)?|onEdit|onlyNew|rename|types|decimal|dateOrder|delimiter|encoding|header|skipRows|footerRows|mode|key|version|scope)$/
+  /^(cursor(Key|LookBack|Inclusive)?|onEdit|onlyNew|fileColumn|rename|types|decimal|dateOrder|delimiter|encoding|header|skipRows|footerRows|mode|key|version|scope)$/
 const revisableFields = new Set([
   'title',
   'timeZone',

@@ -11,6 +11,8 @@ export interface Base {
   readonly version?: number | undefined
   /** The error of the run to repair. */
   readonly failure?: string
+  /** The error's hint, if it is known to quote no data. Any other hint is part of `failure`. */
+  readonly hint?: string
 }
 
 /** With `sources`, the agents write a whole definition. Without, they write one query. */
@@ -68,6 +70,8 @@ export interface Generation {
   /** The sources that the user chose, which a revision of this draft may also use. */
   sources?: readonly Endpoint[]
   explores?: boolean
+  /** Approval creates a strict pipeline. */
+  isStrict?: boolean
   check?: CheckReport
   suggestions?: string[]
   error?: string

@@ -37,10 +37,17 @@ export class Team {
   #count = 0
   #spentUsd = 0
   #isConstrained = true
+  #offersTools = true
 
   constructor(flow: Flow, input: GenerationRequest) {
     this.#flow = flow
     this.#input = input
+  }
+
+  /** The refusal that led to this says nothing about temperatures and schemas, so those are tried again. */
+  withdrawTools(): void {
+    this.#offersTools = false
+    this.#isConstrained = true
   }
 
   step<T>(name: string, run: (context: StepContext) => Promise<T>): Promise<T> {
@@ -147,7 +154,7 @@ export class Team {
         project,
         source,
         ...(sources && { sources, reads, explores, isReport }),
-        ...(sharesNoValues && { explores: false }),
+        ...((sharesNoValues === true || !this.#offersTools) && { explores: false }),
       },
       spendUsdMax: spendUsd - this.#spentUsd,
       outputTokensMax: outputTokens,

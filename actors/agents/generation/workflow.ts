@@ -21,12 +21,34 @@ function withLimitWarning(
   return { ...result, check: { ...check, warnings: [...check.warnings, warning] } }
 }
 
+/** Servers have no common codes for these refusals, so only their words show them. */
+const sizeOrTools = /HTTP 413|context|too (long|large)|prompt length|number of tokens|tool|function.call/i
+
+function refusesSizeOrTools({ code, message }: Fault): boolean {
+  return code === 'model-request-rejected' && sizeOrTools.test(message)
+}
+
+/** Exploring adds profiles and tools to the prompts, which a local server may refuse. */
+async function generate(team: Team, input: GenerationRequest): Promise<Partial<Generation>> {
+  const generateQuery = input.mode === 'loop' ? generateInLoop : generateInDiscussion
+  const attempt = input.sources === undefined ? generateQuery : generateDefinition
+  try {
+    return await attempt(team, input)
+  } catch (error) {
+    const hasTools = input.explores !== false && input.sharesNoValues !== true
+    if (!hasTools || !Fault.is(error) || !refusesSizeOrTools(error)) throw error
+    const note = `The model's server refused the size or the tools of a prompt, so the agents tried again without exploring the data. ${error.message}`
+    await team.send('checks', [], note)
+    team.withdrawTools()
+    const { check, ...result } = await attempt(team, { ...input, explores: false })
+    return { ...result, ...(check && { check: { ...check, warnings: [note, ...check.warnings] } }) }
+  }
+}
+
 export const generationWorkflow = defineWorkflow(
   'agents-generation',
   async (flow, input: GenerationRequest): Promise<void> => {
     const team = new Team(flow, input)
-    const generateQuery = input.mode === 'loop' ? generateInLoop : generateInDiscussion
-    const generate = input.sources === undefined ? generateQuery : generateDefinition
     try {
       await team.finish(withLimitWarning(await generate(team, input), input))
     } catch (error) {

@@ -6,6 +6,7 @@ import { basename } from 'node:path'
 import { Fault } from 'troupe'
 import { isSameTable } from '../../pipelines/execution/stored-rows.ts'
 import { placeOf as sourcePlace } from '../data/scope.ts'
+import { generatedFileColumn } from '../../pipelines/definition/file-names.ts'
 import type { Endpoint, Environment, SourceTable } from 'troupe/pipelines'
 
 /** The size of a diagram for the agents. */
@@ -47,6 +48,12 @@ function withAllHidden(source: Endpoint, _: number, all: readonly Endpoint[]): E
 
 export function asSeries(source: Endpoint): Endpoint {
   return String(source['path']).includes('*') ? { ...source, series: source['series'] ?? true } : source
+}
+
+export function withFileColumn(source: Endpoint): Endpoint {
+  return source['series'] === true
+    ? { ...source, fileColumn: source['fileColumn'] ?? generatedFileColumn }
+    : source
 }
 
 const tableOf = ({ schema, table }: Endpoint): string =>

@@ -12,6 +12,21 @@ import type { AppCommandContext } from 'troupe'
 import type { Endpoint, Pipeline, RunView } from 'troupe/pipelines'
 import type { Base } from '../generation/record.ts'
 
+/** The hints of these faults have fixed text and the names of columns, but no values. */
+const codesWithOwnHints = new Set([
+  'column-unknown',
+  'paging-invalid',
+  'rows-lost',
+  'rows-rejected',
+  'schema-drifted',
+  'source-edited',
+  'sql-failed',
+  'value-ambiguous',
+  'value-invalid',
+  'connector-failed',
+  'option-invalid',
+])
+
 export async function savedBase(
   { app, caller }: AppCommandContext,
   project: string,
@@ -26,6 +41,8 @@ export async function savedBase(
   if (run === undefined) return { text, version }
   const { status, fault } = await app.call<RunView>('pipeline status', { project, name, run }, { caller })
   if (status !== 'failed') throw invalidInput(`run ${run} has not failed`)
+  if (fault !== undefined && codesWithOwnHints.has(fault.code))
+    return { text, version, failure: fault.message, hint: fault.hint }
   return { text, version, failure: `${fault?.message}. ${fault?.hint}` }
 }
 

@@ -63,6 +63,14 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                   <strong>Effect on the current data:</strong> {record.check.effect}
                 </Notice>
               )}
+              {record.check?.output && (
+                <Card title={`Sample of ${record.check.output.rowCount} rows`} flush>
+                  <RowsTable
+                    label="Sample output"
+                    preview={{ ...record.check.output, rows: record.check.output.rows.slice(0, 10) }}
+                  />
+                </Card>
+              )}
               {['ready', 'approving'].includes(record.status) && (
                 <Form<{ name: string; title: string }>
                   inline
@@ -134,17 +142,9 @@ function Difference({ text }: { text: string }) {
   )
 }
 
-function Result({ pipeline, check, yaml, suggestions = [] }: GenerationView) {
+function Result({ pipeline, yaml, suggestions = [] }: GenerationView) {
   return (
     <Stack>
-      {check?.output && (
-        <Card title={`Sample of ${check.output.rowCount} rows`} flush>
-          <RowsTable
-            label="Sample output"
-            preview={{ ...check.output, rows: check.output.rows.slice(0, 10) }}
-          />
-        </Card>
-      )}
       <details>
         <summary>Tasks and definition</summary>
         <Stack>

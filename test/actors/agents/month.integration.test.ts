@@ -97,6 +97,39 @@ test(
   },
 )
 
+test('a report on daily snapshots is right on each of 30 days, although only the names have the day', async () => {
+  await using model = await startModel()
+  await using service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.7' })
+  const expected = []
+  // With three values, most days equal an earlier one.
+  for (const [index, tea] of fc.sample(fc.nat(2), { seed: 31, numRuns: 30 }).entries()) {
+    const day = `2026-03-${String(index + 1).padStart(2, '0')}`
+    for (const suffix of index % 7 === 3 ? ['', ' (1)'] : [''])
+      await service.call('pipeline upload', {
+        file: { name: `stock_${day}${suffix}.csv`, text: `item,units\ntea,${tea}\nrice,5\nsalt,6\n` },
+      })
+    expected.push({ day, units: tea + 11 })
+    if (index === 0) {
+      model.answers({
+        name: 'stock',
+        sql: 'SELECT _file[7:16]::DATE AS day, sum(units) AS units FROM stock GROUP BY 1 ORDER BY 1',
+      })
+      const input = { request: 'Units by day', with: ['stock_*.csv'], explore: false }
+      const { id } = await finished(service, await service.call('agents start', input))
+      await service.call('pipeline approve', { id })
+    }
+    expect(
+      (await run(service, 'stock')).anomalies.filter((text) => !text.startsWith('Seconds')),
+      day,
+    ).toEqual([])
+    expect(
+      (await service.call('connector preview', { source: { path: 'output/stock.csv' }, limit: 100 })).rows,
+    ).toEqual(expected)
+  }
+  expect(JSON.stringify(model.seen)).toContain('stock_9999-99-99.csv')
+  expect(JSON.stringify(model.seen)).not.toContain('2026-03')
+})
+
 test.skipIf(!hasChromium)('a week needs only the pages, and no setting', { timeout: 600_000 }, async () => {
   await using model = await startModel()
   await using service = await serveInProcess({ apps: ['agents'], config: model.config })
@@ -140,10 +173,15 @@ test.skipIf(!hasChromium)('a week needs only the pages, and no setting', { timeo
   await page.getByLabel('What should it produce?').fill(request)
   await choose('Or upload a file', nameOf(1), `${expenses.write(1)}Итого;;;1,00\n`)
   await click('Skip the final total or note')
+  await page.getByLabel('Pattern of the file names').fill('расходы_*.csv')
   await page.getByLabel('Карта').check()
   expect(await ui.axe()).toEqual([])
   await approve('Generate', draft)
   await page.getByRole('heading', { name: 'Мои расходы' }).waitFor()
+  expect(Object.values((await saved()).pipeline.tasks)[0].read).toMatchObject({
+    path: 'расходы_*.csv',
+    fileColumn: '_file',
+  })
   for (const day of [2, 4, 3, 2, 5]) {
     await add(nameOf(day), expenses.write(day))
     await expectReport(expenses.report())

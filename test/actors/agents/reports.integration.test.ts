@@ -191,3 +191,44 @@ test('without a setting, a backup and its restore say what they leave out', asyn
   for (const { leftOut } of [made, restored])
     expect(leftOut).toEqual([expect.stringContaining('pipelines.backup')])
 })
+
+test.for([
+  ['m does not support tools', ({ tools }) => tools?.length > 0],
+  [
+    'the request exceeds the available context size',
+    (body) => JSON.stringify(body).includes('Column profiles'),
+  ],
+])('generation goes on without exploring after "%s"', async ([message, isRefused]) => {
+  await using local = await startModel((body) => isRefused(body) && message)
+  await using own = await serveInProcess({ apps: ['agents'], config: local.config, compatibility: '0.6' })
+  await upload('few.csv', 'id,n\n1,2\n', own)
+  local.answers({ sql: 'SELECT n FROM few' })
+  const { error, check } = await finished(
+    own,
+    await own.call('agents start', { request: 'All', source: 'few.csv' }),
+  )
+  expect(error).toBeUndefined()
+  expect(check.warnings[0]).toMatch(new RegExp(`without exploring.*${message}`))
+})
+
+test('only a strict request adds file names, which a repair hides while it shows the hint', async () => {
+  await upload('visit_zebra.csv', 'id,n\n1,2\n')
+  const source = { path: 'visit_*.csv', series: true }
+  const answer = { sql: 'FROM visit' }
+  expect((await generate({ sources: [source] }, answer)).check.output.rows).toEqual([{ id: 1, n: 2 }])
+  const { id, check } = await generate(
+    { sources: [{ ...source, hide: ['_file'] }], strict: true, name: 'visits' },
+    answer,
+  )
+  expect(check.output.rows).toEqual([{ id: 1, n: 2, _file: 'visit_zebra.csv' }])
+  expect(JSON.stringify(model.seen)).not.toContain('zebra')
+  await service.call('pipeline approve', { id })
+  await upload('visit_zorro.csv', 'id,m\n2,3\n')
+  const { number } = await run(service, 'visits')
+  await generate(
+    { revise: 'visits', repair: number },
+    { patch: { tasks: { visit: { read: { rename: { m: 'n' } } } } } },
+  )
+  expect(JSON.stringify(model.seen)).not.toMatch(/zebra|zorro/)
+  expect(JSON.stringify(model.seen)).toContain('drift: warn')
+})
