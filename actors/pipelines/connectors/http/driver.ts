@@ -80,7 +80,10 @@ async function readListing(
   const nested = [options.cursor ?? context.cursorField ?? '', ...(options.cursorKey ?? [])].filter((name) =>
     name.includes('.'),
   )
-  const detector = new ShiftDetector(options.cursorKey, context.position as Repeats | undefined)
+  // Only a source with a cursor can deliver a deferred record in its next run.
+  const defersEqual =
+    options.cursor !== undefined && (context.isStrict === true || options.cursorKey !== undefined)
+  const detector = new ShiftDetector(options.cursorKey, context.position as Repeats | undefined, defersEqual)
   for await (const { records, total } of list(url)) {
     for (const record of detector.add(records, total)) writer.add(withNestedFields(record, nested))
     if (writer.rows >= limit) break
@@ -88,7 +91,7 @@ async function readListing(
   const result = { table: await writer.finish(typing), position: detector.repeats }
   if (detector.evidence === undefined) return result
   workspace.warn(
-    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again`,
+    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again${defersEqual ? '' : '. This run may have read a record twice'}`,
   )
   // A rejected row changes the positions of the rows after it.
   return {

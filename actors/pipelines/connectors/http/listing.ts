@@ -32,6 +32,8 @@ interface Page extends Signals {
   readonly url: URL
   readonly document: unknown
   readonly records: readonly unknown[]
+  /** The list is null or absent, as opposed to empty. */
+  readonly lacksList: boolean
 }
 
 export type Batch = Pick<Page, 'records' | 'total'>
@@ -53,6 +55,8 @@ export class Listing {
   #path: string | undefined
   #pages = 0
   #rows = 0
+  /** The latest total, because some APIs state it only on their first page. */
+  #total: number | undefined
   readonly #warned = new Set<string>()
 
   constructor(client: Pick<ApiClient, 'send' | 'excerpt'>, options: PagingOptions, workspace: Workspace) {
@@ -99,16 +103,29 @@ export class Listing {
         throw pagingInvalid(`${url.pathname} has more than ${httpPagesMax} pages`)
       if (zero === undefined || digest !== digestOf(zero.records)) yield this.#accept(page)
       if (paging === 'none') return
-      last = page
       url = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
+      if (url === undefined) this.#checkEnd(page, last)
+      last = page
     }
     if (last === undefined && zero !== undefined) yield this.#accept(zero)
     const end = last ?? zero
     if (checkTotal && isWhole && end !== undefined) this.#checkTotal(first, end)
   }
 
+  #checkEnd(page: Page, previous: Page | undefined): void {
+    const { url, document, lacksList, isLast, adjacent } = page
+    const flag = previous?.adjacent.flag ?? previous?.flag
+    if (flag !== undefined && lacksList && !isLast && !adjacent.isLast)
+      this.#reportMissing(pagingInvalid(`${flag} announced another page, but that page has no list`))
+    const isCounted = (this.#options.pageParam ?? this.#options.offsetParam) !== undefined
+    if (isCounted && flag !== undefined && (adjacent.flag ?? page.flag) !== undefined && !this.#saysEnd(page))
+      this.#reportMissing(pagingInvalid(`${flag} announces more records, but the page is empty`))
+    if (this.#path !== undefined && valueAt(document, 'truncated') === true)
+      this.#reportMissing(pagingInvalid(`The last page of ${url.pathname} says that it is truncated`))
+  }
+
   #checkTotal({ pathname }: URL, { total = 0, adjacent }: Page): void {
-    const highest = Math.max(total, adjacent.total ?? 0)
+    const highest = Math.max(total, adjacent.total ?? this.#total ?? 0)
     if (this.#rows >= highest) return
     const fault = pagingInvalid(
       `${pathname} reports ${highest} records, but its pages ended after ${this.#rows}`,
@@ -141,6 +158,7 @@ export class Listing {
         `Some records have only the first items of "${list}"; read that list with a source of its own`,
       )
     this.#rows += records.length
+    this.#total = total ?? this.#total
     return { records, total: checkTotal ? total : undefined }
   }
 
@@ -206,6 +224,7 @@ export class Listing {
       url: reply.url,
       document,
       records,
+      lacksList: isEmpty && reply.status !== 204,
     }
   }
 

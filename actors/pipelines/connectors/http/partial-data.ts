@@ -3,6 +3,7 @@ import { isRecord, valueAt } from '../../data/json.ts'
 import type { Row } from '../../data/columns.ts'
 
 const partialFlag = /^(incomplete_?(results|search)?|(is_?)?partial(_?results)?|timed_?out)$/i
+const successFields = ['ok', 'success']
 const moreFields = [
   'pageInfo.hasNextPage',
   'hasNextPage',
@@ -36,8 +37,11 @@ export function errorsOf(
   return { own, others }
 }
 
-/** Names a field such as `incomplete_results` that is true at the top of the document or beside the list. */
+/** Names a field such as `incomplete_results` at the top of the document or beside the list, that reports a failure. */
 export function partialFlagOf(document: unknown, listPath: string): string | undefined {
+  const denied = successFields.find((name) => valueAt(document, name) === false)
+  if (denied !== undefined) return `${denied}: false`
+  if (Number(valueAt(document, '_shards.failed')) > 0) return '_shards.failed'
   return [document, valueAt(document, listPath.replace(/\.?[^.]*$/, ''))]
     .flatMap((holder) => (isRecord(holder) ? Object.entries(holder) : []))
     .find(([name, value]) => value === true && partialFlag.test(name))?.[0]

@@ -1,4 +1,5 @@
 // Reads from a response how long its API wants the client to wait.
+import { valueAt } from '../../data/json.ts'
 import type { Reply } from './client.ts'
 
 /** A reset above these values is a time since 1970, and not a number of seconds from now. */
@@ -12,8 +13,8 @@ export function retryAfterMs(headers: Headers): number | undefined {
 }
 
 /** Undefined unless the request was refused for a spent quota, and the response says when the quota returns. */
-export function quotaDelayMs({ status, headers }: Reply): number | undefined {
-  if (status !== 403 && status !== 429) return undefined
+export function quotaDelayMs({ status, headers, text }: Reply): number | undefined {
+  if (![200, 403, 429].includes(status)) return undefined
   const field = (name: string, letter: string): string | undefined =>
     headers.get(`x-ratelimit-${name}`) ??
     headers.get(`x-rate-limit-${name}`) ??
@@ -21,7 +22,26 @@ export function quotaDelayMs({ status, headers }: Reply): number | undefined {
     new RegExp(`\\b(?:${name}|${letter})=(\\d+)`).exec(headers.get('ratelimit') ?? '')?.[1]
   const remaining = field('remaining', 'r')
   const isSpent = remaining === undefined ? status === 429 : Number(remaining) === 0
+  if (status === 200 && !(isSpent && hasOnlyErrors(text))) return undefined
   return retryAfterMs(headers) ?? (isSpent ? delayMsOf(field('reset', 't'), headers) : undefined)
+}
+
+/** GraphQL refuses a request with status 200. */
+function hasOnlyErrors(text: string): boolean {
+  try {
+    const document: unknown = JSON.parse(text)
+    const errors = valueAt(document, 'errors')
+    return (
+      Array.isArray(errors) &&
+      errors.length > 0 &&
+      Object.entries(document as object).every(
+        ([name, value]) => value === null || ['errors', 'extensions'].includes(name),
+      )
+    )
+  } catch {
+    // The listing reports invalid JSON.
+    return false
+  }
 }
 
 function delayMsOf(text: string | null | undefined, headers: Headers): number | undefined {

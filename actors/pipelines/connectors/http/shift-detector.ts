@@ -20,18 +20,25 @@ interface Seen {
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value), 'base64')
 
 export class ShiftDetector {
-  /** The positions, among the returned records, of those that came again with other values. */
+  /** The positions, among the returned records, of those that came again. */
   readonly outdatedRows: number[] = []
   readonly #key: readonly string[] | undefined
   readonly #earlierPair: string | undefined
+  readonly #defersEqual: boolean
   readonly #seen = new Map<string, Seen>()
   #firstPair: string | undefined
   #hasSharedIds: boolean
   #hasChangedTotal = false
+  #hasDeferred = false
   #rows = 0
   #last: { readonly total: number; readonly size: number } | undefined
 
-  constructor(key: readonly string[] | undefined, earlier: Repeats = {}) {
+  /**
+   * Equal records on two pages are either one record that moved, or two records. With `defersEqual`, the second is left
+   * out until the next reading finds it again.
+   */
+  constructor(key: readonly string[] | undefined, earlier: Repeats = {}, defersEqual = false) {
+    this.#defersEqual = defersEqual
     this.#key = key
     this.#earlierPair = earlier.firstPair
     this.#hasSharedIds = earlier.hasSharedIds === true
@@ -41,7 +48,7 @@ export class ShiftDetector {
   get evidence(): string | undefined {
     if (this.#hasChangedTotal) return 'its total changed'
     const isNew = this.#firstPair !== undefined && this.#firstPair !== this.#earlierPair
-    return isNew && !this.#hasSharedIds ? 'an id came twice' : undefined
+    return this.#hasDeferred || (isNew && !this.#hasSharedIds) ? 'an id came twice' : undefined
   }
 
   /** For the detector of the next run. */
@@ -51,7 +58,7 @@ export class ShiftDetector {
     return this.#firstPair === undefined ? undefined : { firstPair: this.#firstPair }
   }
 
-  /** Returns the page without the records that an earlier page had with the same id and values. */
+  /** Returns the page without the deferred records. */
   add(records: readonly unknown[], total: number | undefined): unknown[] {
     const ids = records.map((record) => this.#idOf(record))
     const known = ids.filter((id) => id !== undefined)
@@ -67,14 +74,17 @@ export class ShiftDetector {
     return kept
   }
 
-  /** Returns false for a record that is known already. */
+  /** Returns false for a record that is deferred. */
   #remember(id: string, digest: string): boolean {
     const before = this.#seen.get(id)
     if (before !== undefined) {
       const pair = digestOf([before, digest])
       this.#firstPair ??= pair
-      if (before.digest === digest) return false
       this.#hasSharedIds ||= pair === this.#earlierPair
+      if (this.#defersEqual && !this.#hasSharedIds && before.digest === digest) {
+        this.#hasDeferred = true
+        return false
+      }
       this.outdatedRows.push(before.row)
     }
     this.#seen.set(id, { digest, row: this.#rows })

@@ -1,5 +1,5 @@
 // Recognizes what a page of an API says about the rest of its listing.
-import { isExactNumber, isRecord } from '../../data/json.ts'
+import { isExactNumber, isRecord, valueAt } from '../../data/json.ts'
 import type { Row } from '../../data/columns.ts'
 import type { Reply } from './client.ts'
 
@@ -114,6 +114,9 @@ export function adjacentSignalsOf(url: URL, page: PageContent): Signals {
   const fields = (isRecord(envelope) ? fieldsOf(envelope, enters) : []).filter(
     ({ path }) => path.startsWith(holder) || pagingName.test(path),
   )
+  // Search engines state a total as { value, relation }.
+  const total = valueAt(envelope, `${holder}total`)
+  if (isRecord(total) && 'relation' in total) fields.push(...fieldsOf(total['value'], enters, ['total']))
   return interpret(fields, { url, headers: new Headers() }, page)
 }
 

@@ -116,6 +116,10 @@ test.for([
     'timed out',
     graph({}, { errors: [{ message: 'timed out', path: ['repository', 'issues', 'nodes', 0, 'state'] }] }),
   ],
+  ['ok: false', graph({}, { ok: false })],
+  ['_shards.failed', graph({}, { _shards: { failed: 1 } })],
+  ['reports 7 records', graph({ total: { value: 7, relation: 'eq' } })],
+  ['truncated', graph({}, { truncated: true })],
   ['incomplete_results', graph({}, { incomplete_results: true })],
 ])('"%s" fails a pipeline that was created strict, and warns in any other', async ([text, page]) => {
   const url = await api(() => page)
@@ -164,6 +168,75 @@ test('ids that repeat in every run are no sign of an edit', async () => {
   await run()
   for (const later of [await run(), await run()])
     expect(later).toMatchObject({ rowsWritten: 2, warnings: [] })
+})
+
+test.for([
+  { strict: false, mode: 'replace', written: [6, 6, 6] },
+  { strict: true, mode: 'replace', written: [6, 6, 6] },
+  { strict: false, mode: 'append', written: [6, 0, 0] },
+  { strict: true, mode: 'append', written: [5, 1, 0] },
+])('equal records on two pages all arrive: $mode, strict $strict', async ({ written, ...options }) => {
+  for (const ids of [
+    [1, 2, 2, 3, 4, 5],
+    [1, 2, 2, 3, 4, 4],
+  ]) {
+    const url = await api(({ url: { searchParams } }) =>
+      ids
+        .slice(Number(searchParams.get('skip')))
+        .slice(0, 2)
+        .map((id) => ({ id, updated: `202${id}-01-01T00:00:00Z` })),
+    )
+    const { run, rows } = await sync(
+      url,
+      { offsetParam: 'skip', ...(options.mode === 'append' && styles.link) },
+      options,
+    )
+    expect([await run(), await run(), await run()].map(({ rowsWritten }) => rowsWritten)).toEqual(written)
+    expect((await rows()).map(({ id }) => id)).toEqual(ids)
+  }
+})
+
+test.for([
+  { strict: true, read: {} },
+  { strict: false, read: { cursorKey: ['id'] } },
+])('a record that an edit pushes to the next page is appended once: %o', async ({ strict, read }) => {
+  const edits = []
+  const server = await ticketApi(
+    'link',
+    (_, start) => start === 5 && edits.length > 0 && server.edit(edits.pop()),
+    -1,
+  )
+  const { run, rows } = await sync(server.url, { ...styles.link, ...read }, { mode: 'append', strict })
+  edits.push(0)
+  await run()
+  await run()
+  expect(await rows()).toEqual(server.rows())
+})
+
+test.for([
+  ['has no list', graph(more), graph({ nodes: null }), { tokenParam: 'after' }],
+  ['the page is empty', graph(more), graph({ ...more, nodes: [] }), { offsetParam: 'skip' }],
+  [
+    'reports 9 records',
+    graph({ ...more, totalCount: 9 }),
+    graph({ nodes: [{ id: 2 }] }),
+    { tokenParam: 'after' },
+  ],
+])('a listing that ends early fails with "%s"', async ([text, first, second, paging]) => {
+  const url = await api(({ url: { search } }) => (search ? second : first))
+  const { run } = await sync(url, { records, ...paging }, { strict: true })
+  expect((await run()).fault.message).toContain(text)
+})
+
+test('waits for a rate limit that GraphQL reports with status 200', async () => {
+  const refusals = []
+  const url = await api((_, response) => {
+    response.writeHead(200, spentQuota(0.01))
+    return refusals.pop() ?? graph({})
+  })
+  const { run } = await sync(url, { records })
+  refusals.push({ data: null, errors: [{ type: 'RATE_LIMITED' }] })
+  expect(await run()).toMatchObject({ rowsWritten: 1, warnings: [] })
 })
 
 test('a text cursor stays a value in its filter', () => {
