@@ -40,16 +40,20 @@ export interface AskOrder {
   readonly oldest: number
   /** The last unanswered request before this one. */
   readonly after?: number | undefined
-  readonly afterKey?: readonly [message: string, retryKey: string] | undefined
+  readonly afterKey?: readonly [message: string, key: string] | undefined
   /** An earlier attempt may still be on its way. */
   readonly isInDoubt?: boolean | undefined
+  /** The requests between `after` and this one, which the client's socket has refused. */
+  readonly refused?: readonly (readonly [number: number, fault: Fault])[] | undefined
 }
 
 export function isAskOrder(value: unknown): value is AskOrder {
-  const { client, number, oldest, after = 0, afterKey = ['', ''] } = Object(value) as Record<string, unknown>
+  const { client, number, oldest, after = 0, afterKey = ['', ''], refused = [] } = Object(value) as Record<string, unknown>
   return (
     isCallId(client) &&
     [number, oldest, after].every((one) => Number.isSafeInteger(one)) &&
+    Array.isArray(refused) &&
+    refused.every((one) => Array.isArray(one) && Number.isSafeInteger(one[0]) && Fault.is(one[1])) &&
     Array.isArray(afterKey) &&
     afterKey.length === 2 &&
     afterKey.every((part) => typeof part === 'string')

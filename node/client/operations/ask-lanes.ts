@@ -122,16 +122,14 @@ export class OrderedAsk {
 
   get #order(): AskOrder {
     const previous = this.#previous && this.#previous.#spec
+    const key = previous?.input.idempotencyKey ?? previous?.input.retryKey
     const oldest = this.#lane.first ?? this
     return {
       client: this.#lane.client,
       number: this.#spec.number,
       oldest: oldest.#spec.number,
       after: previous?.number,
-      afterKey:
-        previous?.input.retryKey === undefined
-          ? undefined
-          : [previous.input.message, previous.input.retryKey],
+      afterKey: previous === undefined || key === undefined ? undefined : [previous.input.message, key],
       isInDoubt: this.#isInDoubt,
     }
   }

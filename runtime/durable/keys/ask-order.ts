@@ -6,7 +6,9 @@
 // Positions are kept in memory for one incarnation, because a restart may have lost the writes of asks that had started.
 // Forgetting a position is safe: it only makes the client repeat its unanswered asks.
 import { Fault } from '../../fault.ts'
+import { keptRefusal } from './kept-refusals.ts'
 import { keyId } from './key-lookup.ts'
+import type { StageResult } from './kept-refusals.ts'
 import type { Cell, Host } from '../../cell.ts'
 import type { AskOrder, CallHeader, CallMessage } from '../../messaging/call-message.ts'
 
@@ -15,9 +17,6 @@ const generationMs = 90_000
 const generationPositions = 10_000
 /** A socket has no more open requests. */
 const unansweredMost = 1_024
-
-/** Adds an ask's result to the open record, if it has at most so many bytes. Returns the bytes that it has added. */
-export type StageResult = (bytesLeft: number) => number
 
 /** How far an actor has got with the asks of one client. */
 export class ClientPosition {
@@ -39,6 +38,11 @@ export class ClientPosition {
 
   isAbandoned({ number }: AskOrder): boolean {
     return number < this.#oldest
+  }
+
+  /** Whether another attempt of this ask may have been answered. */
+  mayBeRepeated({ number, isInDoubt }: AskOrder): boolean {
+    return isInDoubt === true || number <= this.#started
   }
 
   isNext({ after = 0 }: AskOrder): boolean {
@@ -108,7 +112,16 @@ export function positionOf(cell: Cell, { client }: AskOrder): ClientPosition {
 
 /** Call it when an ask's handler starts, or when the ask is answered without its handler. */
 export function noteStarted(cell: Cell, call: CallHeader | undefined): void {
-  if (call?.order !== undefined && cell.definition.isDurable) positionOf(cell, call.order).start(call.order)
+  if (call?.order === undefined || !cell.definition.isDurable) return
+  const position = positionOf(cell, call.order)
+  position.start(call.order)
+  keepRefused(cell, position, call.order)
+}
+
+function keepRefused(cell: Cell, { unrecorded }: ClientPosition, { client, oldest, refused }: AskOrder): void {
+  if (refused === undefined) return
+  for (const [number, fault] of refused) unrecorded.set(number, keptRefusal(cell, { client, number }, fault))
+  trim(unrecorded, oldest)
 }
 
 /** Returns the refusal of an ask that may not start now. @param name the message as its sender wrote it */
@@ -119,6 +132,7 @@ export function checkOrder(cell: Cell, message: CallMessage, name: string): Faul
   const handler = cell.behaviour.find(name)
   if (handler === undefined || handler.isReadOnly) {
     position.passRead(order)
+    keepRefused(cell, position, order)
     return undefined
   }
   if (

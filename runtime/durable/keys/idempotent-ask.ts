@@ -5,6 +5,7 @@ import { hasTrait } from '../../faults/declaration.ts'
 import { stepName } from '../transaction/protocol.ts'
 import { copyData } from '../state/copy-data.ts'
 import { archivingRows, keepKeysMs, keyId, lookUpKey } from './key-lookup.ts'
+import { keptRefusal, refusalKey, resultBytes } from './kept-refusals.ts'
 import { payloadDigest } from './digest.ts'
 import { copyOfReply } from '../copy-reply.ts'
 import { afterStoredWrites } from '../../messaging/late-fault.ts'
@@ -20,7 +21,8 @@ import { briefKeySuffix } from '../../messaging/retry.ts'
 import { briefExpiry } from './key-expiry.ts'
 import { encryptReply } from './encrypted-replies.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
-import type { ClientPosition, StageResult } from './ask-order.ts'
+import type { ClientPosition } from './ask-order.ts'
+import type { StageResult } from './kept-refusals.ts'
 import type { AskOrder } from '../../messaging/call-message.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -89,7 +91,7 @@ export function receiveIdempotentAsk(
     if (request.isAutomatic === true) renewKey(cell, durable, [request.key, entries[0]])
     return 'taken'
   }
-  const found = lookUpKey(cell, durable, request)
+  const found = lookUpResults(cell, durable, request)
   if (Array.isArray(found)) return proceed(found)
   return found.then(
     (entries) => () => proceed(entries),
@@ -98,6 +100,19 @@ export function receiveIdempotentAsk(
       return 'taken'
     },
   )
+}
+
+/** The entries of the ask's key, followed by the refusal of an earlier attempt. */
+function lookUpResults(cell: Cell, durable: DurableContext, request: Request): KeyEntry[] | Promise<KeyEntry[]> {
+  const { order } = request
+  if (order === undefined || !positionOf(cell, order).mayBeRepeated(order)) return lookUpKey(cell, durable, request)
+  // The key is looked up last, because the other lookup may prefetch it for a duplicate in the mailbox.
+  const withOwn = (refusals: KeyEntry[]): KeyEntry[] | Promise<KeyEntry[]> => {
+    const own = lookUpKey(cell, durable, request)
+    return Array.isArray(own) ? [...own, ...refusals] : own.then((entries) => [...entries, ...refusals])
+  }
+  const found = lookUpKey(cell, durable, refusalKey(cell, order))
+  return Array.isArray(found) ? withOwn(found) : found.then(withOwn)
 }
 
 /** For a transaction. @returns the receipt of a new key; otherwise the ask has been answered */
@@ -210,8 +225,9 @@ class IdempotentAsk implements Origin, Receipt {
     this.#durable.stage().replies = archivingRows(this.#durable)
     const unrecorded = this.#position?.unrecorded
     if (unrecorded !== undefined && unrecorded.size > 0) {
-      this.#carried = [...unrecorded]
-      unrecorded.clear()
+      // The result of a later ask dates from before this change, so that ask must run again.
+      this.#carried = [...unrecorded].filter(([number]) => number < (this.#request.order?.number ?? 0))
+      for (const [number] of this.#carried) unrecorded.delete(number)
       let bytesLeft = carriedBytesMost
       for (const [, stage] of this.#carried) bytesLeft -= stage(bytesLeft)
     }
@@ -223,13 +239,13 @@ class IdempotentAsk implements Origin, Receipt {
     if (order === undefined) return
     // The other attempt may arrive after the client's next change, and after a failover.
     const needsKey = order.isInDoubt === true && entityHasData && !isDiskFull(this.#durable.durability)
-    if (needsKey && this.#bytesOf({ reply }) <= replyBytesMax) this.stageReply(reply)
+    if (needsKey && resultBytes(this.#durable, { reply }) <= replyBytesMax) this.stageReply(reply)
     else this.#keepUnrecorded(order, { reply })
   }
 
   #keepUnrecorded({ number }: AskOrder, result: CachedResult): void {
     this.#position?.unrecorded.set(number, (bytesLeft) => {
-      const bytes = this.#bytesOf(result)
+      const bytes = resultBytes(this.#durable, result)
       if (bytes > bytesLeft) return 0
       if ('fault' in result)
         this.#stage({ ...result, ...(this.isBrief && briefExpiry(this.#cell, this.#durable)) })
@@ -243,17 +259,10 @@ class IdempotentAsk implements Origin, Receipt {
     if (order === undefined) return
     for (const [number, stage] of this.#carried ?? []) this.#position?.unrecorded.set(number, stage)
     const fault = this.#faultOf(error)
-    if (hasTrait(fault, 'journal')) this.#position?.undoStart(order)
-    else if (this.isOptional && !isOutage(fault) && !reportsBug(fault)) this.#keepUnrecorded(order, { fault })
-  }
-
-  /** A result that cannot be encoded exceeds every limit. */
-  #bytesOf(result: CachedResult): number {
-    try {
-      return this.#durable.durability.codec.encode({ replies: [['', result]] }, 'store a reply').byteLength
-    } catch {
-      return Infinity
-    }
+    if (hasTrait(fault, 'journal')) return this.#position?.undoStart(order)
+    if (isOutage(fault)) return
+    if (this.isOptional) this.#keepUnrecorded(order, { fault })
+    else this.#position?.unrecorded.set(order.number, keptRefusal(this.#cell, order, fault))
   }
 
   #stageOwnReply(reply: unknown): void {

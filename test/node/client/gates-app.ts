@@ -1,0 +1,34 @@
+// Gates whose messages fail in different ways until the gate is open.
+import { defineApp, defineEntity, Fault } from 'troupe'
+
+export const gate = defineEntity('gate', {
+  state: () => ({ opened: undefined, label: '', count: 0 }),
+  readOnly: ['read'],
+  on: {
+    open: ({ state }) => void (state.opened = { label: 'passed' }),
+    buggy: ({ state }) => void (state.label = state.opened.label),
+    guarded: ({ state }) => void (state.label = 'passed'),
+    checked({ state }) {
+      if (state.opened === undefined) throw new Fault('gate-closed', 'Closed')
+      state.label = 'passed'
+    },
+    label: ({ state }, label) => void (state.label = label),
+    count: ({ state }) => ++state.count,
+    read: ({ state }) => state,
+  },
+})
+
+export const app = defineApp({
+  name: 'gates',
+  compatibility: '0.7',
+  entities: [gate],
+  auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
+  access: {
+    gate: {
+      role: 'user',
+      messages: ['open', 'buggy', 'guarded', 'checked', 'label', 'count', 'read'],
+      allows: async ({ message, key, entity }) =>
+        message !== 'guarded' || (await entity(gate, key).ask('read')).opened !== undefined,
+    },
+  },
+})
