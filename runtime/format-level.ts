@@ -28,6 +28,7 @@ export const formatLevels = {
   queuedStarts: 8,
   releaseQueries: 8,
   carriedWatches: 8,
+  carriedPositions: 8,
   redundancy: 8,
   splitCopies: 8,
   returnChecks: 8,

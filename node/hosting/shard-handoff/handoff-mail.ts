@@ -5,9 +5,11 @@ import { Envelope } from '../../../runtime/messaging/envelope.ts'
 import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { SenderFence } from '../../../transports/routing/sender-fence.ts'
 import { deliver, rejectUndeliverable } from '../../../runtime/messaging/router.ts'
+import { positionsName, restorePositions } from '../../../runtime/durable/keys/ask-order.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { envelopeOf, ownAskId, reportUnsent, sendMessage } from './handoff-message.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
+import type { CarriedPositions } from '../../../runtime/durable/keys/ask-order.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
@@ -18,6 +20,10 @@ export interface ShardSelection {
   readonly shards: readonly number[]
   readonly groups: ShardGroups
   readonly types: readonly string[]
+}
+
+function isPositions({ name }: Envelope): boolean {
+  return name === positionsName
 }
 
 export class HandoffMail {
@@ -109,7 +115,8 @@ export class HandoffMail {
     } finally {
       for (const envelope of mailbox) {
         const { name, payload, from, origin, isFromPeer } = envelope
-        if (cell === undefined) rejectUndeliverable(host, envelope, 'actor-failed')
+        if (cell === undefined) this.#reject(envelope, 'actor-failed')
+        else if (isPositions(envelope)) restorePositions(cell, payload as CarriedPositions)
         else deliver(cell, new Envelope(cell, name, payload, from, origin, isFromPeer))
       }
     }
@@ -117,7 +124,11 @@ export class HandoffMail {
 
   fail(entity: string, reason: DeadReason): void {
     for (const envelope of this.take(entity))
-      rejectUndeliverable(this.#endpoint.runtime.host, envelope, reason)
+      this.#reject(envelope, reason)
+  }
+
+  #reject(envelope: Envelope, reason: DeadReason): void {
+    if (!isPositions(envelope)) rejectUndeliverable(this.#endpoint.runtime.host, envelope, reason)
   }
 
   #store(entity: string, envelope: Envelope): void {

@@ -1,5 +1,6 @@
 // Stops a busy entity between two messages for a shard handoff, and takes its mailbox for the new owner.
 import { committing, detached, ended, halting, paused, quiescePending } from '../../../runtime/cell-flags.ts'
+import { capturePositions, positionsName } from '../../../runtime/durable/keys/ask-order.ts'
 import { drop } from '../../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import { finish, halt } from '../../../runtime/lifecycle/termination.ts'
@@ -31,8 +32,10 @@ export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void
       })
     unpause(subtree(cell))
     const seats = cell.extrasIfAny?.durable?.room?.handover()
+    const positions = capturePositions(cell)
     // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
     halt(cell, STOPPED, (exit) => {
+      if (positions.length > 0) collect(new Envelope(cell, positionsName, positions, undefined, undefined))
       if (seats !== undefined) collect(new Envelope(cell, seats.name, seats.payload, undefined, undefined))
       for (const envelope of takeMail(cell)) collect(envelope)
       finish(cell, exit)

@@ -7,6 +7,7 @@ import { backgroundWorkOf, handlerAgeMs, requestWindDown } from '../../../runtim
 import { SlowMessageHold } from './slow-message-hold.ts'
 import { isHung } from '../entities/hung-handler.ts'
 import { handoffStopMsMax, pollMs } from './timings.ts'
+import { capturePositions } from '../../../runtime/durable/keys/ask-order.ts'
 import type { Cell, Host } from '../../../runtime/cell.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
@@ -91,12 +92,13 @@ export class ShardPause {
   async finish(closing: readonly number[]): Promise<null> {
     const held = this.#held
     const leaving = closing.flatMap((shard) => held.get(shard) ?? [])
-    const paths = new Set(leaving.map(({ path }) => path))
+    // Passivation would forget how far an entity has got with its clients' asks.
+    const paths = new Set(leaving.filter((cell) => capturePositions(cell).length === 0).map(({ path }) => path))
     this.#held = new Map()
     this.#expiry?.cancel()
     for (const cell of [...held.values()].flat()) endHold(cell, 'shard-pause')
     const passivated = this.#activations.passivateMatching((path) => paths.has(path))
-    for (const cell of leaving) if (!this.#activations.mayPassivate(cell)) this.#handOff(cell)
+    for (const cell of leaving) if (!paths.has(cell.path) || !this.#activations.mayPassivate(cell)) this.#handOff(cell)
     await passivated
     return null
   }

@@ -4,11 +4,13 @@
 // each ask names the unanswered ask before it, and is refused until that ask has started. The client then repeats both.
 //
 // Positions are kept in memory for one incarnation, because a restart may have lost the writes of asks that had started.
-// Forgetting a position is safe: it only makes the client repeat its unanswered asks.
+// Forgetting a position is safe: it only makes the client repeat its unanswered asks. But messages without `retry` then
+// overtake those asks, so a shard's handoff takes the positions along.
 import { Fault } from '../../fault.ts'
-import { keptRefusal } from './kept-refusals.ts'
+import { formatLevels } from '../../format-level.ts'
+import { carriedBytesMost, keptRefusal, resultBytes } from './kept-results.ts'
 import { keyId } from './key-lookup.ts'
-import type { StageResult } from './kept-refusals.ts'
+import type { KeptResult } from './kept-results.ts'
 import type { Cell, Host } from '../../cell.ts'
 import type { AskOrder, CallHeader, CallMessage } from '../../messaging/call-message.ts'
 
@@ -18,14 +20,30 @@ const generationPositions = 10_000
 /** A socket has no more open requests. */
 const unansweredMost = 1_024
 
+/** A client that has sent nothing for this long has its replies, or has given up its connection. */
+const recentMs = 15_000
+
+/** The part of an entity's handoff mail that has its `CarriedPositions`. It never enters a mailbox. */
+export const positionsName = '$positions 1'
+
+interface PositionData {
+  readonly started: number
+  readonly oldest: number
+  readonly reads: readonly (readonly [number, number])[]
+  readonly unrecorded: readonly (readonly [number, KeptResult])[]
+}
+
+export type CarriedPositions = (readonly [client: string, position: PositionData])[]
+
 /** How far an actor has got with the asks of one client. */
 export class ClientPosition {
   readonly incarnation: number
+  usedMs = 0
   /**
    * Asks that had no effect, and so stored no key. The client's next change stores their results. Otherwise the retry of
    * "set the title to what it is" would run again after that change, and undo it.
    */
-  readonly unrecorded: Map<number, StageResult> = new Map()
+  readonly unrecorded: Map<number, KeptResult> = new Map()
   /** Every ask up to this number has started, or its client no longer waits for it. */
   #started = 0
   #oldest = 0
@@ -34,6 +52,17 @@ export class ClientPosition {
 
   constructor(incarnation: number) {
     this.incarnation = incarnation
+  }
+
+  capture(): PositionData {
+    return { started: this.#started, oldest: this.#oldest, reads: [...this.#reads], unrecorded: [...this.unrecorded] }
+  }
+
+  restore({ started, oldest, reads, unrecorded }: PositionData): void {
+    this.#started = started
+    this.#oldest = oldest
+    for (const [number, after] of reads) this.#reads.set(number, after)
+    for (const [number, kept] of unrecorded) this.unrecorded.set(number, kept)
   }
 
   isAbandoned({ number }: AskOrder): boolean {
@@ -100,14 +129,39 @@ function generationOf(host: Host): Generation {
   return next
 }
 
-export function positionOf(cell: Cell, { client }: AskOrder): ClientPosition {
+export function positionOf(cell: Cell, { client }: Pick<AskOrder, 'client'>): ClientPosition {
   const generation = generationOf(cell.host)
   const byClient = generation.positions.get(cell) ?? new Map<string, ClientPosition>()
   const known = byClient.get(client) ?? generation.previous?.get(cell)?.get(client)
   const position = known?.incarnation === cell.incarnation ? known : new ClientPosition(cell.incarnation)
   if (!byClient.has(client)) generation.count++
   generation.positions.set(cell, byClient.set(client, position))
+  position.usedMs = cell.host.clock.now()
   return position
+}
+
+/** The positions that the entity's next owner needs. They are true only once all of the entity's writes are durable. */
+export function capturePositions(cell: Cell): CarriedPositions {
+  const { host } = cell
+  const [generation, durable] = [generations.get(host), cell.extrasIfAny?.durable]
+  if (generation === undefined || durable === undefined || host.formatLevel() < formatLevels.carriedPositions) return []
+  const byClient = new Map([...(generation.previous?.get(cell) ?? []), ...(generation.positions.get(cell) ?? [])])
+  const carried: CarriedPositions = []
+  let bytesLeft = carriedBytesMost
+  for (const [client, position] of byClient) {
+    const isRecent = !cell.mailbox.isEmpty || host.clock.now() - position.usedMs < recentMs
+    if (position.incarnation !== cell.incarnation || !isRecent) continue
+    const data = position.capture()
+    const bytes = data.unrecorded.reduce((sum, [, [, result]]) => sum + resultBytes(durable, result), 0)
+    if (bytes > bytesLeft) continue
+    bytesLeft -= bytes
+    carried.push([client, data])
+  }
+  return carried
+}
+
+export function restorePositions(cell: Cell, carried: CarriedPositions): void {
+  for (const [client, data] of carried) positionOf(cell, { client }).restore(data)
 }
 
 /** Call it when an ask's handler starts, or when the ask is answered without its handler. */
@@ -150,7 +204,7 @@ export function checkOrder(cell: Cell, message: CallMessage, name: string): Faul
   )
 }
 
-/** After a move, the stored key shows that the earlier ask has taken effect, so the queued asks need no retry. */
+/** Without a position, the stored key shows that the earlier ask has taken effect, so the queued asks need no retry. */
 function followsStoredAsk(cell: Cell, { afterKey }: AskOrder, caller: string | undefined): boolean {
   if (afterKey === undefined) return false
   const id = keyId(cell, { name: afterKey[0], key: afterKey[1], payload: undefined }, caller)

@@ -3,9 +3,8 @@ import { isDiskFull } from '../writes/full-disk.ts'
 import { noteStarted, positionOf } from './ask-order.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { stepName } from '../transaction/protocol.ts'
-import { copyData } from '../state/copy-data.ts'
 import { archivingRows, keepKeysMs, keyId, lookUpKey } from './key-lookup.ts'
-import { keptRefusal, refusalKey, resultBytes } from './kept-refusals.ts'
+import { carriedBytesMost, keptRefusal, refusalKey, replyBytesMax, resultBytes, stageEntry, stageResult } from './kept-results.ts'
 import { payloadDigest } from './digest.ts'
 import { copyOfReply } from '../copy-reply.ts'
 import { afterStoredWrites } from '../../messaging/late-fault.ts'
@@ -18,22 +17,16 @@ import { lostReply } from './key-archive.ts'
 import { parseOnce } from '../system-messages.ts'
 import { handlerFault, reportsBug } from '../failure-kind.ts'
 import { briefKeySuffix } from '../../messaging/retry.ts'
-import { briefExpiry } from './key-expiry.ts'
-import { encryptReply } from './encrypted-replies.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
 import type { ClientPosition } from './ask-order.ts'
-import type { StageResult } from './kept-refusals.ts'
+import type { KeptResult, ResultKey } from './kept-results.ts'
 import type { AskOrder } from '../../messaging/call-message.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { OnceMessage } from '../system-messages.ts'
 import type { Receipt, Origin, Outcome, Postponed } from '../../messaging/envelope.ts'
 
-/** Largest reply that an actor of `defineActor` stores with an idempotency key, in bytes. For a larger one only the key is stored. */
-export const replyBytesMax = 16_384
-
-/** Bytes of earlier asks' results that one record takes along; see `ClientPosition.unrecorded`. */
-const carriedBytesMost = 262_144
+export { replyBytesMax }
 
 interface Request extends OnceMessage {
   readonly order?: AskOrder | undefined
@@ -169,7 +162,7 @@ class IdempotentAsk implements Origin, Receipt {
   readonly #expiresMs: number
   readonly #position: ClientPosition | undefined
   /** The results of earlier asks in this ask's record. They return to the position if that record is not appended. */
-  #carried: (readonly [number, StageResult])[] | undefined
+  #carried: (readonly [number, KeptResult])[] | undefined
 
   constructor(cell: Cell, durable: DurableContext, request: Request) {
     this.#cell = cell
@@ -229,9 +222,14 @@ class IdempotentAsk implements Origin, Receipt {
       this.#carried = [...unrecorded].filter(([number]) => number < (this.#request.order?.number ?? 0))
       for (const [number] of this.#carried) unrecorded.delete(number)
       let bytesLeft = carriedBytesMost
-      for (const [, stage] of this.#carried) bytesLeft -= stage(bytesLeft)
+      for (const [, kept] of this.#carried) {
+        const bytes = resultBytes(this.#durable, kept[1])
+        if (bytes > bytesLeft) continue
+        bytesLeft -= bytes
+        stageResult(this.#cell, this.#durable, kept)
+      }
     }
-    this.#stageOwnReply(reply)
+    stageResult(this.#cell, this.#durable, [this.#key, { reply }])
   }
 
   hadNoEffect(reply: unknown, entityHasData: boolean): void {
@@ -240,45 +238,18 @@ class IdempotentAsk implements Origin, Receipt {
     // The other attempt may arrive after the client's next change, and after a failover.
     const needsKey = order.isInDoubt === true && entityHasData && !isDiskFull(this.#durable.durability)
     if (needsKey && resultBytes(this.#durable, { reply }) <= replyBytesMax) this.stageReply(reply)
-    else this.#keepUnrecorded(order, { reply })
-  }
-
-  #keepUnrecorded({ number }: AskOrder, result: CachedResult): void {
-    this.#position?.unrecorded.set(number, (bytesLeft) => {
-      const bytes = resultBytes(this.#durable, result)
-      if (bytes > bytesLeft) return 0
-      if ('fault' in result)
-        this.#stage({ ...result, ...(this.isBrief && briefExpiry(this.#cell, this.#durable)) })
-      else this.#stageOwnReply(result.reply)
-      return bytes
-    })
+    else this.#position?.unrecorded.set(order.number, [this.#key, { reply }])
   }
 
   #keepPlaceAfter(error: unknown): void {
     const { order } = this.#request
     if (order === undefined) return
-    for (const [number, stage] of this.#carried ?? []) this.#position?.unrecorded.set(number, stage)
+    for (const [number, kept] of this.#carried ?? []) this.#position?.unrecorded.set(number, kept)
     const fault = this.#faultOf(error)
     if (hasTrait(fault, 'journal')) return this.#position?.undoStart(order)
     if (isOutage(fault)) return
-    if (this.isOptional) this.#keepUnrecorded(order, { fault })
-    else this.#position?.unrecorded.set(order.number, keptRefusal(this.#cell, order, fault))
-  }
-
-  #stageOwnReply(reply: unknown): void {
-    const durable = this.#durable
-    const { codec } = durable.durability
-    const isSmall = typeof reply !== 'object' && (typeof reply !== 'string' || reply.length < replyBytesMax)
-    const isLarge =
-      !isSmall && codec.encode({ replies: [['', reply]] }, 'store a reply').byteLength > replyBytesMax
-    // Deleting a reply takes an activation and a write, which a number or a boolean is not worth.
-    const hasText = typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
-    const expiry = hasText && this.isBrief ? briefExpiry(this.#cell, durable) : undefined
-    const result =
-      expiry === undefined || this.#cell.definition.keepsState
-        ? { reply: copyData(reply) }
-        : encryptReply(this.#cell, durable, reply)
-    this.#stage({ ...result, ...(isLarge && { isLarge }), ...expiry })
+    const kept: KeptResult = this.isOptional ? [this.#key, { fault }] : keptRefusal(this.#cell, order, fault)
+    this.#position?.unrecorded.set(order.number, kept)
   }
 
   settle(reply: unknown): void {
@@ -346,11 +317,13 @@ class IdempotentAsk implements Origin, Receipt {
     return entry?.expiresMs === this.#expiresMs && entry.round === undefined
   }
 
-  #stage(result: KeyEntry): void {
+  get #key(): ResultKey {
     const { key, id, digest } = this.#request
-    const staged = this.#durable.stage()
-    const row: KeyRow = [key, { ...result, id, digest, expiresMs: result.expiresMs ?? this.#expiresMs }]
-    staged.replies = [...(staged.replies ?? []).filter((other) => entryOf(other)?.id !== id), row]
+    return { key, id, digest, expiresMs: this.#expiresMs, isBrief: this.isBrief }
+  }
+
+  #stage(entry: KeyEntry): void {
+    stageEntry(this.#durable, this.#key, entry)
   }
 
   /** Returns a copy, since a reply may be a part of the state, which later messages change. */

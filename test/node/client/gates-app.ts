@@ -1,6 +1,9 @@
 // Gates whose messages fail in different ways until the gate is open.
 import { defineApp, defineEntity, Fault } from 'troupe'
 
+/** A test sets how long `slow` and its access check take. */
+export const pace = { handler: async () => {}, rule: async () => {} }
+
 export const gate = defineEntity('gate', {
   state: () => ({ opened: undefined, label: '', count: 0 }),
   readOnly: ['read'],
@@ -14,6 +17,10 @@ export const gate = defineEntity('gate', {
     },
     label: ({ state }, label) => void (state.label = label),
     count: ({ state }) => ++state.count,
+    async slow(self) {
+      await pace.handler()
+      return ++self.state.count
+    },
     read: ({ state }) => state,
   },
 })
@@ -26,9 +33,11 @@ export const app = defineApp({
   access: {
     gate: {
       role: 'user',
-      messages: ['open', 'buggy', 'guarded', 'checked', 'label', 'count', 'read'],
-      allows: async ({ message, key, entity }) =>
-        message !== 'guarded' || (await entity(gate, key).ask('read')).opened !== undefined,
+      messages: ['open', 'buggy', 'guarded', 'checked', 'label', 'count', 'slow', 'read'],
+      async allows({ message, key, entity }) {
+        if (message === 'slow') await pace.rule()
+        return message !== 'guarded' || (await entity(gate, key).ask('read')).opened !== undefined
+      },
     },
   },
 })
