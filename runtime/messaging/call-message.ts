@@ -48,7 +48,14 @@ export interface AskOrder {
 }
 
 export function isAskOrder(value: unknown): value is AskOrder {
-  const { client, number, oldest, after = 0, afterKey = ['', ''], refused = [] } = Object(value) as Record<string, unknown>
+  const {
+    client,
+    number,
+    oldest,
+    after = 0,
+    afterKey = ['', ''],
+    refused = [],
+  } = Object(value) as Record<string, unknown>
   return (
     isCallId(client) &&
     [number, oldest, after].every((one) => Number.isSafeInteger(one)) &&

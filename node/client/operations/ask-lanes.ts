@@ -67,8 +67,8 @@ type State =
       overtakes: number
     }
 
-/** Why the last attempt has failed. `own` is an app's fault or an overload, which need not concern the next ask. */
-type Setback = 'none' | 'outage' | 'own' | 'overtook'
+/** Why the last attempt has failed. An app's fault (`own`) and an overload need not concern the next ask. */
+type Setback = 'none' | 'outage' | 'overload' | 'own' | 'overtook'
 
 export class OrderedAsk {
   readonly #lane: Lane
@@ -117,7 +117,9 @@ export class OrderedAsk {
   get #isHeld(): boolean {
     const previous = this.#previous
     if (previous === undefined || previous.#state.phase === 'sent') return false
-    return this.#setback === 'overtook' || previous.#setback === 'outage' || previous.#setback === 'none'
+    // Retries after an overload are due at random times, and the receiver would refuse nearly all of them in that order.
+    if (this.#setback === 'overtook' || this.#setback === 'overload') return true
+    return previous.#setback === 'outage' || previous.#setback === 'none'
   }
 
   get #order(): AskOrder {
@@ -169,5 +171,6 @@ export class OrderedAsk {
 
 function setbackOf(fault: Fault): Setback {
   if (fault.details?.['isOutOfOrder'] === true) return 'overtook'
-  return sourceOf(fault) === 'troupe' && fault.details?.['isOverload'] !== true ? 'outage' : 'own'
+  if (sourceOf(fault) !== 'troupe') return 'own'
+  return fault.details?.['isOverload'] === true ? 'overload' : 'outage'
 }

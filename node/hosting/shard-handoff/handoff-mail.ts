@@ -123,8 +123,7 @@ export class HandoffMail {
   }
 
   fail(entity: string, reason: DeadReason): void {
-    for (const envelope of this.take(entity))
-      this.#reject(envelope, reason)
+    for (const envelope of this.take(entity)) this.#reject(envelope, reason)
   }
 
   #reject(envelope: Envelope, reason: DeadReason): void {

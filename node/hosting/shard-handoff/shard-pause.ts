@@ -93,12 +93,15 @@ export class ShardPause {
     const held = this.#held
     const leaving = closing.flatMap((shard) => held.get(shard) ?? [])
     // Passivation would forget how far an entity has got with its clients' asks.
-    const paths = new Set(leaving.filter((cell) => capturePositions(cell).length === 0).map(({ path }) => path))
+    const paths = new Set(
+      leaving.filter((cell) => capturePositions(cell).length === 0).map(({ path }) => path),
+    )
     this.#held = new Map()
     this.#expiry?.cancel()
     for (const cell of [...held.values()].flat()) endHold(cell, 'shard-pause')
     const passivated = this.#activations.passivateMatching((path) => paths.has(path))
-    for (const cell of leaving) if (!paths.has(cell.path) || !this.#activations.mayPassivate(cell)) this.#handOff(cell)
+    for (const cell of leaving)
+      if (!paths.has(cell.path) || !this.#activations.mayPassivate(cell)) this.#handOff(cell)
     await passivated
     return null
   }

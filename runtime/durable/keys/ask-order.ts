@@ -55,7 +55,12 @@ export class ClientPosition {
   }
 
   capture(): PositionData {
-    return { started: this.#started, oldest: this.#oldest, reads: [...this.#reads], unrecorded: [...this.unrecorded] }
+    return {
+      started: this.#started,
+      oldest: this.#oldest,
+      reads: [...this.#reads],
+      unrecorded: [...this.unrecorded],
+    }
   }
 
   restore({ started, oldest, reads, unrecorded }: PositionData): void {
@@ -144,8 +149,12 @@ export function positionOf(cell: Cell, { client }: Pick<AskOrder, 'client'>): Cl
 export function capturePositions(cell: Cell): CarriedPositions {
   const { host } = cell
   const [generation, durable] = [generations.get(host), cell.extrasIfAny?.durable]
-  if (generation === undefined || durable === undefined || host.formatLevel() < formatLevels.carriedPositions) return []
-  const byClient = new Map([...(generation.previous?.get(cell) ?? []), ...(generation.positions.get(cell) ?? [])])
+  if (generation === undefined || durable === undefined || host.formatLevel() < formatLevels.carriedPositions)
+    return []
+  const byClient = new Map([
+    ...(generation.previous?.get(cell) ?? []),
+    ...(generation.positions.get(cell) ?? []),
+  ])
   const carried: CarriedPositions = []
   let bytesLeft = carriedBytesMost
   for (const [client, position] of byClient) {
@@ -172,7 +181,11 @@ export function noteStarted(cell: Cell, call: CallHeader | undefined): void {
   keepRefused(cell, position, call.order)
 }
 
-function keepRefused(cell: Cell, { unrecorded }: ClientPosition, { client, oldest, refused }: AskOrder): void {
+function keepRefused(
+  cell: Cell,
+  { unrecorded }: ClientPosition,
+  { client, oldest, refused }: AskOrder,
+): void {
   if (refused === undefined) return
   for (const [number, fault] of refused) unrecorded.set(number, keptRefusal(cell, { client, number }, fault))
   trim(unrecorded, oldest)

@@ -4,7 +4,15 @@ import { noteStarted, positionOf } from './ask-order.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { stepName } from '../transaction/protocol.ts'
 import { archivingRows, keepKeysMs, keyId, lookUpKey } from './key-lookup.ts'
-import { carriedBytesMost, keptRefusal, refusalKey, replyBytesMax, resultBytes, stageEntry, stageResult } from './kept-results.ts'
+import {
+  carriedBytesMost,
+  keptRefusal,
+  refusalKey,
+  replyBytesMax,
+  resultBytes,
+  stageEntry,
+  stageResult,
+} from './kept-results.ts'
 import { payloadDigest } from './digest.ts'
 import { copyOfReply } from '../copy-reply.ts'
 import { afterStoredWrites } from '../../messaging/late-fault.ts'
@@ -96,9 +104,14 @@ export function receiveIdempotentAsk(
 }
 
 /** The entries of the ask's key, followed by the refusal of an earlier attempt. */
-function lookUpResults(cell: Cell, durable: DurableContext, request: Request): KeyEntry[] | Promise<KeyEntry[]> {
+function lookUpResults(
+  cell: Cell,
+  durable: DurableContext,
+  request: Request,
+): KeyEntry[] | Promise<KeyEntry[]> {
   const { order } = request
-  if (order === undefined || !positionOf(cell, order).mayBeRepeated(order)) return lookUpKey(cell, durable, request)
+  if (order === undefined || !positionOf(cell, order).mayBeRepeated(order))
+    return lookUpKey(cell, durable, request)
   // The key is looked up last, because the other lookup may prefetch it for a duplicate in the mailbox.
   const withOwn = (refusals: KeyEntry[]): KeyEntry[] | Promise<KeyEntry[]> => {
     const own = lookUpKey(cell, durable, request)

@@ -45,7 +45,8 @@ export function keptRefusal(cell: Cell, place: Place, fault: Fault): KeptResult 
 }
 
 export function stageResult(cell: Cell, durable: DurableContext, [key, result]: KeptResult): void {
-  if ('fault' in result) return stageEntry(durable, key, { ...result, ...(key.isBrief && briefExpiry(cell, durable)) })
+  if ('fault' in result)
+    return stageEntry(durable, key, { ...result, ...(key.isBrief && briefExpiry(cell, durable)) })
   const { reply } = result
   const { codec } = durable.durability
   const isSmall = typeof reply !== 'object' && (typeof reply !== 'string' || reply.length < replyBytesMax)
@@ -55,13 +56,22 @@ export function stageResult(cell: Cell, durable: DurableContext, [key, result]: 
   const hasText = typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
   const expiry = hasText && key.isBrief ? briefExpiry(cell, durable) : undefined
   const stored =
-    expiry === undefined || cell.definition.keepsState ? { reply: copyData(reply) } : encryptReply(cell, durable, reply)
+    expiry === undefined || cell.definition.keepsState
+      ? { reply: copyData(reply) }
+      : encryptReply(cell, durable, reply)
   stageEntry(durable, key, { ...stored, ...(isLarge && { isLarge }), ...expiry })
 }
 
-export function stageEntry(durable: DurableContext, { key, id, digest, expiresMs }: ResultKey, entry: KeyEntry): void {
+export function stageEntry(
+  durable: DurableContext,
+  { key, id, digest, expiresMs }: ResultKey,
+  entry: KeyEntry,
+): void {
   const staged = durable.stage()
-  const row: KeyRow = [key, { ...entry, id, ...(digest !== undefined && { digest }), expiresMs: entry.expiresMs ?? expiresMs }]
+  const row: KeyRow = [
+    key,
+    { ...entry, id, ...(digest !== undefined && { digest }), expiresMs: entry.expiresMs ?? expiresMs },
+  ]
   staged.replies = [...(staged.replies ?? []).filter((other) => entryOf(other)?.id !== id), row]
 }
 

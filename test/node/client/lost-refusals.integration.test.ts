@@ -36,7 +36,9 @@ test.each([
   await entity.ask('read')
   link.isDeaf = true
   const faults = refusals.map(([name, how]) => entity.ask(name, undefined, how).catch((fault) => fault))
-  const later = ['read', 'open', ...Array(laterAsks).fill('count')].map((name) => entity.ask(name, undefined, retry))
+  const later = ['read', 'open', ...Array(laterAsks).fill('count')].map((name) =>
+    entity.ask(name, undefined, retry),
+  )
   await eventually(async () => expect((await read()).count).toBe(laterAsks))
   link.cut()
   if (restarts) {

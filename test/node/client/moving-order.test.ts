@@ -22,7 +22,11 @@ test.each([
   for (let round = 0; round < 100; round++) {
     if (round === 10) waits.push(venue.node(other).cluster.drain(venue.node(owner).cluster.member))
     // Neither stores a key, and the pause lets the handoff fall right behind it.
-    waits.push(entity.ask(['label', 'checked'][random.integer(2)], '', retry).catch(({ code }) => expect(code).toBe('gate-closed')))
+    waits.push(
+      entity
+        .ask(['label', 'checked'][random.integer(2)], '', retry)
+        .catch(({ code }) => expect(code).toBe('gate-closed')),
+    )
     await venue.advance(pauseMs)
     counts.push(entity.ask('count', undefined, retry), entity.ask('count'))
   }
@@ -35,13 +39,18 @@ test.each([
   { threads: 0, ruleMs: 5, handlerMs: 30, stallMs: 0 },
   { threads: 1, ruleMs: 5, handlerMs: 30, stallMs: 0 },
   { threads: 1, ruleMs: 15, handlerMs: 1, stallMs: 5_500 },
-])('a backlog beyond the timeout is handled once and in order: %o', async ({ threads, ruleMs, handlerMs, stallMs }) => {
-  await using venue = await Venue.open(['a'], { app, threads })
-  const entity = venue.user('ada').client.entity('gate', 'main')
-  const sleep = (ms) => new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + ms, resolve))
-  const stalls = [stallMs]
-  pace.rule = () => sleep(ruleMs)
-  pace.handler = () => sleep(handlerMs + (stalls.pop() ?? 0))
-  const counts = Array.from({ length: 500 }, () => entity.ask('slow', undefined, retry).catch(({ code }) => code))
-  expect(await venue.through(Promise.all(counts))).toEqual(counts.map((_, index) => index + 1))
-})
+])(
+  'a backlog beyond the timeout is handled once and in order: %o',
+  async ({ threads, ruleMs, handlerMs, stallMs }) => {
+    await using venue = await Venue.open(['a'], { app, threads })
+    const entity = venue.user('ada').client.entity('gate', 'main')
+    const sleep = (ms) => new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + ms, resolve))
+    const stalls = [stallMs]
+    pace.rule = () => sleep(ruleMs)
+    pace.handler = () => sleep(handlerMs + (stalls.pop() ?? 0))
+    const counts = Array.from({ length: 500 }, () =>
+      entity.ask('slow', undefined, retry).catch(({ code }) => code),
+    )
+    expect(await venue.through(Promise.all(counts))).toEqual(counts.map((_, index) => index + 1))
+  },
+)
