@@ -115,21 +115,32 @@ export class S3Client {
     return (await this.objects(prefix)).map(({ name }) => name)
   }
 
-  /** The version of an object is its ETag. */
   async objects(prefix: string): Promise<{ name: string; version: string }[]> {
-    const objects = []
+    const all = []
     let token: string | undefined
     do {
-      const page = token === undefined ? {} : { 'continuation-token': token }
-      const xml = await this.#text('GET', '', { 'list-type': '2', prefix, ...page })
-      for (const entry of xml.split('<Contents>').slice(1))
-        objects.push({
-          name: xmlElements(entry, 'Key')[0] ?? '',
-          version: xmlElements(entry, 'ETag')[0] ?? '',
-        })
-      token = xmlElements(xml, 'NextContinuationToken')[0]
+      const { objects, next } = await this.page(prefix, token)
+      all.push(...objects)
+      token = next
     } while (token !== undefined)
-    return objects
+    return all
+  }
+
+  /** Up to 1,000 objects, and the token of the next page. The version of an object is its ETag. */
+  async page(
+    prefix: string,
+    token: string | undefined,
+  ): Promise<{ objects: { name: string; version: string }[]; next: string | undefined }> {
+    const start = token === undefined ? {} : { 'continuation-token': token }
+    const xml = await this.#text('GET', '', { 'list-type': '2', prefix, ...start })
+    const objects = xml
+      .split('<Contents>')
+      .slice(1)
+      .map((entry) => ({
+        name: xmlElements(entry, 'Key')[0] ?? '',
+        version: xmlElements(entry, 'ETag')[0] ?? '',
+      }))
+    return { objects, next: xmlElements(xml, 'NextContinuationToken')[0] }
   }
 
   async remove(key: string): Promise<void> {

@@ -100,9 +100,7 @@ export class ArchiveAccess {
     const archive = new Archive(store, await this.#keysOf((await link.location())?.header))
     const head = await archive.find('latest')
     const proof =
-      head.version === undefined
-        ? await archive.findCut((await archive.cutNumbers()).at(-1) ?? 0)
-        : head.bytes
+      head.version === undefined ? await archive.findCut(await archive.lastCutNumber()) : head.bytes
     return proof && archive.keys
   }
 

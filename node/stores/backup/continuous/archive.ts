@@ -128,14 +128,15 @@ export class Archive {
 
   /** Oldest first. With a head, they end with its cut, even if that object is missing. */
   async cutNumbers(head?: Head): Promise<number[]> {
-    const stored = Array.from((await this.store.list('cuts/')).keys(), cutNumberIn)
-    // The head also names the first cut after each correction of a clock.
-    const named = head?.offsets?.map(([cut]) => cut).filter((cut) => cut >= head.expiredMs) ?? []
-    const numbers =
-      head === undefined
-        ? stored
-        : [...new Set([...stored, ...named, head.atMs])].filter((cut) => cut <= head.atMs)
-    return numbers.filter((cut) => cut > 0).toSorted((a, b) => a - b)
+    const numbers = await Array.fromAsync(this.#cuts(head))
+    return numbers.toSorted((a, b) => a - b).filter((cut, at, sorted) => cut !== sorted[at - 1])
+  }
+
+  /** The newest stored cut up to a number, or 0. */
+  async lastCutNumber(upTo: number = Infinity, head?: Head): Promise<number> {
+    let last = 0
+    for await (const cut of this.#cuts(head)) if (cut > last && cut <= upTo) last = cut
+    return last
   }
 
   /** The last cut up to a time. @throws {Fault} `backup-damaged` `record-unknown` */
@@ -159,7 +160,7 @@ export class Archive {
    * @throws {Fault} `backup-damaged`
    */
   async requireCurrent(head: Head): Promise<void> {
-    const newest = (await this.cutNumbers()).at(-1) ?? 0
+    const newest = await this.lastCutNumber()
     if (newest <= head.atMs) return
     const committed = (await this.findCut(newest))?.previousMs ?? 0
     // A running writer may have moved the head since it was read.
@@ -186,13 +187,25 @@ export class Archive {
   /** Keeps what restores `expiredMs` and every later time. A cut uses only its predecessor's data and newer data. */
   async prune(): Promise<void> {
     const head = await this.latest()
-    const numbers = await this.cutNumbers(head)
-    const oldest = numbers.findLast((cut) => cut <= head.expiredMs)
-    if (oldest === undefined) return
+    const oldest = await this.lastCutNumber(head.expiredMs, head)
+    if (oldest === 0) return
     const kept = [await this.cut(oldest), await this.cut(head.atMs)]
     const used = new Set(kept.flatMap(({ files }) => files.map(({ prefix }) => prefix)))
-    for (const name of [...numbers.map((cut) => `cuts/${cut}`), ...(await this.store.list('data/')).keys()])
-      if (cutNumberIn(name) < oldest && !used.has(prefixOf(name))) await this.store.remove(name)
+    const isExpired = (name: string): boolean => cutNumberIn(name) < oldest && !used.has(prefixOf(name))
+    for (const prefix of ['cuts/', 'data/'])
+      for await (const page of this.store.pages(prefix))
+        for (const [name] of page.filter(([listed]) => isExpired(listed))) await this.store.remove(name)
+  }
+
+  /** In any order, and some twice. */
+  async *#cuts(head: Head | undefined): AsyncGenerator<number> {
+    const isCommitted = (cut: number): boolean => cut > 0 && cut <= (head?.atMs ?? Infinity)
+    for await (const page of this.store.pages('cuts/'))
+      yield* page.map(([name]) => cutNumberIn(name)).filter(isCommitted)
+    if (head === undefined) return
+    // The head also names the first cut after each correction of a clock.
+    const named = head.offsets?.map(([cut]) => cut).filter((cut) => cut >= head.expiredMs) ?? []
+    yield* [...named, head.atMs].filter(isCommitted)
   }
 
   async #seal(name: string, bytes: Uint8Array | string): Promise<Uint8Array> {

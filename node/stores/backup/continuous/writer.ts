@@ -198,7 +198,7 @@ export class Writer {
   async #readHead(archive: Archive): Promise<StoredHead> {
     const { bytes, version } = await archive.find('latest')
     if (bytes !== undefined) return { head: JSON.parse(String(bytes)) as Head, version }
-    const atMs = (await archive.cutNumbers()).at(-1) ?? 0
+    const atMs = await archive.lastCutNumber()
     const cut = await archive.findCut(atMs)
     const own = (await this.#deps.lineage.tokens()).find((token) => token.startsWith(`${atMs}-`))
     const head = { expiredMs: 0, erasures: cut?.erasures ?? 0, ...cut?.head, atMs, leaseMs: idleLeaseMs }

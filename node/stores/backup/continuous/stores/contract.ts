@@ -6,6 +6,9 @@ export interface StoredObject {
   readonly version: string
 }
 
+/** Whole names of objects, each with a text that changes with the object. */
+export type Page = readonly (readonly [name: string, version: string])[]
+
 export interface ObjectStore {
   readonly location: string
   get(name: string): Promise<StoredObject | undefined>
@@ -15,7 +18,13 @@ export interface ObjectStore {
    * @returns the new version, or undefined if the condition failed
    */
   putIf(name: string, bytes: Uint8Array, version: string | undefined): Promise<string | undefined>
-  /** The whole names of all objects below a prefix that ends with a slash, each with a text that changes with it. */
+  /** The objects below a prefix that ends with a slash. Those of one folder follow each other, in any order. */
+  pages(prefix: string): AsyncIterable<Page>
+  /** All pages at once, for a prefix with few objects. */
   list(prefix: string): Promise<Map<string, string>>
   remove(name: string): Promise<void>
+}
+
+export async function joinPages(pages: AsyncIterable<Page>): Promise<Map<string, string>> {
+  return new Map((await Array.fromAsync(pages)).flat())
 }

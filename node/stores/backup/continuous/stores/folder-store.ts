@@ -1,13 +1,15 @@
 // Keeps a backup's objects as files, in a folder that several machines may share.
 import { hash } from 'node:crypto'
-import { readdir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises'
-import { dirname, join, relative, sep } from 'node:path'
+import { opendir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { codeOf, systemDiskFault } from '../../../../platform/disk-errors.ts'
 import { SystemDurableDisk } from '../../../../platform/system/system-durable-disk.ts'
 import { writeDurably } from '../../durable-copy.ts'
-import type { ObjectStore, StoredObject } from './contract.ts'
+import { joinPages } from './contract.ts'
+import type { ObjectStore, StoredObject, Page } from './contract.ts'
 
+const objectsPerPage = 1_000
 const lockRetryMs = 50
 const lockAttemptsBeforeBreaking = 20
 
@@ -27,26 +29,27 @@ export function folderStore(location: string): ObjectStore {
       await new SystemDurableDisk().syncFolder(dirname(path))
     },
     putIf: (name, bytes, version) => replaceIf(join(location, name), bytes, version),
-    async list(prefix) {
-      const folder = join(location, prefix)
-      const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(
-        unlessMissing(folder),
-      )
-      const objects = new Map<string, string>()
-      for (const entry of entries ?? []) {
-        if (!entry.isFile() || entry.name.endsWith('.new')) continue
-        const path = join(entry.parentPath, entry.name)
-        const file = await stat(path).catch(unlessMissing(path))
-        if (file !== undefined)
-          objects.set(relative(location, path).replaceAll(sep, '/'), `${file.size} ${file.ctimeMs}`)
-      }
-      return objects
-    },
+    pages: (prefix) => pagesOf(location, prefix),
+    list: (prefix) => joinPages(pagesOf(location, prefix)),
     async remove(name) {
       await rm(join(location, name), { force: true })
       await removeIfEmpty(dirname(join(location, name)))
     },
   }
+}
+
+async function* pagesOf(location: string, prefix: string): AsyncGenerator<Page> {
+  const folder = join(location, prefix)
+  const page: Page[number][] = []
+  for await (const entry of (await opendir(folder).catch(unlessMissing(folder))) ?? []) {
+    if (entry.isDirectory()) yield* pagesOf(location, `${prefix}${entry.name}/`)
+    if (!entry.isFile() || entry.name.endsWith('.new')) continue
+    const path = join(folder, entry.name)
+    const file = await stat(path).catch(unlessMissing(path))
+    if (file !== undefined) page.push([prefix + entry.name, `${file.size} ${file.ctimeMs}`])
+    if (page.length === objectsPerPage) yield page.splice(0)
+  }
+  yield page
 }
 
 async function read(path: string): Promise<StoredObject | undefined> {

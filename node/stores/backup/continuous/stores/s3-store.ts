@@ -2,7 +2,8 @@
 import { Fault } from '../../../../../runtime/fault.ts'
 import { S3Client } from '../../../../platform/s3-client.ts'
 import { credentialsFrom } from './s3-credentials.ts'
-import type { ObjectStore } from './contract.ts'
+import { joinPages } from './contract.ts'
+import type { ObjectStore, Page } from './contract.ts'
 
 const requestTimeoutMs = 60_000
 const notImplemented = 501
@@ -31,6 +32,15 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
       throw Fault.wrap(error, 'backup-failed', `Cannot reach ${location}`)
     }
   }
+  async function* pages(prefix: string): AsyncGenerator<Page> {
+    let token: string | undefined
+    do {
+      const from = token
+      const { objects, next } = await withClient((client) => client.page(root + prefix, from))
+      yield objects.map(({ name, version }) => [name.slice(root.length), version])
+      token = next
+    } while (token !== undefined)
+  }
   let hasConditions: boolean | undefined
   return {
     location,
@@ -46,10 +56,8 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
         const stored = await client.getVersioned(root + name)
         return stored !== undefined && Buffer.compare(stored.bytes, bytes) === 0 ? stored.version : undefined
       }),
-    async list(prefix) {
-      const objects = await withClient((client) => client.objects(root + prefix))
-      return new Map(objects.map(({ name, version }) => [name.slice(root.length), version]))
-    },
+    pages,
+    list: (prefix) => joinPages(pages(prefix)),
     remove: (name) => withClient((client) => client.remove(root + name)),
   }
 }
