@@ -32,6 +32,8 @@ export const formatLevels = {
   redundancy: 8,
   splitCopies: 8,
   returnChecks: 8,
+  markedRewrites: 8,
+  cursorArchives: 8,
 
   // Backup
   backupPassphraseChange: 5,
@@ -90,6 +92,7 @@ export const formatLevels = {
   gatewayToolPrices: 4,
   gatewayItemOrigins: 5,
   gatewayResponseDrafts: 5,
+  gatewayIdleUsers: 8,
 
   // Graph
   graphStableFileIds: 4,
@@ -102,6 +105,7 @@ export const formatLevels = {
 
   // Ledger
   ledgerOutboxEvents: 4,
+  ledgerTileGroups: 8,
 
   // Pipelines
   pipelineConnectorOptions: 4,

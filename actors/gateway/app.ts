@@ -11,6 +11,7 @@ import { settingsStore, settingsStorePath } from './settings/settings-store.ts'
 import { gatewayStatus } from './status.ts'
 import { usageCommands } from './usage/commands.ts'
 import { archiveUsage, usageDay } from './usage/usage-archive.ts'
+import { idleUser } from './keys/idle-users.ts'
 import type { App } from 'troupe'
 
 /** For a node that missed the announcement of a change. */
@@ -32,6 +33,7 @@ export const app: App = defineApp({
   requires: ['identity'],
   entities: [
     { definition: storedResponse, idleMs: 10_000 },
+    { definition: idleUser, idleMs: 10_000 },
     { definition: usageDay, idleMs: 30_000 },
   ],
   singletons: { [keyStorePath]: keyStore, [settingsStorePath]: settingsStore },

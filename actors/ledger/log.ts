@@ -1,18 +1,24 @@
-// The durable singleton that orders entries. It keeps the newest leaves and one hash for each older tile.
-import { defineActor } from 'troupe'
+// The durable singleton that orders entries. It keeps the newest leaves, one hash for each recent tile, and one for each
+// group of older tiles.
+import { defineActor, formatLevels } from 'troupe'
+import type { Self } from 'troupe'
 import { unsigned } from 'troupe/identity'
-import { rootOfLeaves } from './crypto.ts'
+import { rootOfLeaves, hasher } from './crypto.ts'
 import { idOf, leafOf } from './entry.ts'
-import { tile, tileSize } from './tile.ts'
+import { tile, tileSize, groupSize } from './tile.ts'
 import { sendText } from './older-nodes.ts'
+import { rootOf } from './verify/merkle.ts'
 
 /** The ledger deduplicates at least this many of the latest entry IDs. */
 const ledgerIdsMin = 5_000
+const groupsAtOnce = 8
 const writersKept = 1_000
 
 export const logPath = 'ledger/log'
 
 interface LogState {
+  /** Each stands for `tileSize` tiles, whose roots are stored like the leaves of a tile. */
+  groupRoots?: readonly string[]
   readonly tileRoots: string[]
   readonly tail: string[]
   readonly ids: Map<string, number>
@@ -20,7 +26,7 @@ interface LogState {
   readonly writers: Map<string, { sequence: number; indexes: number[] }>
 }
 
-export type LogContents = Pick<LogState, 'tileRoots' | 'tail'>
+export type LogContents = Pick<LogState, 'groupRoots' | 'tileRoots' | 'tail'>
 
 export const log = defineActor('ledger-log', {
   state: (): LogState => ({ tileRoots: [], tail: [], ids: new Map(), writers: new Map() }),
@@ -38,6 +44,10 @@ export const log = defineActor('ledger-log', {
       state.tileRoots.push(root)
       state.tail.splice(0, tileSize)
     },
+    grouped(state, roots: string[]) {
+      state.groupRoots = [...(state.groupRoots ?? []), ...roots]
+      state.tileRoots.splice(0, roots.length * tileSize)
+    },
   },
   outputGate: true,
   snapshots: { deletesEvents: true },
@@ -48,14 +58,13 @@ export const log = defineActor('ledger-log', {
       const [writer = '', sequence] = batch.split('\n', 2)
       const last = writer === '' ? undefined : self.state.writers.get(writer)
       if (last !== undefined && last.sequence >= Number(sequence)) return last.indexes
+      if (hasWholeGroup(self)) void self.persist('grouped', await storeGroups(self))
       if (self.state.tail.length < tileSize) void self.persist('appended', batch)
       else {
         // The tile is durable before its leaves are dropped here. A batch has at most one tile's worth of entries.
         const leaves = self.state.tail.slice(0, tileSize)
         const root = rootOfLeaves(leaves)
-        await sendText(self, `store ${root}`, leaves.join('\n'), (text) =>
-          self.entity(tile, root).ask('store', text),
-        )
+        await storeTile(self, root, leaves)
         void self.persistAll([
           ['archived', root],
           ['appended', batch],
@@ -64,16 +73,44 @@ export const log = defineActor('ledger-log', {
       return self.state.writers.get(writer)?.indexes ?? []
     },
 
-    contents(self): LogContents {
-      return { tileRoots: [...self.state.tileRoots], tail: [...self.state.tail] }
+    async contents(self): Promise<LogContents> {
+      if (hasWholeGroup(self)) void self.persist('grouped', await storeGroups(self))
+      const { groupRoots = [], tileRoots, tail } = self.state
+      return { groupRoots, tileRoots: [...tileRoots], tail: [...tail] }
     },
 
     size: (self) => sizeOf(self.state),
   },
 })
 
-export function sizeOf({ tileRoots, tail }: LogContents): number {
-  return tileRoots.length * tileSize + tail.length
+export function sizeOf({ groupRoots = [], tileRoots, tail }: LogContents): number {
+  return groupRoots.length * groupSize + tileRoots.length * tileSize + tail.length
+}
+
+type LogSelf = Pick<Self<LogState>, 'state' | 'node' | 'entity'> & Parameters<typeof sendText>[0]
+
+function hasWholeGroup({ state, node }: LogSelf): boolean {
+  return state.tileRoots.length >= tileSize && node.formatLevel >= formatLevels.ledgerTileGroups
+}
+
+/** A ledger of an earlier release has many groups to store. Doing so again after a crash is harmless. */
+async function storeGroups(self: LogSelf): Promise<string[]> {
+  const roots: string[] = []
+  const stores: Promise<void>[] = []
+  for (let end = tileSize; end <= self.state.tileRoots.length; end += tileSize) {
+    const tileRoots = self.state.tileRoots.slice(end - tileSize, end)
+    const root = rootOf(hasher, tileRoots)
+    roots.push(root)
+    if (stores.push(storeTile(self, root, tileRoots)) === groupsAtOnce) await Promise.all(stores.splice(0))
+  }
+  await Promise.all(stores)
+  return roots
+}
+
+function storeTile(self: LogSelf, root: string, lines: readonly string[]): Promise<void> {
+  return sendText(self, `store ${root}`, lines.join('\n'), (text) =>
+    self.entity(tile, root).ask('store', text),
+  )
 }
 
 function addEntry(state: LogState, json: string): number {

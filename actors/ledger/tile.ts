@@ -1,9 +1,12 @@
-// An entity that stores one complete subtree of leaves. Its key is the subtree's root, so it cannot be overwritten.
+// An entity that stores one complete subtree: its leaves, or the roots of its tiles.
+// Its key is the subtree's root, so it cannot be overwritten.
 import { defineActor } from 'troupe'
 import { unsigned } from 'troupe/identity'
 
 /** Leaves per tile. It is part of the stored format, and must be a power of two. */
 export const tileSize: number = 512
+/** Leaves per group of tiles. */
+export const groupSize: number = tileSize * tileSize
 
 export const tile = defineActor('ledger-tile', {
   state: (root: string) => ({ root, leaves: '' }),

@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { hasher, rootOfLeaves } from './crypto.ts'
 import { sizeOf } from './log.ts'
-import { tileSize } from './tile.ts'
+import { tileSize, groupSize } from './tile.ts'
 import { consistencyRanges, inclusionRanges, isCount, rootOf } from './verify/merkle.ts'
 import type { LogContents } from './log.ts'
 import type { Range } from './verify/merkle.ts'
@@ -11,7 +11,8 @@ export class Tree {
   readonly size: number
   readonly #contents: LogContents
   readonly #loadTile: (root: string) => Promise<string>
-  #cached: { root: string; leaves: string[] } | undefined
+  /** By the number of its entries, the last tile and the last group that were loaded. */
+  readonly #cached = new Map<number, { root: string; lines: string[] }>()
 
   constructor(contents: LogContents, loadTile: (root: string) => Promise<string>) {
     this.#contents = contents
@@ -48,37 +49,59 @@ export class Tree {
     )
   }
 
-  /** A subtree either lies within one tile or starts at a tile boundary. */
+  /** A subtree either lies within one tile or starts at a tile boundary, and the same holds for groups. */
   async #subtreeRoot([start, end]: Range): Promise<string> {
     const roots: string[] = []
+    for (let offset = start; offset < end; offset += groupSize) {
+      const stored = offset + groupSize <= end ? this.#contents.groupRoots?.[offset / groupSize] : undefined
+      roots.push(stored ?? (await this.#rootOfTiles(offset, Math.min(end, offset + groupSize))))
+    }
+    return rootOf(hasher, roots)
+  }
+
+  async #rootOfTiles(start: number, end: number): Promise<string> {
+    const roots: string[] = []
     for (let offset = start; offset < end; offset += tileSize) {
-      const stored = offset + tileSize <= end ? this.#contents.tileRoots[offset / tileSize] : undefined
+      const stored = offset + tileSize <= end ? await this.#tileRoot(offset / tileSize) : undefined
       roots.push(stored ?? rootOfLeaves(await this.leaves(offset, Math.min(end, offset + tileSize))))
     }
     return rootOf(hasher, roots)
   }
 
+  /** Undefined for the tail. */
+  async #tileRoot(number: number): Promise<string | undefined> {
+    const { groupRoots = [], tileRoots } = this.#contents
+    const group = Math.floor(number / tileSize)
+    const root = groupRoots[group]
+    if (root === undefined) return tileRoots[number - groupRoots.length * tileSize]
+    return (await this.#load(root, group, groupSize))[number % tileSize]
+  }
+
   async #tile(number: number): Promise<string[]> {
-    const { tileRoots, tail } = this.#contents
-    const root = tileRoots[number]
-    if (root === undefined) {
-      const start = (number - tileRoots.length) * tileSize
-      return tail.slice(start, start + tileSize)
-    }
-    if (this.#cached?.root === root) return this.#cached.leaves
-    const leaves = (await this.#loadTile(root)).split('\n')
-    if (rootOfLeaves(leaves) !== root) {
+    const root = await this.#tileRoot(number)
+    if (root !== undefined) return await this.#load(root, number, tileSize)
+    const { tail } = this.#contents
+    const start = number * tileSize - (this.size - tail.length)
+    return tail.slice(start, start + tileSize)
+  }
+
+  async #load(root: string, number: number, entries: number): Promise<string[]> {
+    const cached = this.#cached.get(entries)
+    if (cached?.root === root) return cached.lines
+    const lines = (await this.#loadTile(root)).split('\n')
+    const hashes = entries === tileSize ? lines.map(hasher.leaf) : lines
+    if (lines.length !== tileSize || rootOf(hasher, hashes) !== root) {
       throw new Fault(
         'ledger-damaged',
-        `The ${tileSize} ledger entries from ${number * tileSize} are missing or edited`,
+        `The ${entries} ledger entries from ${number * entries} are missing or edited`,
         {
           hint: `Restore the actor ledger-tile/${root} from a backup.`,
           details: { status: 500 },
         },
       )
     }
-    this.#cached = { root, leaves }
-    return leaves
+    this.#cached.set(entries, { root, lines })
+    return lines
   }
 }
 

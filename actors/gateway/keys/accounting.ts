@@ -37,13 +37,15 @@ export interface Account {
   spent: { total: number; month: number; day: number }
   reserved: number
   users?: Map<string, Spend>
+  /** Whether a user who is not in `users` may have an `idleUser`. */
+  hasIdleUsers?: boolean
   requests: number
   tokens: number
   /** A leaky bucket of recent requests. */
   bucket: { level: number; atMs: number }
 }
 
-type Spend = Pick<Account, 'day' | 'spent' | 'reserved'>
+export type Spend = Pick<Account, 'day' | 'spent' | 'reserved'>
 
 /** A null amount means that the model has no price. A repeat is for another attempt, and does not count as a request. */
 export type Reservation = readonly [

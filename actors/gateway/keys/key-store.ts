@@ -2,8 +2,10 @@
 import { Fault, defineActor } from 'troupe'
 import { emptyUsageLog } from '../usage/usage-log.ts'
 import { applyBatch, dayOf, hasExpiredReservation, nanosPerUsd, newAccount, spentOn } from './accounting.ts'
+import { dropIdleUsers, usersToLoad, idleUser, idleUserKey, findIdleUsers } from './idle-users.ts'
 import type { UsageSum } from '../usage/usage-log.ts'
 import type { Accounts, Batch, Decision, KeyLimits, KeyPolicy } from './accounting.ts'
+import type { UserSpend } from './idle-users.ts'
 
 export const keyStorePath = 'gateway/keys'
 /** Gateway keys in a cluster, including revoked ones. */
@@ -64,6 +66,10 @@ export const keyStore = defineActor('gateway-keys', {
       if (account) account.limits = { ...account.limits, ...limits }
     },
     accounted: applyBatch,
+    usersLeft: dropIdleUsers,
+    usersReturned({ keys }, users: readonly UserSpend[]) {
+      for (const [key, user, spend] of users) keys.get(key)?.users?.set(user, { ...spend })
+    },
     archived({ usage }, day: string) {
       usage.days.delete(day)
       usage.archivedDays.push(day)
@@ -71,7 +77,7 @@ export const keyStore = defineActor('gateway-keys', {
   },
   outputGate: true,
   snapshots: { deletesEvents: true },
-  internal: ['create', 'update', 'account', 'find', 'archived', 'isOnlyTenant'],
+  internal: ['create', 'update', 'account', 'find', 'archived', 'isOnlyTenant', 'idleUsers', 'usersStored'],
   on: {
     create(self, key: NewKey): void {
       const { keys, namesByHash } = self.state
@@ -95,7 +101,15 @@ export const keyStore = defineActor('gateway-keys', {
       void self.persist('updated', update)
     },
     /** A retried batch gets its original decisions. */
-    account(self, { sender, sequence, reserve, settle, version, node }: Batch): Decision[] {
+    async account(self, { sender, sequence, reserve, settle, version, node }: Batch): Promise<Decision[]> {
+      const lookups = usersToLoad(self.state, reserve).map(async ([key, user]): Promise<UserSpend[]> => {
+        const spend = await self
+          .entity(idleUser, idleUserKey(key, user))
+          .ask('get', undefined, { retry: true })
+        return spend === null ? [] : [[key, user, spend]]
+      })
+      const returned = lookups.length === 0 ? [] : (await Promise.all(lookups)).flat()
+      if (returned.length > 0) void self.persist('usersReturned', returned)
       if (sequence > (self.state.senders.get(sender)?.sequence ?? 0))
         void self.persist('accounted', {
           sender,
@@ -125,6 +139,10 @@ export const keyStore = defineActor('gateway-keys', {
     },
     archived(self, day: string): void {
       if (self.state.usage.days.has(day)) void self.persist('archived', day)
+    },
+    idleUsers: (self): UserSpend[] => findIdleUsers(self.state, dayOf(self.now())),
+    usersStored(self, users: UserSpend[]): void {
+      void self.persist('usersLeft', users)
     },
     find: ({ state }, hash: string): KeyPolicy | undefined =>
       state.keys.get(state.namesByHash.get(hash) ?? '')?.policy,

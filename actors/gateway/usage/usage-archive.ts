@@ -1,7 +1,8 @@
-// Moves finished days out of the key store, whose snapshots must stay small, and reads a range of days.
-import { defineActor } from 'troupe'
+// Moves finished days and idle users out of the key store, whose snapshots must stay small, and reads a range of days.
+import { defineActor, formatLevels } from 'troupe'
 import { nanosPerUsd } from '../keys/accounting.ts'
 import { keyStorePath } from '../keys/key-store.ts'
+import { idleUser, idleUserKey } from '../keys/idle-users.ts'
 import type { AppContext } from 'troupe'
 import type { keyStore } from '../keys/key-store.ts'
 import type { UsageSum } from './usage-log.ts'
@@ -29,7 +30,7 @@ export const usageDay = defineActor('gateway-usage', {
   },
 })
 
-/** Any node can run it at any time, because both writes are idempotent. */
+/** Any node can run it at any time, because all writes are idempotent. */
 export async function archiveUsage({ node, ref, signal }: Host): Promise<void> {
   const store = ref<typeof keyStore>(keyStorePath)
   const retried = { retry: { signal } }
@@ -37,6 +38,16 @@ export async function archiveUsage({ node, ref, signal }: Host): Promise<void> {
   for (const [day, sums] of days.slice(0, -1)) {
     await node.entity(usageDay, day).ask('put', sums, retried)
     await store.ask('archived', day, retried)
+  }
+  while (node.formatLevel >= formatLevels.gatewayIdleUsers && !signal.aborted) {
+    const users = await store.ask('idleUsers', undefined, retried)
+    if (users.length === 0) return
+    await Promise.all(
+      users.map(([key, user, spend]) =>
+        node.entity(idleUser, idleUserKey(key, user)).ask('put', spend, retried),
+      ),
+    )
+    await store.ask('usersStored', users, retried)
   }
 }
 
