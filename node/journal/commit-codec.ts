@@ -116,7 +116,7 @@ export class BodyCodec implements CommitCodec {
   }
 
   #state(state: NonNullable<Commit['state']>, attempt: string): unknown[] {
-    const row = [state.version, this.#admit(state.data, attempt)]
+    const row = [state.version, this.#encoder.admitState(state.data, attempt)]
     const shared = state.shared ?? findSharedObjects(state.data)
     if (state.removed !== undefined)
       return [...row, shared ?? [], sharedObjectsFormat, this.#admit(state.removed, attempt)]

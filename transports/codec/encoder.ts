@@ -4,6 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { PayloadNormalizer } from './normalize.ts'
 import { pack } from './extension.ts'
 import { plainBytes } from './plain.ts'
+import { tagCollections } from './tag-collections.ts'
 import type { Addressable } from '../../runtime/messaging/envelope.ts'
 
 /** Largest scratch buffer kept for the next frame, in bytes. */
@@ -70,6 +71,11 @@ export class Encoder {
     this.#admittedBytes = normalizer.bodyBytes
     this.#attachedBytes = normalizer.attachedBytes
     return copy
+  }
+
+  /** Like `admit`, for a value that is encoded at once and whose size nobody asks for. */
+  admitState(state: unknown, attempt: string): unknown {
+    return fastBytes(state) >= 0 ? state : (tagCollections(state) ?? this.admit(state, attempt))
   }
 
   /**
