@@ -23,6 +23,7 @@ import { Tokens } from './tokens.ts'
 import { userCommands } from './commands/user-commands.ts'
 import { Users } from './users.ts'
 import { Vault } from './vault.ts'
+import { nextExpiry } from './service-tokens.ts'
 import type { App, AppContext } from 'troupe'
 import type { JoinKind } from './external/workloads.ts'
 import type { Services } from './services.ts'
@@ -80,6 +81,7 @@ export const app: App = defineApp({
       return (person && (await state.signOn.callerOf(person))) ?? state.workloads?.authenticate(token)
     },
     authorize: async (caller, request) => (await decide(node, state.policies, caller, request)).isAllowed,
+    nextTokenExpiry: async () => nextExpiry(await state.replica.cached(), state.replica.clock.wall()),
   }),
   routes(http, context) {
     // The roles of other apps are known only now.

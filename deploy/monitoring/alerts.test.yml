@@ -53,6 +53,7 @@ tests:
       - { series: 'troupe_backup_problem{job="troupe",kind="damaged"}', values: '1x90' }
       - { series: 'troupe_shards_by_copies{job="troupe",copies="0"}', values: '5x90' }
       - { series: 'troupe_shards_by_copies{job="troupe",copies="1"}', values: '5x90' }
+      - { series: 'troupe_next_expiry_seconds{job="troupe",kind="authority"}', values: '86400x90' }
       - { series: 'troupe_diverged_copies_total{job="troupe"}', values: '0x60 2x30' }
       - { series: 'troupe_journal_damaged_segments{job="troupe"}', values: '1x90' }
       - { series: 'troupe_build_info{instance="a",version="1"}', values: '1x90' }
@@ -62,6 +63,7 @@ tests:
         eval_time: 89m
         exp_samples:
           - { labels: '{alertname="TroupeNodeDown"}', value: 1 }
+          - { labels: '{alertname="TroupeCredentialExpires"}', value: 1 }
           - { labels: '{alertname="TroupeDataUnavailable"}', value: 1 }
           - { labels: '{alertname="TroupeDataOnOneDisk"}', value: 1 }
           - { labels: '{alertname="TroupeCopiesDiverged"}', value: 1 }

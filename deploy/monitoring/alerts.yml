@@ -150,6 +150,13 @@ groups:
         annotations:
           summary: 'The backup has lost objects that cannot be uploaded again'
           description: '"troupe doctor" names the times that are affected. Check the location for lifecycle rules.'
+      - alert: TroupeCredentialExpires
+        expr: min by (job, kind) (troupe_next_expiry_seconds) < 21 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A credential ({{ $labels.kind }}) expires in {{ $value | humanizeDuration }}'
+          description: '"troupe doctor" names it, and says how to replace it.'
       - alert: TroupeDataUnavailable
         expr: max by (job) (troupe_shards_by_copies{copies="0"}) > 0
         for: 1m

@@ -10,6 +10,7 @@ import { ownedShards } from './owned-shards.ts'
 import { recoveryMetrics, startRecovery } from './recovery/recovery.ts'
 import { revert } from './recovery/revert.ts'
 import { takeBackup } from './recovery/take-backup.ts'
+import { expiryMetric, nextExpiries } from './doctor/expiries.ts'
 import type { ServiceOptions } from './service-options.ts'
 import type { Node } from '../node.ts'
 import type { App, AppMetric } from '../apps/app.ts'
@@ -21,6 +22,7 @@ export interface ServiceAppDeps {
   readonly backup: ServiceOptions['backup']
   readonly listener: Listener
   readonly version: string
+  readonly tlsCert?: string | undefined
   sockets(): SocketServer | undefined
   createLoginUrl(): string
 }
@@ -56,7 +58,7 @@ export function serviceApp(deps: ServiceAppDeps, hasOwnRevert = false): App {
   return defineApp({
     name: 'service',
     summary: 'Serve the HTTP and WebSocket API.',
-    start: (app) => startRecovery(deps.node, app, deps.backup),
+    start: async (app) => ({ ...(await startRecovery(deps.node, app, deps.backup)), tlsCert: deps.tlsCert }),
     commands: [
       status,
       ...(hasOwnRevert ? [] : [revert]),
@@ -68,7 +70,11 @@ export function serviceApp(deps: ServiceAppDeps, hasOwnRevert = false): App {
       runLine,
       completeLine,
     ],
-    metrics: ({ state }) => [...httpMetrics(deps.listener, deps.sockets()), ...recoveryMetrics(state)],
+    metrics: async ({ state }) => [
+      ...httpMetrics(deps.listener, deps.sockets()),
+      ...recoveryMetrics(state),
+      expiryMetric(await nextExpiries(deps.node, deps.tlsCert)),
+    ],
     async erase({ path, isSubtree }, { state }) {
       if (isSubtree) await state.backup?.recordErasure(path)
       return false

@@ -94,7 +94,15 @@ export async function openService(
   let server: HttpServer | undefined = undefined
   const context = await node.apps.add(
     serviceApp(
-      { node, backup, listener, version, createLoginUrl, sockets: () => server?.sockets },
+      {
+        node,
+        backup,
+        listener,
+        version,
+        tlsCert: http.tlsCert,
+        createLoginUrl,
+        sockets: () => server?.sockets,
+      },
       node.apps.commands.some(({ name }) => name === 'revert'),
     ),
   )

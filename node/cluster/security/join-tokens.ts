@@ -1,7 +1,8 @@
 // Lets the apps of a running node issue join tokens and find out which peer used one.
 import { writeToken } from '../trust/join/join-token.ts'
 import { TokenStore } from '../trust/join/token-store.ts'
-import { noAuthority, readAuthority } from '../trust/trust.ts'
+import { noAuthority, readAuthority, readRoots } from '../trust/trust.ts'
+import { rootEndMs } from '../trust/authority.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { JoinKind, TokenRequest } from '../trust/join/token-store.ts'
 import type { TrustFolder } from '../trust/trust-folder.ts'
@@ -19,6 +20,8 @@ export interface JoinTokensDeps {
   addresses(): readonly string[]
   /** The signing root's fingerprint. Throws if this node cannot admit that kind of node. */
   fingerprint(kind: JoinKind): Promise<string>
+  /** The trusted roots, the signing one first. */
+  roots?(): Promise<readonly string[] | undefined>
 }
 
 export class JoinTokens {
@@ -39,6 +42,12 @@ export class JoinTokens {
     return { id: token.id, token: writeToken(token), expiresAtMs: token.endsMs }
   }
 
+  /** When the authority expires, and with it every node's certificate. */
+  async authorityEndMs(): Promise<number | undefined> {
+    const [root] = (await this.#deps.roots?.()) ?? []
+    return root === undefined ? undefined : rootEndMs(root)
+  }
+
   /** The peer that joined with a token of this node. It is known at least until the token expires. */
   usedBy(id: string): Promise<string | undefined> {
     return this.#deps.tokens.spentBy(id)
@@ -54,6 +63,7 @@ export function folderJoinTokens(
     clock,
     tokens: new TokenStore(folder),
     addresses,
+    roots: () => readRoots(folder),
     async fingerprint() {
       const authority = await readAuthority(folder)
       if (authority === undefined) throw noAuthority(folder.path)

@@ -124,6 +124,11 @@ export class Authority {
     return fingerprintOf(this.#state.current.root)
   }
 
+  /** When the signing root expires. */
+  get endsMs(): number {
+    return rootEndMs(this.#state.current.root)
+  }
+
   get lifeMs(): number {
     return this.#state.lifeMs
   }
@@ -193,6 +198,11 @@ export class Authority {
       ...former,
     })
   }
+}
+
+/** @param root in PEM */
+export function rootEndMs(root: string): number {
+  return readCertificate(certificateFromPem(root)).endsMs
 }
 
 const recordKind = 'troupe authority 1\n'

@@ -5,6 +5,8 @@ import { verifyLeaf } from '../../../transports/libp2p/identity/verify-peer.ts'
 import { certificateBytesMax } from '../../../transports/libp2p/identity/der-reader.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { field, readFields, writeFields } from './tlv.ts'
+import { signerOf } from '../../../transports/libp2p/identity/certificate-chain.ts'
+import { rootEndMs } from './authority.ts'
 import type { NodeKind, PeerId } from '../../../runtime/contracts/transport.ts'
 import type { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import type { Authority } from './authority.ts'
@@ -53,6 +55,16 @@ export function issueOwnLeaf(
   nowMs: number,
   kind: NodeKind = 'initial',
 ): Leaf {
+  if (nowMs >= authority.endsMs) {
+    const end = new Date(authority.endsMs).toISOString()
+    throw new Fault(
+      'certificate-expired',
+      `Cannot issue a certificate: the cluster's authority expired at ${end}`,
+      {
+        hint: 'Check the date. If it is right, stop all nodes. Run "troupe cluster rotate FOLDER --leaked" on one voter and let the others join again, or on PostgreSQL run "troupe store rotate-secret". All data stays.',
+      },
+    )
+  }
   const key = PrivateKey.make('ml-dsa-65')
   const { peer } = identity
   const certificate = authority.issue(
@@ -74,14 +86,16 @@ export function writeLeafRecord({ key, certificate }: Leaf): Uint8Array {
 }
 
 /**
- * Reads a stored leaf, even if expired.
+ * Reads a stored leaf, even if it or its authority has expired.
  * @throws {Fault} `join-malformed` · `key-unreadable` · those of `makeLeaf`
  */
 export function readLeafRecord(bytes: Uint8Array, place: LeafContext): Leaf {
   const fields = readFields(recordKind, bytes, leafRecordBytesMax)
   const certificate = field(fields, 2, 1, certificateBytesMax)
-  const { startsMs, endsMs } = readCertificate(certificate)
-  const nowMs = Math.min(Math.max(place.nowMs, startsMs), endsMs - 1)
+  const leaf = readCertificate(certificate)
+  const root = signerOf(leaf, place.roots)
+  const endsMs = Math.min(leaf.endsMs, root === undefined ? Infinity : rootEndMs(root))
+  const nowMs = Math.min(Math.max(place.nowMs, leaf.startsMs), endsMs - 1)
   return makeLeaf(PrivateKey.read(field(fields, 1, 1, privateKeyBytesMax), 'ml-dsa-65'), certificate, {
     ...place,
     nowMs,

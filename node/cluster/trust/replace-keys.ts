@@ -4,7 +4,7 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import { dirname, sep } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { TrustFolder } from './trust-folder.ts'
-import { Trust } from './trust.ts'
+import { Trust, readAuthority } from './trust.ts'
 import type { TrustCommandOptions } from './trust-commands.ts'
 
 const sealedEnding = '.sealed'
@@ -15,7 +15,9 @@ const sealedEnding = '.sealed'
  */
 export async function replaceAuthority(path: string, options: TrustCommandOptions): Promise<void> {
   const folder = await TrustFolder.open(path, options)
-  await using trust = await Trust.open(folder, options.clock)
+  // The folder of an expired authority opens as of its last valid moment. Nothing connects meanwhile.
+  const { endsMs = Infinity } = (await readAuthority(folder)) ?? {}
+  await using trust = await Trust.open(folder, options.clock, Math.min(options.clock.wall(), endsMs - 1))
   for (const name of await folder.names('tokens')) await folder.remove(`tokens/${name}`)
   await trust.replaceAuthority()
 }

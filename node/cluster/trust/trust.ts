@@ -62,10 +62,10 @@ export class Trust {
    * @throws {Fault} `folder-locked` · `trust-missing` the node has not got a certificate yet · `trust-damaged` ·
    * `key-exposed` · `disk-failed`
    */
-  static async open(folder: TrustFolder, clock: Clock): Promise<Trust> {
+  static async open(folder: TrustFolder, clock: Clock, nowMs: number = clock.wall()): Promise<Trust> {
     const lock = await folder.lock()
     try {
-      return new Trust(folder, clock, { lock, ...(await readStoredTrust(folder, clock.wall())) })
+      return new Trust(folder, clock, { lock, ...(await readStoredTrust(folder, nowMs)) })
     } catch (error) {
       await lock.release()
       throw error
@@ -251,7 +251,8 @@ async function readStoredTrust(folder: TrustFolder, nowMs: number): Promise<Stor
     if (leaf === undefined) throw notJoined(folder.path)
     return { identity, authority, roots, leaf, revocations }
   }
-  if (leaf !== undefined && leaf.endsMs > nowMs) return { identity, authority, roots, leaf, revocations }
+  if (leaf !== undefined && Math.min(leaf.endsMs, authority.endsMs) > nowMs)
+    return { identity, authority, roots, leaf, revocations }
   const own = issueOwnLeaf(authority, identity, nowMs, leaf?.kind)
   await saveGrant(folder, { leaf: own, roots })
   return { identity, authority, roots, leaf: own, revocations }

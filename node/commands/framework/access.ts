@@ -27,6 +27,8 @@ export interface AuthProvider {
   authenticate(token: string): Caller | undefined | Promise<Caller | undefined>
   /** Makes the final decision. Not called for public requests, or for anonymous and system callers. */
   authorize?(caller: Caller, request: AccessRequest, hasRole: boolean): boolean | Promise<boolean>
+  /** The long-lived token that expires next and has no successor, for `doctor` and the metrics. */
+  nextTokenExpiry?(): Promise<{ readonly name: string; readonly expiresAt: number } | undefined>
 }
 
 export interface AuditEvent {

@@ -11,6 +11,7 @@ import { pause } from '../../../runtime/scheduling/pause.ts'
 import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { findMissingData } from '../../stores/backup/missing-data.ts'
+import { expiryFindings, nextExpiries } from './expiries.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
 import type { ActorStatistics, NodeReport } from '../../commands/admin/statistics/statistics.ts'
@@ -89,6 +90,7 @@ export const serviceCheck: AppCommand = defineCommand({
       ...formatFindings(node.formatLevel),
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
       ...copyFindings(node),
+      ...expiryFindings(await nextExpiries(node, (app.state as { tlsCert?: string }).tlsCert)),
       ...lostWriteFindings(cluster?.facts),
     ]
   },
@@ -193,6 +195,8 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
     )
   if ((statistics.stuckItems ?? 0) > 0)
     yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')
+  for (const { message, hint } of statistics.failedProjections ?? [])
+    yield warning('stuck work', `${name}: ${message}`, hint)
   if ((statistics.copies?.diverged ?? 0) > 0)
     yield warning(
       'copies',

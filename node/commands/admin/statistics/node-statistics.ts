@@ -89,6 +89,9 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       silentThreads: silent,
       threadsReplaced: node.coordinator?.workerPool.replaced ?? 0,
       stuckItems: node.entityManager.stuck.count,
+      failedProjections: node.projections.list.flatMap(({ fault }) =>
+        fault === undefined ? [] : { message: fault.message, hint: fault.hint },
+      ),
       blockingSteps: node.entityManager.hung
         .list()
         .filter(({ queue }) => queue !== undefined)

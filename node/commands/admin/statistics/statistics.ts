@@ -64,6 +64,8 @@ export interface NodeStatistics extends MessageCounters {
   readonly threadsReplaced: number
   /** Stored work that waits for the fix of a bug. Absent from a node before version 0.4.0. */
   readonly stuckItems?: number
+  /** The faults of the projections that have failed or cannot save. */
+  readonly failedProjections?: readonly { readonly message: string; readonly hint: string }[]
   /** The first hung steps that hold a slot of a queue. */
   readonly blockingSteps?: readonly HungItem[]
   /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */

@@ -32,6 +32,7 @@ export function storeJoinTokens(deps: AdmissionDeps, addresses: () => readonly s
     clock: deps.clock,
     tokens: storeTokens(deps),
     addresses,
+    roots: () => Promise.resolve(deps.keys.authority.roots),
     async fingerprint(kind) {
       if (kind !== 'trusted') return deps.keys.authority.fingerprint
       throw new Fault('argument-invalid', 'Cannot issue a token for a trusted node of a PostgreSQL cluster', {

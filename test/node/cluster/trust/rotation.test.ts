@@ -1,9 +1,14 @@
 // Authority rotation: both roots are trusted during the overlap, so no node is locked out.
 import { expect, test } from 'vitest'
-import { Authority, leafLifeMsDefault } from '../../../../node/cluster/trust/authority.ts'
+import {
+  Authority,
+  authorityLifeMsDefault,
+  leafLifeMsDefault,
+} from '../../../../node/cluster/trust/authority.ts'
 import { rotateAuthority } from '../../../../node/cluster/trust/trust-commands.ts'
 import { verifyLeaf } from '../../../../transports/libp2p/identity/verify-peer.ts'
 import { askOf, binding, TrustFixture } from './trust-fixture.ts'
+import { replaceAuthority } from '../../../../node/cluster/trust/replace-keys.ts'
 import type { Trust } from '../../../../node/cluster/trust/trust.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })
@@ -135,5 +140,29 @@ test(
       expect(know(trust, trust, fixture.clock.wall())).toBe(true)
     }
     expect([...stages].toSorted()).toEqual(['published', 'switched'])
+  },
+)
+
+test.each([1_000, 30 * leafLifeMsDefault])(
+  'an authority that expired %i ms ago is refused, and can be replaced',
+  async (ms) => {
+    const { room: fixture, founder, node } = await pair()
+    await fixture.clock.advance(authorityLifeMsDefault - 60_000)
+    await founder.renewLocally()
+    await node.renew(askOf(founder), binding)
+    await fixture.clock.advance(60_000 + ms)
+    expect(() => know(founder, node, fixture.clock.wall())).toThrow(code('certificate-expired'))
+    await Promise.all([founder.close(), node.close()])
+    await expect(fixture.open('/a')).rejects.toMatchObject({ hint: expect.stringContaining('--leaked') })
+
+    await replaceAuthority('/a', fixture.options)
+    const renewed = await fixture.open('/a')
+    await fixture.join('/b', await fixture.token('/a'), renewed)
+    const joined = await fixture.open('/b')
+    expect(know(renewed, joined, fixture.clock.wall())).toBe(true)
+    expect([renewed, joined].map(({ identity }) => identity.peer)).toEqual([
+      founder.identity.peer,
+      node.identity.peer,
+    ])
   },
 )
