@@ -79,6 +79,20 @@ const versionCheck = '{ using Troupe_needs_Node_js_24_7_or_newer = null }'
 /** The entries that a program imports. The client also runs in browsers, and the command checks the version itself. */
 const libraryEntries = /^((actors|scenarios)\/[^/]+\/)?index\.js$/
 
+/** Each thread keeps the source of its modules, with two bytes for every character if one character needs that. */
+const oneByteSources: Plugin = {
+  name: 'one-byte-sources',
+  generateBundle(_, files) {
+    // An escape would change a raw string.
+    for (const file of Object.values(files))
+      if (file.type === 'chunk' && !file.code.includes('String.raw'))
+        file.code = file.code.replaceAll(
+          /[\u0080-\uffff]/g,
+          (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+        )
+  },
+}
+
 export default defineConfig({
   input: Object.fromEntries(entries.map((file) => [file.replace(/\.ts$/, ''), `./${file}`])),
   platform: 'node',
@@ -87,7 +101,7 @@ export default defineConfig({
   // Dependencies stay ordinary packages, so that users get their security fixes. The exceptions are effect, of whose
   // 87 MB the schemas use under 1 MB, and zxcvbn's password list.
   external: (id) => /^[@\w]/.test(id) && !isAbsolute(id) && !/^(troupe|effect|@zxcvbn-ts)(\/|$)/.test(id),
-  plugins: [places, lazyBuiltIns, assets],
+  plugins: [places, lazyBuiltIns, assets, oneByteSources],
   output: {
     dir: 'dist',
     postBanner: ({ fileName }) => (libraryEntries.test(fileName) ? versionCheck : ''),

@@ -39,6 +39,7 @@ import {
 import { nodeAccessOf } from '../runtime/work/node-access.ts'
 import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
+import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
 import type { Behaviour } from '../runtime/compatibility.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
@@ -164,20 +165,26 @@ export class Node implements AsyncDisposable {
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
       cluster: () => this.#cluster,
+      formatLevel: () => this.formatLevel,
       hasOtherJournals: () => this.#cluster?.mirrors !== undefined,
       behaviour: () => this.behaviour,
-      warn: (message) =>
-        this.runtime.host.events.emit('log', { path: this.name }, { level: 'warn', message }),
+      warn: (message) => this.#warn(message),
     })
+  }
+
+  #warn(message: string): void {
+    this.runtime.host.events.emit('log', { path: this.name }, { level: 'warn', message })
   }
 
   #createReminderPoller(journal: Journal | undefined): ReminderPoller | undefined {
     if (journal === undefined) return undefined
     const { host } = this.runtime
+    const { durability } = host
+    // The cluster's check also registers an entity type that another node announced.
+    const isEntity = (path: string): boolean =>
+      this.#cluster?.isEntity(path) !== false && this.entityManager.register.find(path) !== undefined
     const wake = (path: string): boolean => {
-      // The cluster's check also registers an entity type that another node announced.
-      if (this.#cluster?.isEntity(path) === false) return false
-      if (this.entityManager.register.find(path) === undefined) return false
+      if (!isEntity(path)) return false
       if (this.#coordinator === undefined) host.activator?.activate(path)
       else this.#coordinator.directory.awaken(path, 0, () => undefined)
       return true
@@ -194,6 +201,9 @@ export class Node implements AsyncDisposable {
       wake,
       early,
       stuck: this.entityManager.stuck,
+      keySweep:
+        durability &&
+        new DeletedKeySweep({ host, durability, isEntity, warn: (message) => this.#warn(message) }),
       hurries: () => this.behaviour.hurriesDueTimers,
     })
   }

@@ -113,6 +113,12 @@ const table = {
   awaitsCopiesForReadiness: { since: '0.6' },
   /** The shards of a node that stops or fails get no new copies for five minutes, and return to it. */
   holdsPlacement: { since: '0.6' },
+  /** A timer deletes the expired keys and replies of an entity without a state. */
+  expiresKeysOfDeleted: { since: '0.7' },
+  /** The keys of every completed step expire, and not only those of a job's steps. */
+  releasesStepKeys: { since: '0.7' },
+  /** A node keeps no spare thread, so a lost worker's actors wait for a new one to start. */
+  omitsSpareThread: { since: '0.7' },
   /** A cluster that has had three nodes keeps three voters, and acknowledges no write from one disk. */
   keepsFloor: { since: '0.7' },
   /** A node that reports hearing nobody, as any does right after a partition, stays as long as a silent one. */

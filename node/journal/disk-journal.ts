@@ -197,6 +197,15 @@ export class DiskJournal implements Journal, JournalMaintenance {
     else this.#noteAppend(append, position)
   }
 
+  whenIndexed(): Promise<void> | undefined {
+    const { checkpointing } = this.#deps
+    const canIndex = checkpointing.failure === undefined && this.#closing === undefined
+    if (this.#tail.bytes < tailBytesMax / 2 || checkpointing.position >= this.tip - 1 || !canIndex)
+      return undefined
+    // The next append reports a broken index.
+    return checkpointing.run(this.#tip).catch(() => undefined)
+  }
+
   endOf(type: string): number {
     if (!this.#lastOfType.has(type)) this.#lastOfType.set(type, Math.max(this.#lastPosition, this.tip - 1))
     return (this.#lastOfType.get(type) ?? 0) + 1

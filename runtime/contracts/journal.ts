@@ -87,6 +87,13 @@ export interface JournalHead {
   readonly wakeMs: number
 }
 
+export interface WritePermit {
+  /** Undefined if there is no wait. Never rejects. */
+  readonly granted: Promise<void> | undefined
+  /** Call once, when the records have completed. */
+  end(): void
+}
+
 /** When an actor must be active, as Unix time. */
 export interface WakeTime {
   readonly id: string
@@ -206,6 +213,12 @@ export interface Journal {
 
   /** Undefined if the actor has no records. */
   head(id: string): Promise<JournalHead | undefined>
+
+  /** Undefined unless so much waits for the index that large appends should wait. Never rejects. @internal */
+  whenIndexed?(): Promise<void> | undefined
+
+  /** In a worker: takes a part of the budget for large records from the main thread. @internal */
+  permit?(bytes: number): WritePermit
 
   /** Lists heads in id order, starting after `after`. */
   heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]>

@@ -17,7 +17,7 @@ import {
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './reliable/inbox.ts'
 import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
-import { expireKeys, isKeyExpiry, releaseKey } from './keys/key-expiry.ts'
+import { expireKeys, isKeyExpiry, releaseKey, stageTimedExpiry } from './keys/key-expiry.ts'
 import { convert } from './state/convert.ts'
 import { entityUnknown } from './existence.ts'
 import type { Durable } from './durable.ts'
@@ -64,6 +64,8 @@ export function dispatchSystemMessage(
         releaseKey(cell, durable, envelope.payload)
       return 'taken'
     case pingName:
+      if (envelope.payload === 'keys' && durable?.atomic !== undefined)
+        stageTimedExpiry(cell, durable.deliveryState.capture())
       if (envelope.payload === 'exists' && cell.atomic?.isMissing === true)
         envelope.origin?.refuse(entityUnknown(cell))
       else envelope.origin?.settle(undefined)

@@ -153,11 +153,14 @@ export class InboundHandler {
 
   /** The local cell, unless earlier messages for it may still be on a route. Cached on the address. */
   #cellOf(to: RemoteAddress): Cell | undefined {
-    const known = to.route
+    // A link keeps its addresses, which must not keep passivated entities in memory.
+    const known: unknown = to.route instanceof WeakRef ? to.route.deref() : to.route
     if (known instanceof Cell && (known.flags & absent) === 0) return known
     if (known instanceof Route && known.state === 'open') return undefined
     const cell = this.#deps.host.cellAt(to.path)
-    return (to.route = cell !== undefined && (cell.flags & absent) === 0 ? cell : undefined)
+    const present = cell !== undefined && (cell.flags & absent) === 0 ? cell : undefined
+    to.route = present && new WeakRef(present)
+    return present
   }
 }
 

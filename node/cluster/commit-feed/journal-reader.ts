@@ -27,6 +27,8 @@ export type RecordReader = Pick<JournalReader, 'isClosed' | 'page' | 'wake' | 'c
 
 /** For a single sequential consumer. Holds at most one page. */
 export class JournalReader {
+  /** The journal's tip when a page last lacked records. Only a record before it can have replaced one of those. */
+  tipAtLastGap = 0
   readonly #context: JournalReaderContext
   readonly #until: number | undefined
   readonly #tags: readonly string[] | undefined
@@ -82,6 +84,10 @@ export class JournalReader {
     const page = await journal.feed(from, { countMax: this.#countMax, tags: this.#tags })
     invariant(page.next > from, 'A journal read did not advance')
     this.#adjustPageSize(page)
+    if (this.#tags === undefined && page.records.length < page.next - from) {
+      if (journal.refreshTip !== undefined) await journal.refreshTip()
+      this.tipAtLastGap = journal.tip
+    }
     const end = Math.min(page.next, this.#until ?? Infinity)
     this.#next = end
     // Skip replicated records: they are read on the node that wrote them.

@@ -91,6 +91,10 @@ export class MirroredJournal implements Journal {
     return this.#pending.settled(ids)
   }
 
+  whenIndexed(): Promise<void> | undefined {
+    return this.own.whenIndexed?.()
+  }
+
   release(id: string, epoch: number): void {
     this.own.release(id, epoch)
     this.mirroring?.released(id, epoch)

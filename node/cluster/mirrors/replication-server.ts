@@ -3,6 +3,7 @@ import { isReadable } from './failover/damaged-copies.ts'
 import { checkFrame, frameHeadAt, readRecords } from '../../journal/log/frame.ts'
 import { closingEpoch } from './replication-protocol.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { largeRecordBytes } from '../../../runtime/durable/writes/write-budget.ts'
 import type {
   ReplicationResponse,
   ReplicationRequest,
@@ -62,6 +63,8 @@ export class ReplicationServer {
         }
       case 'copy': {
         const refused = await this.#copy(from, request.frame)
+        // The answer lets the owner write more.
+        if (request.frame.byteLength >= largeRecordBytes) await this.#deps.journal.whenIndexed?.()
         return refused === undefined ? undefined : { type: 'copied', number, refused }
       }
       case 'hold':

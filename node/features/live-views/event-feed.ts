@@ -5,7 +5,7 @@ import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { forgottenName } from '../projections/recorded-event.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
-import { commitOf, isForgetting, upToDate } from '../../../runtime/durable/state/replay.ts'
+import { commitOf, isForgetting, upToDate, isRewrite } from '../../../runtime/durable/state/replay.ts'
 import { revertedEvent } from '../../../runtime/durable/system-messages.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { ChangeMonitor } from './change-monitor.ts'
@@ -81,7 +81,7 @@ export async function* readEvents(deps: FeedDeps, request: FeedRequest): AsyncGe
           (isJoined || kind !== 'whole' || isForgetting(kind, commitOf(deps.codec, record)))
         if (!(record === last || (follows && (isJoined || at.index === Infinity))))
           throw eventsDeleted(entity.path, at.seq)
-        const isRead = record === last && at.index === Infinity
+        const isRead = (record === last && at.index === Infinity) || isRewrite(deps.codec, record)
         const events = isRead
           ? []
           : [...eventsIn(deps.codec, request, record, record === last ? at.index : -1)]

@@ -17,6 +17,10 @@ export interface Progress {
   readonly skipped: number
   /** Cluster scope only: the last processed event of each actor. */
   readonly actors?: Map<string, readonly [seq: number, index: number]>
+  /** Whether `actors` lacks the deleted actors that are in the `CursorArchive`. */
+  readonly hasArchive?: boolean | undefined
+  /** Node scope only: see `JournalReader.tipAtLastGap`. */
+  readonly tipAtLastGap?: number | undefined
 }
 
 export interface CheckpointContext extends ClusterReaderContext {

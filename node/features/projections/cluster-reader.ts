@@ -3,7 +3,7 @@ import { eventsUnavailable, serveEvents } from '../../cluster/commit-feed/cluste
 import { Fault } from '../../../runtime/fault.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { isReadable, ownerOf, reportingMembers } from '../../cluster/commit-feed/committed-records.ts'
-import { isForgetting } from '../../../runtime/durable/state/replay.ts'
+import { isForgetting, isRewrite, commitOf } from '../../../runtime/durable/state/replay.ts'
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
@@ -14,6 +14,9 @@ import type { FeedPage, JournalRecord } from '../../../runtime/contracts/journal
 import type { JournalReaderContext, RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
 
 const pollMs = 250
+/** A checkpoint with more cursors may be near its size limit. Its deleted actors are found before any new one. */
+const manyCursors = 10_000
+const cursorsPerRequest = 256
 /** Outage after which a finite cluster-wide event stream fails and a live one logs a warning. */
 export const eventOutageMsMax = 60_000
 
@@ -23,6 +26,7 @@ export interface ClusterReaderContext extends JournalReaderContext {
   readonly codec: CommitCodec
   warn?(message: string): void
   behaviour?(): Behaviour
+  formatLevel?(): number
 }
 
 export interface ClusterReaderOptions {
@@ -32,6 +36,8 @@ export interface ClusterReaderOptions {
   readonly actors?: ReadonlyMap<string, readonly [seq: number, index: number]>
   /** The position to give to the first record; default 1. */
   readonly position?: number
+  /** Has the last record read of the actors that were passed to `forget`. */
+  readonly archive?: { readonly isWritable: boolean; find(actor: string): Promise<number> }
 }
 
 type Pages = AsyncGenerator<FeedPage, void, void>
@@ -43,6 +49,8 @@ export class ClusterReader implements RecordReader {
   lag = 0
   /** Whether records were deleted before they could be read. */
   isTruncated = false
+  /** With an archive: the actors whose state is deleted, each with its last record read. */
+  readonly deleted: Map<string, number> = new Map()
   readonly #context: ClusterReaderContext
   readonly #options: ClusterReaderOptions
   /** The last sequence number read, by actor. */
@@ -51,6 +59,8 @@ export class ClusterReader implements RecordReader {
   readonly #cursors = new Map<number, ScanCursor>()
   readonly #pages: Pages = this.#run()
   readonly #waiters = new Set<(isCaughtUp: boolean) => void>()
+  /** Actors whose next record was read before, and is read again. */
+  readonly #resumed = new Set<string>()
   #position: number
   #hasScanned = false
   #endPause: () => void = () => {}
@@ -60,7 +70,18 @@ export class ClusterReader implements RecordReader {
     this.#context = context
     this.#options = options
     this.#position = options.position ?? 1
-    for (const [id, [seq]] of options.actors ?? []) this.#read.set(id, seq - 1)
+    for (const [id, [seq]] of options.actors ?? []) {
+      this.#read.set(id, seq - 1)
+      this.#resumed.add(id)
+    }
+  }
+
+  /** Call between two pages, once these actors are in the archive. */
+  forget(actors: Iterable<string>): void {
+    for (const actor of actors) {
+      this.#read.delete(actor)
+      this.deleted.delete(actor)
+    }
   }
 
   /** @throws {Fault} `events-unavailable` `call-forbidden`, and those of the journals */
@@ -134,11 +155,26 @@ export class ClusterReader implements RecordReader {
     const view = cluster?.facts.view
     const members = cluster === undefined ? [0] : reportingMembers(cluster)
     for (const member of this.#cursors.keys()) if (!members.includes(member)) this.#cursors.delete(member)
+    if (!this.#hasScanned && this.#resumed.size > manyCursors) yield* this.#fetchResumed()
     for (const member of members) yield* this.#scan(member)
     if (cluster !== undefined) checkComplete(cluster, view)
     for (const resolve of waiters) {
       this.#waiters.delete(resolve)
       resolve(true)
+    }
+  }
+
+  async *#fetchResumed(): Pages {
+    const cluster = this.#cluster
+    const ids = [...this.#resumed]
+    for (let from = 0; from < ids.length; from += cursorsPerRequest) {
+      const owned = ids
+        .slice(from, from + cursorsPerRequest)
+        .filter((id) => cluster === undefined || ownerOf(cluster, id) !== undefined)
+      yield* this.#fetch(
+        0,
+        owned.map((id) => [id, (this.#read.get(id) ?? 0) + 1]),
+      )
     }
   }
 
@@ -151,7 +187,7 @@ export class ClusterReader implements RecordReader {
       end ??= tip
       yield* this.#fetch(
         member,
-        actors.filter(([id]) => this.#options.filter.matches({ id, kind: 'commit' })),
+        actors.filter(([id]) => !isKeyStream(id) && this.#options.filter.matches({ id, kind: 'commit' })),
       )
       this.#cursors.set(member, cursor)
       if (cursor.after === undefined && cursor.position >= end) return
@@ -161,7 +197,8 @@ export class ClusterReader implements RecordReader {
   async *#fetch(reporter: number, actors: readonly ActorSeq[]): Pages {
     const cluster = this.#cluster
     const sourceOf = (id: string): number => (cluster && ownerOf(cluster, id)) ?? reporter
-    const lastRead = (id: string): number => this.#read.get(id) ?? 0
+    const seqs = await this.#lastReadOf(actors)
+    const lastRead = (id: string): number => seqs.get(id) ?? 0
     // The owner has no such record: the reported one was never acknowledged.
     const exhausted = new Set<string>()
     // A reader does not get what was deleted before it began.
@@ -178,26 +215,56 @@ export class ClusterReader implements RecordReader {
         .map(([id]): ActorSeq => [id, lastRead(id)])
       const lists = (await this.#request(source, { read, isLive })) as ActorRecords
       for (const [index, [id]] of read.entries()) if (lists[index]?.length === 0) exhausted.add(id)
-      yield this.#toPage(lists.flat())
+      yield this.#toPage(lists.flat(), seqs)
     }
   }
 
-  #toPage(read: readonly JournalRecord[]): FeedPage {
+  async #lastReadOf(actors: readonly ActorSeq[]): Promise<Map<string, number>> {
+    const found = actors.map(
+      async ([id]) => [id, this.#read.get(id) ?? (await this.#options.archive?.find(id)) ?? 0] as const,
+    )
+    return new Map(await Promise.all(found))
+  }
+
+  /** @param seqs each actor's last record read, which this advances */
+  #toPage(read: readonly JournalRecord[], seqs: Map<string, number>): FeedPage {
     const { tags } = this.#options.filter
     const records: JournalRecord[] = []
     for (const record of read) {
-      this.#noteGap(record)
-      this.#read.set(record.id, record.seq)
+      const { id, seq } = record
+      const missed = seq - 1 - (seqs.get(id) ?? 0)
+      const wasRead = this.#resumed.delete(id) ? 1 : 0
+      this.#noteDeletion(record, !this.#read.has(id) && seqs.get(id) !== 0)
+      this.#read.set(id, seq)
+      seqs.set(id, seq)
+      if (missed <= wasRead && isRewrite(this.#context.codec, record)) continue
+      if (missed > 0) this.#noteGap(record)
       if (tags?.some((tag) => record.tags.includes(tag)) === false) continue
       records.push({ ...record, position: this.#position++ })
     }
     return { records, next: this.#position }
   }
 
+  #noteDeletion(record: JournalRecord, isArchived: boolean): void {
+    const { id, seq, kind } = record
+    const wasDeleted = this.deleted.delete(id) || isArchived
+    if (
+      this.#options.archive?.isWritable !== true ||
+      kind === 'snapshot' ||
+      (kind === 'commit' && !wasDeleted)
+    )
+      return
+    try {
+      const { state, events } = commitOf(this.#context.codec, record)
+      if ((state ?? events) === undefined) this.deleted.set(id, seq)
+    } catch {
+      // The consumer's policy decides about an unreadable record.
+    }
+  }
+
   /** Saved states replace each other, so a gap before one is no loss. */
-  #noteGap({ id, seq, kind, body }: JournalRecord): void {
-    if (this.isTruncated || seq <= (this.#read.get(id) ?? 0) + 1) return
-    if (this.#options.filter.statesOf !== undefined || isKeyStream(id)) return
+  #noteGap({ id, kind, body }: JournalRecord): void {
+    if (this.isTruncated || this.#options.filter.statesOf !== undefined) return
     if (kind !== 'commit' && !isForgetting(kind, this.#context.codec.decode(body))) return
     this.isTruncated = true
     this.#context.warn?.(

@@ -4,6 +4,7 @@ import { ClusterReader } from './cluster-reader.ts'
 import { beyondTip, checkClusterStart, isTruncated, positionOf } from './position.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { compileFilter } from './event-filter.ts'
+import { isRewrite } from '../../../runtime/durable/state/replay.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { FeedPage } from '../../../runtime/contracts/journal.ts'
@@ -97,7 +98,10 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     if (withoutEvents !== undefined) this.#context.warn?.(`${withoutEvents.message}. ${withoutEvents.hint}`)
     let isEmpty = true
     for (let page = await reader.page(); page !== undefined; page = await reader.page())
-      for (const event of this.#eventsOf(page)) {
+      for (const event of this.#eventsOf(
+        page,
+        reader instanceof JournalReader ? reader.tipAtLastGap : Infinity,
+      )) {
         if (reader.isClosed) return
         isEmpty = false
         yield event
@@ -107,9 +111,10 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
   }
 
-  *#eventsOf({ records }: FeedPage): Generator<RecordedEvent, void, void> {
+  *#eventsOf({ records }: FeedPage, tipAtLastGap: number): Generator<RecordedEvent, void, void> {
     for (const record of records) {
       if (!this.#filter.matches(record)) continue
+      if (record.position >= tipAtLastGap && isRewrite(this.#context.codec, record)) continue
       for (const event of eventsOf(record, this.#context.codec, this.#filter.statesOf)) {
         const now = upcasted(event, this.#upcast)
         if (now !== undefined) yield now

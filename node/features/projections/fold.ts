@@ -2,6 +2,7 @@
 import { eventsOf, upcasted } from './recorded-event.ts'
 import { isThenable, whenSettled } from '../../../runtime/thenable.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
+import { isRewrite } from '../../../runtime/durable/state/replay.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
@@ -62,6 +63,8 @@ export class Fold {
   pendingEvents(record: JournalRecord): RecordedEvent[] {
     const { context, filter } = this.#options
     if (record.position < this.#progress.next || !filter.matches(record)) return []
+    const { actors, tipAtLastGap = 0 } = this.#progress
+    if (actors === undefined && record.position >= tipAtLastGap && isRewrite(context.codec, record)) return []
     const done = this.#processedEvents(record)
     return eventsOf(record, context.codec, filter.statesOf).filter(({ index }) => index >= done)
   }
@@ -81,6 +84,16 @@ export class Fold {
     this.#checkpoint = this.pack()
   }
 
+  noteGap(tip: number): void {
+    if (tip > this.#progress.next) this.#progress.tipAtLastGap = tip
+  }
+
+  /** Call between two pages, once these actors' cursors are archived. */
+  dropCursors(actors: Iterable<string>): void {
+    this.#progress.hasArchive = true
+    for (const actor of actors) this.#progress.actors?.delete(actor)
+  }
+
   /** Marks all records before `next` as processed. */
   advance(next: number): void {
     if (next <= this.#progress.next) return
@@ -93,8 +106,10 @@ export class Fold {
    * @throws if a handler fails during replay; the fold is then reset to the checkpoint
    */
   async undo(): Promise<void> {
-    const { next, index, skipped } = this.#progress
+    const before = this.#progress
+    const { next, index, tipAtLastGap = 0 } = before
     this.reset()
+    this.noteGap(tipAtLastGap)
     try {
       await this.#replay(
         index > 0 ? next + 1 : next,
@@ -104,7 +119,7 @@ export class Fold {
       this.reset()
       throw error
     }
-    this.#progress = { ...this.#progress, next, index, skipped }
+    this.#progress = { ...before, state: this.#progress.state, applied: this.#progress.applied }
   }
 
   /** Resets to the checkpoint. */

@@ -6,6 +6,7 @@ import { ClusterReader } from './cluster-reader.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { PositionWaits } from './position-waits.ts'
 import { saveEventsDefault, saveMsDefault } from './projection-spec.ts'
+import { CursorArchive } from './cursor-archive.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fold, FoldOptions } from './fold.ts'
@@ -22,6 +23,9 @@ export const retainedBytesMax = 16_777_216
 /** How long `stop` waits for a handler, in milliseconds. */
 export const stopMsMax = 5_000
 
+/** Cursors of deleted actors that are archived together. */
+const cursorBatch = { least: 4, most: 1_024 }
+
 export type ProjectionStatus = 'running' | 'failed' | 'stopped'
 
 /** Created by `node.project`. */
@@ -35,6 +39,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   readonly #record: CheckpointStore
   readonly #fold: Fold
   readonly #reader: JournalReader | ClusterReader
+  readonly #archive: CursorArchive
   readonly #waits = new PositionWaits()
   #status: ProjectionStatus = 'running'
   #fault: Fault | undefined = undefined
@@ -56,10 +61,12 @@ export class Projection<S = unknown> implements AsyncDisposable {
     this.#record = record
     this.#fold = begin.fold
     this.#savedNext = begin.fold.progress.next
-    const { actors } = begin.fold.progress
+    const { actors, hasArchive = false } = begin.fold.progress
+    const archive = new CursorArchive(context, spec.name, hasArchive)
+    this.#archive = archive
     this.#reader =
       actors !== undefined
-        ? new ClusterReader(context, { filter, isLive: true, actors, position: this.#savedNext + 1 })
+        ? new ClusterReader(context, { filter, isLive: true, actors, archive, position: this.#savedNext + 1 })
         : new JournalReader(context, { from: this.#savedNext, tags: filter.tags })
     this.ended = this.#runToEnd()
   }
@@ -165,6 +172,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
 
   async #run(): Promise<void> {
     for (let page = await this.#reader.page(); page !== undefined; page = await this.#reader.page()) {
+      if (this.#reader instanceof JournalReader) this.#fold.noteGap(this.#reader.tipAtLastGap)
       for (const record of page.records) {
         if (this.#reader.isClosed) return
         await this.#take(record)
@@ -172,6 +180,27 @@ export class Projection<S = unknown> implements AsyncDisposable {
       if (this.#reader.isClosed) return
       this.#advance(page.next)
       await this.#saveIfDue()
+      if (this.#reader instanceof ClusterReader) await this.#archiveCursors(this.#reader)
+    }
+  }
+
+  async #archiveCursors(reader: ClusterReader): Promise<void> {
+    const { deleted } = reader
+    // A busy projection is never fully saved by chance. It takes an extra checkpoint once that saves a quarter.
+    const isWorthSaving =
+      deleted.size >= Math.max(cursorBatch.most, (this.#fold.progress.actors?.size ?? 0) / 4)
+    if (isWorthSaving && this.#isBehind()) await this.#save()
+    while (!this.#isBehind() && !reader.isClosed && deleted.size >= cursorBatch.least) {
+      const cursors = new Map(deleted.entries().take(cursorBatch.most))
+      try {
+        await this.#archive.add(cursors)
+      } catch (error) {
+        if (Fault.is(error) && isTransient(error)) return
+        throw error
+      }
+      reader.forget(cursors.keys())
+      this.#fold.dropCursors(cursors.keys())
+      this.#scheduleSave()
     }
   }
 
@@ -236,9 +265,13 @@ export class Projection<S = unknown> implements AsyncDisposable {
   }
 
   #changed(): void {
+    this.#unsaved++
+    this.#scheduleSave()
+  }
+
+  #scheduleSave(): void {
     const { clock } = this.#context
     const { saveMs = saveMsDefault } = this.#spec
-    this.#unsaved++
     this.#saveAlarm ??= clock.alarm(clock.now() + saveMs, () => {
       this.#isSaveDue = true
       this.#reader.wake()

@@ -120,6 +120,8 @@ export class Projections {
   }
 
   #ended(projection: Projection): void {
+    const { fault } = projection
+    if (fault !== undefined) this.#context.warn?.(`${fault.message}. ${fault.hint}`)
     if (projection.status === 'failed' || this.#projections.get(projection.name) !== projection) return
     this.#projections.delete(projection.name)
   }

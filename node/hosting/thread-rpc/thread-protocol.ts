@@ -170,6 +170,8 @@ interface JournalCalls {
     readonly input: { readonly after: string | null; readonly countMax: number }
     readonly answer: readonly JournalHead[]
   }
+  /** Answers when the permit is granted. The same number with 0 bytes ends it. */
+  'journal-permit': { input: { readonly number: number; readonly bytes: number }; answer: null }
   'journal-wakes': {
     readonly input: {
       readonly untilMs: number

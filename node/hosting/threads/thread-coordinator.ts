@@ -216,9 +216,9 @@ export class ThreadCoordinator {
   }
 
   #createJournalServer(): JournalServer | undefined {
-    const { durability } = this.#deps.runtime.host
+    const { durability, clock } = this.#deps.runtime.host
     const isAlive = (thread: number): boolean => this.workerPool.member(thread)?.isLost === false
-    return durability === undefined ? undefined : new JournalServer(durability.journal, isAlive)
+    return durability === undefined ? undefined : new JournalServer(durability.journal, isAlive, clock)
   }
 
   /**

@@ -4,6 +4,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { blamedOn } from './recovery/thread-faults.ts'
 import { detectStall, initialStallState, stallLimits } from './stall-detector.ts'
 import { settingsTable } from './app-settings.ts'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { LogLevel } from '../../platform/logging/log-record.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Thread, ThreadUsage, Threads } from '../../../runtime/contracts/threads.ts'
@@ -144,7 +145,7 @@ export class WorkerPool {
     for (let slot = 1; slot <= count; slot++) this.start(slot)
     this.#host.timers.add(this.#nextCheck, this.#host.clock.now() + this.#limits.lookMs)
     await Promise.all(this.serving.map((member) => member.ready.promise))
-    if (!this.#isStopped && count > 0) this.start(0)
+    if (!this.#isStopped && count > 0 && !behaviourOf(this.#host).omitsSpareThread) this.start(0)
   }
 
   /** @throws {Fault} `threads-full` */

@@ -7,7 +7,7 @@ import { inContextOf } from '../../context.ts'
 import { Fault } from '../../fault.ts'
 import { invariant } from '../../invariant.ts'
 import { copyData } from '../state/copy-data.ts'
-import { appliedTo } from '../state/replay.ts'
+import { appliedTo, rewriteCause } from '../state/replay.ts'
 import { OpenMessage } from './open-message.ts'
 import { lockedName } from '../transaction/protocol.ts'
 import { isDiskFull, refuseIfDiskFull } from '../writes/full-disk.ts'
@@ -21,8 +21,9 @@ import { behaviourOf } from '../../compatibility.ts'
 import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { entityUnknown, isMissing } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
-import { largeStateBytes } from '../state/stored-state.ts'
+import { warnOfLargeState } from './size-warning.ts'
 import { storedCopy } from '../state/stored-copy.ts'
+import { stageTimedExpiry } from '../keys/key-expiry.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -72,7 +73,7 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   get mayRunAhead(): boolean {
-    return !this.gate.isFull && !isDiskFull(this.#log.owner.durability)
+    return !this.gate.isFull && !this.#log.isPermitUsed && !isDiskFull(this.#log.owner.durability)
   }
 
   get needsSettling(): boolean {
@@ -393,8 +394,11 @@ export class Atomic implements AtomicContext, WriteMode {
     const [log, stored] = [this.#log, this.#stored]
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
+    const hasState = (events ?? saved) !== undefined || (!forgets && log.willHaveData !== false)
+    if (!hasState && behaviourOf(this.#cell.host).expiresKeysOfDeleted)
+      stageTimedExpiry(this.#cell, log.staging.deliveryStateAfter(log.staging.now) ?? {})
     const staged = log.owner.takeStaged()
-    const cause = (events ?? saved) && this.#cause()
+    let cause = (events ?? saved) && this.#cause()
     if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged))) {
       const replacesState = saved !== undefined && log.willHaveData !== false
       const origin = { cause, atMs: replacesState ? this.#cell.host.clock.wall() : undefined }
@@ -405,7 +409,8 @@ export class Atomic implements AtomicContext, WriteMode {
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const deliveryState = log.staging.deliveryStateAfter(staged) ?? {}
     const hasDeliveryState = Object.keys(deliveryState).length > 0
-    const hasState = saved !== undefined || (!forgets && log.willHaveData !== false)
+    if (!hasState && !forgets && this.#cell.host.formatLevel() >= formatLevels.markedRewrites)
+      cause = rewriteCause
     const commit = hasState ? { state: stored.current(), ...deliveryState } : deliveryState
     const kind = hasState || hasDeliveryState ? 'whole' : 'end'
     this.write({ kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause }, undefined, change)
@@ -539,11 +544,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const before = this.open?.emptyState ?? this.#committed
     if (before === undefined) return undefined
     const bytes = this.#encode(state)
-    if (bytes.length > largeStateBytes && this.#cell.host.isStrict)
-      warnOnce(
-        this.#cell,
-        `The state has more than ${largeStateBytes / 1_024} KiB, and each change copies and stores all of it. Use events, or one entity for each item.`,
-      )
+    if (this.#cell.host.isStrict) warnOfLargeState(this.#cell, bytes.length)
     return Buffer.compare(bytes, before) === 0 ? undefined : new Uint8Array(bytes)
   }
 

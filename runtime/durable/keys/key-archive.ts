@@ -150,6 +150,20 @@ export class KeyArchive {
     if (records.some(({ kind }) => kind !== 'end')) await this.clear(onlyBrief, nowMs)
   }
 
+  /** @returns whether no timed key is left @throws {Fault} those of `Journal.read`, and as `add` */
+  async clearTimedIfExpired(nowMs: number): Promise<boolean> {
+    const { journal, codec } = this.#durability
+    let hasKeys = false
+    for await (const { kind, body } of recordsOf(journal, this.#idOf('timed'), 0)) {
+      if (kind === 'end') continue
+      if (codec.decode(body).replies?.some((row) => (entryOf(row)?.expiresMs ?? 0) > nowMs) === true)
+        return false
+      hasKeys = true
+    }
+    if (hasKeys) await endStream(this.#durability, this.#idOf('timed'), nowMs)
+    return true
+  }
+
   /** Deletes all keys. @throws {Fault} those of `Journal.recover` and `Journal.append` */
   async clear(archived: Archived, nowMs: number): Promise<void> {
     for (const stream of streams.filter((one) => hasStream(archived, one)))

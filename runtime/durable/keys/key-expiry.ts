@@ -4,15 +4,19 @@ import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { parseOnce, parseReminder } from '../system-messages.ts'
 import { forgetSecret } from './encrypted-replies.ts'
 import { KeyArchive } from './key-archive.ts'
-import { keyId } from './key-lookup.ts'
-import { entryOf } from './recent-keys.ts'
+import { keyId, keepKeysMs } from './key-lookup.ts'
+import { entryOf, archivedIn, timedExpiryOf } from './recent-keys.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { Postponed } from '../../messaging/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
+import type { Commit } from '../../contracts/commit.ts'
 
 /** Also begins the keys of the timers that `HandlerAsks` stores. */
 export const expiryTimer = '$keys expire 1'
+
+/** The key of the timer for an entity without a state, which has no later write that would drop its keys. */
+const timedExpiryTimer = `${expiryTimer} timed`
 
 /** Whether a timer, or the payload of its firing, is one that deletes keys. */
 export function isKeyExpiry(timer: unknown): boolean {
@@ -30,6 +34,22 @@ export function briefExpiry(
   if (!durable.deliveryState.timers.has(expiryTimer))
     (durable.stage().timers ??= []).push(expiryTimerAt(expiresMs))
   return { isBrief: true, expiresMs }
+}
+
+/** Whether a delivery state has keys that will expire, and no timer for that. */
+export function lacksTimedExpiry({ replies = [], timers = [] }: Commit): boolean {
+  if (timers.some(({ key }) => key === timedExpiryTimer)) return false
+  return archivedIn(replies)?.timed === true || replies.some((row) => timedExpiryOf(row) !== undefined)
+}
+
+/** For an entity without a state. Stages the timer if its delivery state needs one. */
+export function stageTimedExpiry(cell: Cell, deliveryState: Commit): void {
+  const { durable } = cell.extras
+  if (durable === undefined || !lacksTimedExpiry(deliveryState)) return
+  const { replies = [] } = deliveryState
+  const archivedUntilMs = archivedIn(replies)?.timed === true ? cell.host.clock.wall() + keepKeysMs(cell) : 0
+  const dueMs = Math.max(archivedUntilMs, ...replies.map((row) => timedExpiryOf(row) ?? 0))
+  ;(durable.stage().timers ??= []).push({ ...expiryTimerAt(dueMs), key: timedExpiryTimer })
 }
 
 /** The key stays for a while, against a delayed duplicate. One that is archived already stays for good. */
@@ -52,6 +72,13 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     if (briefStreamEndMs(cell, durable) <= nowMs && cell.extras.durable === durable) {
       forgetSecret(durable)
       await new KeyArchive(cell.path, durability).clearBrief(nowMs)
+    }
+    if (
+      (deliveryState.timers.get(timedExpiryTimer)?.dueMs ?? Infinity) <= nowMs &&
+      cell.extras.durable === durable
+    ) {
+      const isArchiveEmpty = await new KeyArchive(cell.path, durability).clearTimedIfExpired(nowMs)
+      deliveryState.keys?.dropTimed(nowMs, isArchiveEmpty)
     }
     if (cell.extras.durable !== durable) return () => 'taken'
     const nextMs = deliveryState.keys?.dropBrief(nowMs)

@@ -20,7 +20,7 @@ export type KeyEntry = CachedResult & {
   readonly round?: number
   /** The reply is too large to be repeated in the actor's snapshots, so it is archived with the next key. */
   readonly isLarge?: boolean
-  /** A timer deletes it when it expires. Any other expired key stays until the actor stores new ones. */
+  /** A timer deletes it when it expires. Any other expired key stays until the actor stores new ones, or has no state. */
   readonly isBrief?: boolean
   /** The reply is bytes, which are encrypted with this secret of the archive. */
   readonly secretId?: string
@@ -106,6 +106,12 @@ export class RecentKeys {
     return lastMs > nowMs ? lastMs : undefined
   }
 
+  /** Forgets what has expired of the timed keys. */
+  dropTimed(nowMs: number, isArchiveEmpty: boolean): void {
+    if (this.archived !== undefined && isArchiveEmpty) this.archived = { ...this.archived, timed: false }
+    for (const [id, row] of this.#rows) if ((timedExpiryOf(row) ?? Infinity) <= nowMs) this.#rows.delete(id)
+  }
+
   /** The rows that rebuild this state from empty. */
   capture(): KeyRow[] {
     return this.archived === undefined ? this.rows() : [[archivedKey, this.archived], ...this.rows()]
@@ -114,6 +120,12 @@ export class RecentKeys {
 
 export function entryOf(row: KeyRow): KeyEntry | undefined {
   return row[1] as KeyEntry | undefined
+}
+
+/** When a caller's own key expires. Undefined for brief and lasting keys, and for those of version 0.1.0. */
+export function timedExpiryOf(row: KeyRow): number | undefined {
+  const { expiresMs, isBrief = false } = entryOf(row) ?? {}
+  return isBrief || expiresMs === Infinity ? undefined : expiresMs
 }
 
 export function archivedIn(rows: readonly KeyRow[] | undefined): Archived | undefined {

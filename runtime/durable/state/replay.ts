@@ -6,7 +6,7 @@ import { Fault } from '../../fault.ts'
 import { escapeText } from '../../escape.ts'
 import { addNewFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
 import type { ActorDefinition } from '../../definition.ts'
-import type { Commit, CommitCodec, JournalEvent } from '../../contracts/commit.ts'
+import type { Commit, CommitCodec, JournalEvent, CommitCause } from '../../contracts/commit.ts'
 import type { Claim, Journal, JournalHead, JournalRecord, RecordKind } from '../../contracts/journal.ts'
 
 /** The actor being replayed. */
@@ -101,6 +101,18 @@ export function currentState(actor: StoredActor, state: NonNullable<Commit['stat
 /** An entity that forgets keeps its idempotency keys and delivery marks, in a `whole` record without a state. */
 export function isForgetting(kind: RecordKind, { state }: Commit): boolean {
   return kind === 'end' || (kind === 'whole' && state === undefined)
+}
+
+/** The cause of a record that replaces an entity's earlier ones, when none of them had a state either. */
+export const rewriteCause: CommitCause = ['(keys)', null]
+
+/** Such a record deletes nothing. It stands for an earlier deletion only to a reader that may have missed that. */
+export function isRewrite(codec: CommitCodec, record: StoredRecord): boolean {
+  if (record.kind !== 'whole' && record.kind !== 'end') return false
+  // The cause is stored last. Looking for it there spares decoding every saved state once more.
+  if (!Buffer.from(record.body.subarray(-16)).includes(rewriteCause[0])) return false
+  const commit = commitOf(codec, record)
+  return isForgetting(record.kind, commit) && commit.cause?.[0] === rewriteCause[0]
 }
 
 export class Replay {

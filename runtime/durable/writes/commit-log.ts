@@ -8,12 +8,14 @@ import { revertedEvent } from '../system-messages.ts'
 import { noteAppend } from './full-disk.ts'
 import { Staging } from './staging.ts'
 import { HeldAppends } from './held-appends.ts'
+import { largeRecordBytes, permitBytesMost, requestPermit } from './write-budget.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Fault } from '../../fault.ts'
 import type { DeliveryState } from '../delivery-state.ts'
 import type { CapturedDurable, Durability, Staged } from '../durable-context.ts'
 import type { OutputGate } from '../output-gate.ts'
+import type { WritePermit } from '../../contracts/journal.ts'
 
 export interface NewRecord {
   readonly kind: 'commit' | 'whole' | 'end'
@@ -53,6 +55,13 @@ export interface LogOwner {
   mustRecover(fault: Fault): void
 }
 
+interface LargeRecords {
+  readonly permit: WritePermit
+  /** The bytes that the permit still covers. */
+  left: number
+  lastSeq: number
+}
+
 const noTags: readonly string[] = Object.freeze([])
 
 export class CommitLog {
@@ -74,6 +83,8 @@ export class CommitLog {
   isReleased = false
   readonly #cell: Cell
   #inFlight = 0
+  /** While large records of an entity are in flight. */
+  #large: LargeRecords | undefined = undefined
   #held: HeldAppends | undefined = undefined
   #refused: Fault | undefined = undefined
   #waiting: (() => void)[] | undefined = undefined
@@ -91,6 +102,11 @@ export class CommitLog {
 
   get isDrained(): boolean {
     return this.#inFlight === 0
+  }
+
+  /** Whether the next message must wait for the records in flight, because its own might be large too. */
+  get isPermitUsed(): boolean {
+    return this.#large !== undefined && this.#large.left <= 0
   }
 
   /** Why nothing may be appended now. */
@@ -124,6 +140,8 @@ export class CommitLog {
     // Compaction keeps the last record with a wake time, and would keep that record's replaced state.
     const repeatsWake = replacesAll && wakeMs !== Infinity
     const body = record.body ?? this.encode(seq, commit)
+    const tags = this.#tagsOf(commit.events)
+    if (body.byteLength >= largeRecordBytes && definition.isAtomic) this.#usePermit(seq, body.byteLength)
     const journal = this.#held ?? this.owner.durability.journal
     journal.append(
       {
@@ -133,7 +151,7 @@ export class CommitLog {
         kind,
         atMs: record.atMs ?? host.clock.wall(),
         body: (record.cause && this.owner.durability.codec.withCause?.(body, record.cause)) ?? body,
-        tags: this.#tagsOf(commit.events),
+        tags,
         keepFrom: replacesAll ? seq : undefined,
         wakeMs: wakeMs === this.wakeMs && !repeatsWake ? undefined : wakeMs,
       },
@@ -174,7 +192,24 @@ export class CommitLog {
     this.owner.durability.journal.release(this.id, this.epoch)
   }
 
+  /** A new permit also covers the waiting messages, so that their records can share a sync. */
+  #usePermit(seq: number, bytes: number): void {
+    if (this.#large === undefined) {
+      const { host, waiting } = this.#cell
+      const count = Math.min(1 + waiting, Math.ceil(permitBytesMost / bytes))
+      const permit = requestPermit(this.owner.durability.journal, host.clock, count * bytes)
+      if (permit.granted !== undefined) this.appendAfter(permit.granted)
+      this.#large = { permit, left: count * bytes, lastSeq: seq }
+    }
+    this.#large.left -= bytes
+    this.#large.lastSeq = seq
+  }
+
   #ended(seq: number, record: NewRecord, completion: Completion, failure: Fault | undefined): void {
+    if (this.#large?.lastSeq === seq) {
+      this.#large.permit.end()
+      this.#large = undefined
+    }
     if (record.staged !== undefined) this.staging.ended(failure !== undefined)
     this.#inFlight--
     noteAppend(this.owner.durability, failure, this.#cell.host.clock)

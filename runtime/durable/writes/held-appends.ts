@@ -30,7 +30,7 @@ export class HeldAppends {
 
   append(append: Append, done: Done): void {
     // The codec reuses the memory of a body.
-    this.#appends.push([{ ...append, body: Uint8Array.from(append.body) }, done])
+    this.#appends.push([{ ...append, body: new Uint8Array(append.body) }, done])
   }
 
   /** Passes them on in their order, or fails them without storing any. */

@@ -242,7 +242,9 @@ export class StepRunner {
     const attempt = this.#attempts.get(key)
     this.#log.record('stepChanged', { ...ended, ...(attempt?.hasQueried && { hasQueried: true }) })
     const releases =
-      ended.status === 'completed' && attempt?.releases !== undefined && this.#isJob ? attempt.releases : []
+      ended.status === 'completed' && attempt?.releases !== undefined && this.#releasesKeys
+        ? attempt.releases
+        : []
     const refusals =
       ended.status === 'completed' || ended.status === 'failed' ? attempt?.refusalReleases : undefined
     this.#log.afterCommit(() => {
@@ -417,12 +419,13 @@ export class StepRunner {
   }
 
   /**
-   * A completed step is never repeated, so its keys may expire. Releasing one takes two more writes, which pays only in
-   * a run that would otherwise leave a key in every entity each night.
+   * A completed step is never repeated, so its keys may expire. Releasing one takes two more writes, so below
+   * `0.7` only a job does it, which would otherwise leave a key in every entity each night.
    */
-  get #isJob(): boolean {
+  get #releasesKeys(): boolean {
     const { generation, steps } = this.#log.history
     if (this.#self.node.formatLevel < formatLevels.briefKeys) return false
+    if (this.#self.node.behaviour.releasesStepKeys) return true
     return generation !== undefined || steps.values().some(({ hasQueried }) => hasQueried === true)
   }
 

@@ -16,6 +16,7 @@ import type {
   JournalHead,
   JournalRecord,
   WakeTime,
+  WritePermit,
 } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecovery, ThreadCalls, ThreadNotifications } from '../thread-protocol.ts'
 
@@ -57,6 +58,7 @@ export class JournalClient implements Journal {
   #inFlightBytes = 0
   #waitingBytes = 0
   #waitingCount = 0
+  #permits = 0
   #isDue = false
   #isClosed = false
   #given: { readonly id: string; readonly recovery: JournalRecovery | Fault } | undefined
@@ -117,6 +119,14 @@ export class JournalClient implements Journal {
     } else this.#open.refuse(fault, done)
     if (this.#open.bytes >= batchBytesMin) this.#close()
     this.#schedule()
+  }
+
+  permit(bytes: number): WritePermit {
+    const number = ++this.#permits
+    // If the main thread is gone, the append says so.
+    const call = async (size: number): Promise<void> =>
+      void (await this.#deps.call('journal-permit', { number, bytes: size }).catch(() => null))
+    return { granted: call(bytes), end: () => void call(0) }
   }
 
   release(id: string, epoch: number): void {

@@ -1,10 +1,12 @@
 // Serves journal requests from worker threads.
 import { threadTable } from '../rpc-table.ts'
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
+import { requestPermit } from '../../../../runtime/durable/writes/write-budget.ts'
 import type { Fault } from '../../../../runtime/fault.ts'
-import type { Journal, JournalRecord } from '../../../../runtime/contracts/journal.ts'
+import type { Journal, JournalRecord, WritePermit } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecovery, ThreadCalls } from '../thread-protocol.ts'
 import type { RecordBatch } from './record-batch.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
 
 /** Maximum bytes per response. A single record may exceed it. */
 export const journalPageBytesMax = 4_194_304
@@ -22,16 +24,21 @@ interface Owner {
 export class JournalServer {
   readonly #journal: Journal
   readonly #isAlive: (thread: number) => boolean
+  readonly #clock: Clock | undefined
+  /** By `THREAD NUMBER`. */
+  readonly #permits = new Map<string, WritePermit>()
   readonly #owners = new Map<string, Owner>()
 
-  /** @param isAlive whether a thread still runs */
-  constructor(journal: Journal, isAlive: (thread: number) => boolean) {
+  /** @param isAlive whether a thread still runs @param clock without it, every permit is granted at once */
+  constructor(journal: Journal, isAlive: (thread: number) => boolean, clock?: Clock) {
+    this.#clock = clock
     this.#journal = journal
     this.#isAlive = isAlive
   }
 
   readonly #methods = threadTable({
     'journal-append': (batch) => this.#append(batch),
+    'journal-permit': (request, thread) => this.#permit(thread, request),
     'journal-recover': (request, thread) => this.recover(thread, request),
     'journal-read': (request) => this.#read(request),
     'journal-find': (request) => this.#find(request),
@@ -71,11 +78,26 @@ export class JournalServer {
    * @param homeOf an actor's current thread; an actor that has moved keeps its claim
    */
   threadLost(thread: number, homeOf: (id: string) => number | undefined): void {
+    for (const key of this.#permits.keys()) if (key.startsWith(`${thread} `)) this.#endPermit(key)
     for (const [id, owner] of this.#owners) {
       if (owner.thread !== thread) continue
       owner.thread = homeOf(id) ?? thread
       if (owner.thread === thread) this.release({ id, epoch: owner.epoch })
     }
+  }
+
+  async #permit(thread: number, { number, bytes }: ThreadCalls['journal-permit']['input']): Promise<null> {
+    const key = `${thread} ${number}`
+    if (bytes === 0) this.#endPermit(key)
+    else if (this.#clock !== undefined && this.#isAlive(thread))
+      this.#permits.set(key, requestPermit(this.#journal, this.#clock, bytes))
+    await this.#permits.get(key)?.granted
+    return null
+  }
+
+  #endPermit(key: string): void {
+    this.#permits.get(key)?.end()
+    this.#permits.delete(key)
   }
 
   #append(batch: RecordBatch): Promise<ThreadCalls['journal-append']['answer']> {

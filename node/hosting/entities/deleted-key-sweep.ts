@@ -1,0 +1,114 @@
+// Finds the entities that were forgotten before their keys had an expiry timer, and has them set one. It runs once for
+// a journal, slowly, and goes on after a restart.
+import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
+import { describeThrown } from '../../../runtime/thrown.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { pingName } from '../../../runtime/durable/system-messages.ts'
+import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
+import { DeliveryState } from '../../../runtime/durable/delivery-state.ts'
+import { commitOf } from '../../../runtime/durable/state/replay.ts'
+import { lacksTimedExpiry } from '../../../runtime/durable/keys/key-expiry.ts'
+import { appendTo } from '../../../runtime/durable/stream-writes.ts'
+import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
+import type { Host } from '../../../runtime/cell.ts'
+import type { Durability } from '../../../runtime/durable/durable-context.ts'
+import type { JournalHead } from '../../../runtime/contracts/journal.ts'
+
+const firstPauseMs = 600_000
+const headsPerPage = 200
+/** A journal with fewer pages stores no progress, and is simply read again after each start. */
+const pagesPerSave = 10
+/** No projection can have this name. Like a checkpoint, the stream is neither replicated nor read as events. */
+const progressId = `${checkpointPrefix}$deleted-keys`
+
+interface Progress {
+  readonly after?: string | undefined
+  readonly isDone?: boolean
+}
+
+export interface DeletedKeySweepDeps {
+  readonly host: Host
+  readonly durability: Durability
+  isEntity(path: string): boolean
+  warn(message: string): void
+}
+
+export class DeletedKeySweep {
+  readonly #deps: DeletedKeySweepDeps
+  #progress: Progress | undefined
+  #pages = 0
+  #nextMs: number
+
+  constructor(deps: DeletedKeySweepDeps) {
+    this.#deps = deps
+    this.#nextMs = deps.host.clock.now() + firstPauseMs
+  }
+
+  /** Reads one page if that is due. Never throws. @returns whether the next page is due soon */
+  async step(): Promise<boolean> {
+    const { host, warn } = this.#deps
+    if (host.clock.now() < this.#nextMs || this.#progress?.isDone === true) return false
+    if (!behaviourOf(host).expiresKeysOfDeleted || host.formatLevel() < formatLevels.markedRewrites)
+      return false
+    this.#nextMs = Infinity
+    try {
+      await this.#sweepPage()
+      this.#nextMs = 0
+      return true
+    } catch (error) {
+      warn(
+        `Cannot expire the keys of forgotten entities, and will try again: ${describeThrown(error).message}`,
+      )
+      this.#nextMs = host.clock.now() + firstPauseMs
+      return false
+    }
+  }
+
+  async #sweepPage(): Promise<void> {
+    const { host, durability } = this.#deps
+    this.#progress ??= await this.#load()
+    if (this.#progress.isDone === true) return
+    const heads = await durability.journal.heads(this.#progress.after, headsPerPage)
+    for (const head of heads)
+      if (await this.#needsTimer(head))
+        await refAt(host, head.id).startAsk(pingName, 'keys', timeoutMsDefault).promise
+    const progress = heads.length === 0 ? { isDone: true } : { after: heads.at(-1)?.id }
+    this.#pages++
+    if (heads.length === 0 ? this.#pages > pagesPerSave : this.#pages % pagesPerSave === 0)
+      await this.#save(progress)
+    this.#progress = progress
+  }
+
+  async #needsTimer({ id, isEnded, snapshotSeq, seq }: JournalHead): Promise<boolean> {
+    const { journal, codec } = this.#deps.durability
+    if (isEnded || isKeyStream(id) || !this.#deps.isEntity(id)) return false
+    const deliveryState = new DeliveryState()
+    for await (const record of recordsOf(journal, id, snapshotSeq, seq)) {
+      const commit = commitOf(codec, record)
+      if ((commit.state ?? commit.events) !== undefined) return false
+      deliveryState.apply(commit)
+    }
+    return lacksTimedExpiry(deliveryState.capture())
+  }
+
+  async #load(): Promise<Progress> {
+    const { journal, codec } = this.#deps.durability
+    const [record] = await journal.read(progressId, (await journal.head(progressId))?.seq ?? 0, 1)
+    if (record === undefined) return {}
+    this.#pages = pagesPerSave
+    return codec.decode(record.body).state?.data as Progress
+  }
+
+  async #save(data: Progress): Promise<void> {
+    const { journal, codec } = this.#deps.durability
+    const { epoch, seq } = await journal.recover(progressId, undefined, () => {})
+    const body = codec.encode({ state: { version: 1, data } }, 'store the progress of a sweep')
+    const record = { id: progressId, epoch, seq: seq + 1, keepFrom: seq + 1, body, tags: [] }
+    await appendTo(journal, { ...record, kind: 'whole', atMs: this.#deps.host.clock.wall() }).finally(() =>
+      journal.release(progressId, epoch),
+    )
+  }
+}

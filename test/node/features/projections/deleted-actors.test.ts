@@ -1,0 +1,99 @@
+// What deleted entities leave in projections and in the journal, against counts that the test keeps.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { startTestNode } from '../../../../scenarios/testing/index.ts'
+import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { cart } from './cart.ts'
+
+const load = [`${import.meta.dirname}/cart.ts`]
+const dayMs = 86_400_000
+const totals = (options = {}) => ({
+  name: 'totals',
+  state: () => ({ added: 0, closed: 0 }),
+  on: { added: (state) => void state.added++, $forgotten: (state) => void state.closed++ },
+  ...options,
+})
+
+async function storedText(node, prefix) {
+  const { journal } = node.runtime.host.durability
+  const heads = (await journal.heads(undefined, 1_000)).filter(({ id }) => id.startsWith(prefix))
+  const records = await Promise.all(heads.map(({ id }) => journal.read(id, 0, 1_000)))
+  return Buffer.concat(records.flat().map(({ body }) => body)).toString('latin1')
+}
+
+test.each([1, 2])(
+  'a projection counts reused keys once through crashes, and keeps no dead cursor (seed %i)',
+  async (seed) => {
+    await using cluster = new TestCluster({ journal: 'disk' })
+    const options = { load, compatibility: '0.7' }
+    await cluster.startAll(['a', 'b', 'c'], options)
+    const project = (spec = totals()) => cluster.through(cluster.node('a').node.project(spec))
+    const askAll = (keys, name) =>
+      cluster.through(
+        Promise.all(keys.map((key) => cluster.node('b').node.entity(cart, `k${key}`).ask(name, ''))),
+      )
+    let projection = await project()
+    let count = 0
+    const round = fc.tuple(fc.uniqueArray(fc.nat(30), { minLength: 8 }), fc.nat(1_500))
+    for (const [keys, crashMs] of fc.sample(round, { seed, numRuns: 4 })) {
+      await askAll(keys, 'add')
+      await cluster.advance(2_000)
+      await askAll(keys, 'close')
+      await cluster.advance(crashMs)
+      cluster.kill('a')
+      await cluster.start('a', options)
+      projection = await project()
+      await cluster.through(projection.reached())
+      count += keys.length
+      expect(projection.state).toEqual({ added: count, closed: count })
+      await cluster.advance(5_000)
+    }
+    const stored = await cluster.through(storedText(cluster.node('a').node, '$projection/totals'))
+    expect(stored.split('cart/').length - 1).toBeLessThan(4)
+
+    await cluster.through(projection.stop())
+    const [rebuilt, fresh] = [await project(totals({ version: 2 })), await project(totals({ name: 'fresh' }))]
+    await cluster.through(Promise.all([rebuilt.reached(), fresh.reached()]))
+    expect(rebuilt.state).toEqual(fresh.state)
+  },
+)
+
+test.each(['node', 'cluster'])(
+  'the expiry of a key is no second deletion with the scope %s',
+  async (scope) => {
+    await using node = await startTestNode()
+    const projection = await node.project(totals({ scope }))
+    await node.entity(cart, 'a').ask('add', 'private', { retry: true })
+    await projection.reached()
+    await node.entity(cart, 'a').ask('close')
+    await node.advance(1_500_000)
+    await projection.reached()
+    expect(await storedText(node, 'cart/')).toContain('(keys)')
+    expect(projection.state).toEqual({ added: 1, closed: 1 })
+    const late = await node.project(totals({ scope, name: 'late' }))
+    await late.reached()
+    expect(late.state.closed).toBe(1)
+  },
+)
+
+test.for([
+  ['0.7', '0.7', 1],
+  ['0.7', '0.7', 100],
+  ['0.6', '0.7', 100],
+  ['0.6', '0.6', 1],
+])(
+  'replies that were forgotten under %s expire only under 0.7 (then %s, %i keys)',
+  async ([before, after, keys]) => {
+    await using node = await startTestNode({ compatibility: before })
+    const add = (key) => node.entity(cart, 'a').ask('add', 'private', { idempotencyKey: `key ${key}` })
+    const projection = await node.project(totals())
+    for (let key = 0; key < keys; key++) await add(key)
+    await node.entity(cart, 'a').ask('close')
+    node.runtime.host.compatibility = () => after
+    await node.advance(dayMs - 60_000)
+    expect(await add(0)).toBe('private')
+    await node.advance(3_600_000)
+    expect((await storedText(node, 'cart/')).includes('private')).toBe(after === '0.6')
+    expect(projection.state).toEqual({ added: keys, closed: 1 })
+  },
+)
