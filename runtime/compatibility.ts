@@ -90,6 +90,8 @@ const table = {
   tracksGraphTables: { since: '0.5' },
   /** An edge is a bad row if the tables of one graph import disagree about its values or one of its ends. */
   refusesDisputedEdges: { since: '0.6' },
+  /** The graph's search also finds the other forms of a Russian word. */
+  stemsRussianQueries: { since: '0.7' },
   /** An app's own fault is hidden from its users if its message looks like an error of the engine. */
   hidesFaultsByWording: { since: '0.5', until: '0.5' },
 
