@@ -38,8 +38,9 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
     const files = all.filter((path) => !notOnSource.test(path))
     if (isWide)
       expect(files.filter((file) => !accepted.includes(file)).length / all.length).toBeGreaterThan(0.9)
+    const own = files.filter((file) => !tree.isRepeatedLater(file))
     tree.useSource()
-    expect((await expectOnlyAcceptedFailures(tree, files)).length).toBeGreaterThan(files.length)
+    expect((await expectOnlyAcceptedFailures(tree, own)).length).toBeGreaterThan(own.length)
   })
 
   test.for([
