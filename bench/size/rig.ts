@@ -11,7 +11,7 @@ import { read, timeMs } from '../e2e/servers.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import type { Report } from '../standalone.ts'
 
-const secret = 'the-secret-of-this-benchmark-and-nothing-else'
+export const secret = 'the-secret-of-this-benchmark-and-nothing-else'
 const waitMsMax = 7_200_000
 
 export interface RigNode {
@@ -27,6 +27,9 @@ export class Rig implements AsyncDisposable {
   readonly size: number
   /** The nodes to which a load balancer would send requests. */
   readonly ready: Set<RigNode> = new Set()
+  /** The module that the nodes serve, and what their environment has besides. */
+  app: string = join(import.meta.dirname, 'app.ts')
+  env: NodeJS.ProcessEnv = {}
   readonly #report: Report
   readonly #children = new Set<ChildProcessWithoutNullStreams>()
 
@@ -50,10 +53,9 @@ export class Rig implements AsyncDisposable {
   async start(name: string, flags: readonly string[]): Promise<RigNode> {
     const address = `127.0.0.1:${await freePort()}`
     const url = `http://${address}`
-    const app = join(import.meta.dirname, 'app.ts')
     const child = this.#spawn(name, [
       'serve',
-      `--app=${app}`,
+      `--app=${this.app}`,
       `--name=${name}`,
       `--http=${address}`,
       ...flags,
@@ -121,7 +123,7 @@ export class Rig implements AsyncDisposable {
     }
     const child = spawn(process.execPath, [cli, ...words], {
       cwd: this.folder,
-      env: { ...process.env, ...secrets, TROUPE_LOG: 'info' },
+      env: { ...process.env, ...this.env, ...secrets, TROUPE_LOG: 'info' },
     })
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => appendFileSync(join(this.folder, `${name}.log`), chunk))
