@@ -47,7 +47,8 @@ export class NodeCompatibility {
 
   /** Stores the choice in the cluster, and reports a compatibility that only the data asks for. Call it before apps start. */
   async open(cluster: Cluster | undefined): Promise<void> {
-    if (cluster !== undefined) await this.#storeIn(cluster)
+    // A visitor's choice is for its own node, and must not change the cluster that it visits.
+    if (cluster !== undefined && cluster.visit === undefined) await this.#storeIn(cluster)
     this.#opened()
     const value = this.#host.compatibility()
     if (this.#chosen === undefined && (value === '0.2' || value === '0.3'))

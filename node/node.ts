@@ -6,7 +6,6 @@ import { anyInput, rpcMethod } from './hosting/thread-rpc/rpc-table.ts'
 import { Apps } from './apps/apps.ts'
 import { Definitions } from './platform/modules/definitions.ts'
 import { countersOf, mergeCounters } from './hosting/threads/message-counters.ts'
-import { BodyCodec } from './journal/commit-codec.ts'
 import { checkName, checkPath } from '../runtime/path.ts'
 import { compiled } from '../runtime/definition.ts'
 import { EntityManager } from './hosting/entities/entity-manager.ts'
@@ -40,6 +39,7 @@ import { nodeAccessOf } from '../runtime/work/node-access.ts'
 import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
 import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
+import { hostCodec } from './journal/host-codec.ts'
 import type { Behaviour } from '../runtime/compatibility.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
@@ -226,7 +226,7 @@ export class Node implements AsyncDisposable {
     return {
       journal: kept,
       indexer: this.queries,
-      codec: new BodyCodec((path) => refAt(this.runtime.host, path)),
+      codec: hostCodec(() => this.runtime.host),
     }
   }
 

@@ -1,6 +1,5 @@
 // The main function of a worker: creates its runtime, loads definitions and opens links.
 import { settingsTable } from './hosting/threads/app-settings.ts'
-import { BodyCodec } from './journal/commit-codec.ts'
 import { CommitFlags } from './hosting/root-moves/thread/commit-flags.ts'
 import { Definitions } from './platform/modules/definitions.ts'
 import { IndexUpdates } from './features/handler-api/index-updates.ts'
@@ -12,11 +11,11 @@ import { Mover } from './hosting/root-moves/thread/mover.ts'
 import { RootHost } from './hosting/threads/root-host.ts'
 import { ThreadRpcHandler } from './hosting/thread-rpc/thread-handler.ts'
 import { Operator } from './features/operator.ts'
-import { refAt } from '../runtime/messaging/ref.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
 import { WorkerDirectory } from './hosting/threads/directory/worker-directory.ts'
 import { WorkerServices } from './features/handler-api/worker-services.ts'
+import { hostCodec } from './journal/host-codec.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
 import type { Random } from '../runtime/contracts/random.ts'
@@ -119,7 +118,7 @@ function proxyDurability(
     tell: (method, input) => rootHost().endpoint.control(0, method, input),
   })
   const indexer = new IndexUpdates(clock, (request) => rootHost().endpoint.call(0, 'node-request', request))
-  return { journal, indexer, codec: new BodyCodec((path) => refAt(rootHost().endpoint.runtime.host, path)) }
+  return { journal, indexer, codec: hostCodec(() => rootHost().endpoint.runtime.host) }
 }
 
 async function loadAll(definitions: Definitions, files: readonly string[]): Promise<Fault | undefined> {

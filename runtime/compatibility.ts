@@ -103,6 +103,12 @@ const table = {
   hasUniqueRefs: { since: '0.6' },
   /** A durable actor applies a copy of each event, and `simulateApp` fails if a state differs from its stored one. */
   keepsStateAsStored: { since: '0.6' },
+  /** `upcast` and readers of events get a payload's repeated objects as one, and its missing prototypes as missing. */
+  sharesEventObjects: { since: '0.6' },
+  /** A room stores the attributes of a connection's caller, instead of keeping them in memory. */
+  storesLoginAttributes: { since: '0.6' },
+  /** A group entry that one actor makes for another belongs to the cluster, and not to the adding node. */
+  sharesGroupEntries: { since: '0.6' },
   /** A child with a `place` restarts where it is, with its mailbox, and its parent's rules also match by class. */
   restartsRemoteChildInPlace: { since: '0.6' },
   /** In an embedded cluster, a projection or an event stream without a `scope` reads the events of all nodes. */

@@ -29,6 +29,7 @@ export const formatLevels = {
   releaseQueries: 8,
   carriedWatches: 8,
   carriedPositions: 8,
+  ownedGroupEntries: 8,
   redundancy: 8,
   splitCopies: 8,
   returnChecks: 8,

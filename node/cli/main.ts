@@ -298,12 +298,12 @@ async function threadsOf(
 
 /** Opened before the node is made. @throws {Fault} those of `openJournal` */
 async function journalOf(
-  { journal, cluster, name = 'local' }: ProgramInput,
+  { journal, cluster, compatibility, name = 'local' }: ProgramInput,
   clock: SystemClock,
 ): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
   if (journal === undefined) return {}
   const { systemJournal } = await import('../start-node.ts')
-  return await systemJournal(journal, { name, clock, isAlone: cluster === undefined })
+  return await systemJournal(journal, { name, clock, compatibility, isAlone: cluster === undefined })
 }
 
 async function printVersion(isJson: boolean): Promise<void> {

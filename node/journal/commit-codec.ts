@@ -8,6 +8,7 @@ import {
   findSharedObjects,
   replaceObjects,
   restoreSharedObjects,
+  eventsToUnshare,
 } from '../../runtime/durable/state/shared-objects.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import type {
@@ -42,6 +43,7 @@ export class BodyCodec implements CommitCodec {
   readonly #encoder: Encoder = new Encoder({ isWhole: true })
   readonly #causeEncoder: Encoder = new Encoder({ isWhole: true })
   readonly #refAt: (path: string) => unknown
+  readonly #sharesEventObjects: () => boolean
   /** Whether the body that is being decoded has refs. */
   #hasRefs = false
   readonly #decoder: Decoder = new Decoder({
@@ -52,7 +54,8 @@ export class BodyCodec implements CommitCodec {
   })
 
   /** @param refAt makes a ref of a path */
-  constructor(refAt: (path: string) => unknown) {
+  constructor(refAt: (path: string) => unknown, sharesEventObjects: () => boolean = () => true) {
+    this.#sharesEventObjects = sharesEventObjects
     this.#refAt = refAt
   }
 
@@ -85,8 +88,7 @@ export class BodyCodec implements CommitCodec {
       const commit = parseCommit(row)
       restoreSharedObjects(commit.state?.data, commit.state?.shared)
       restoreSharedObjects(commit.converted?.data, commit.converted?.shared)
-      if (commit.events !== undefined)
-        for (const event of commit.events) restoreSharedObjects(event[1], event[3])
+      if (commit.events !== undefined) for (const event of commit.events) this.#restoreEvent(event)
       if (this.#hasRefs)
         replaceObjects(commit, (one) => (one instanceof StoredRef ? this.#refAt(one.path) : one))
       return commit
@@ -97,6 +99,12 @@ export class BodyCodec implements CommitCodec {
         cause: error,
       })
     }
+  }
+
+  #restoreEvent(event: JournalEvent): void {
+    if (event[3] === undefined) return
+    restoreSharedObjects(event[1], event[3])
+    if (!this.#sharesEventObjects()) eventsToUnshare.add(event)
   }
 
   #row(commit: Commit, attempt: string): unknown[] {

@@ -1,5 +1,10 @@
 // Reads the compatibility that the operator has chosen for this process.
-import { behaviourOf, canonicalCompatibility, isCompatibility } from '../../runtime/compatibility.ts'
+import {
+  behaviourOf,
+  canonicalCompatibility,
+  isCompatibility,
+  compatibilities,
+} from '../../runtime/compatibility.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
@@ -24,4 +29,10 @@ export function chosenCompatibility(option: string | undefined): Compatibility |
  */
 export function standaloneBehaviour(compatibility?: Compatibility): Behaviour {
   return behaviourOf({ compatibility: () => chosenCompatibility(compatibility) ?? 'current' })
+}
+
+/** For a node whose data may already exist. */
+export const unpinned: { readonly message: string; readonly hint: string } = {
+  message: 'No compatibility is set, so the defaults of Troupe 0.4.0 apply',
+  hint: `Read docs/reference/compatibility.md, then pass --compatibility ${compatibilities.at(-1)}, or set it in defineApp.`,
 }

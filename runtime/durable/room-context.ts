@@ -23,6 +23,8 @@ export interface CarriedTransient {
   readonly code?: string
   readonly data: unknown
   readonly shared?: SharedObjects | undefined
+  /** The attributes that are not stored, by connection. */
+  readonly attributes?: ReadonlyMap<string, Readonly<Record<string, unknown>>>
 }
 
 export interface RoomContext extends Omit<RoomSelf, 'connection'> {

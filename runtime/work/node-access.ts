@@ -51,6 +51,12 @@ export async function callNode(host: Host, request: NodeRequest): Promise<unknow
   })
 }
 
+/** Whether an actor's handler is running, and that actor has another path. */
+function isOtherActor(host: Host, path: string): boolean {
+  const running = (host.current ?? contextMessage())?.to.path
+  return running !== undefined && running !== path
+}
+
 function createAccess(host: Host): NodeAccess {
   const call = (request: NodeRequest): Promise<unknown> => callNode(host, request)
   return {
@@ -65,7 +71,8 @@ function createAccess(host: Host): NodeAccess {
       (await call({ type: 'spawn', definition: compiled(definition), options, args })) as never,
     transact: transactOn(host),
     groups: {
-      join: async (group, { path }) => void (await call({ type: 'join', group, path })),
+      join: async (group, { path }) =>
+        void (await call({ type: 'join', group, path, isForOther: isOtherActor(host, path) })),
       leave: async (group, { path }) => void (await call({ type: 'leave', group, path })),
       members: async (group) => (await call({ type: 'members', group })) as Ref[],
     },

@@ -2,6 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import type { Act, Kinds, Mode } from './environment.ts'
 import type { Stage } from './stage.ts'
+import type { Compatibility } from '../../runtime/compatibility.ts'
 
 export interface ScenarioSpec {
   /** A one-sentence description. */
@@ -13,6 +14,8 @@ export interface ScenarioSpec {
    * simulator, where all links are direct.
    */
   readonly kinds?: Kinds
+  /** The release whose defaults apply on the nodes that the scenario starts. An attached cluster keeps its own. */
+  readonly compatibility?: Compatibility
   /** Worker threads of each node; default none. */
   readonly threads?: number
   /** Gives each node a journal for durable actors. Default false. */

@@ -20,9 +20,25 @@ export class SimEnvironment implements Environment {
   #own: ClusterNode | undefined
   readonly #heals: (() => void)[] = []
 
-  private constructor({ seed, count, kinds, threads, load, config = {}, signal, test }: EnvironmentOptions) {
+  private constructor({
+    seed,
+    count,
+    kinds,
+    threads,
+    load,
+    config = {},
+    signal,
+    test,
+    compatibility,
+  }: EnvironmentOptions) {
     this.#cluster = new TestCluster({ seed })
-    this.#options = { load, config, threads, apps: test === undefined ? [] : [identityStub, test.app] }
+    this.#options = {
+      ...(compatibility && { compatibility }),
+      load,
+      config,
+      threads,
+      apps: test === undefined ? [] : [identityStub, test.app],
+    }
     this.#kinds = kinds
     this.#signal = signal
     this.names = Array.from({ length: count }, (_, index) => `n${index + 1}`)

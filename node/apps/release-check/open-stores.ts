@@ -4,7 +4,6 @@ import { copyFile, cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
-import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { SupervisionTree } from '../../../supervisors/tree.ts'
 import { headerFiles, manifestName, readManifest } from '../../stores/backup/manifest.ts'
@@ -12,7 +11,6 @@ import { restoreNode } from '../../stores/backup/restore.ts'
 import { backUpNode } from '../../stores/backup/write-backup.ts'
 import { downloadCut } from '../../commands/built-in/backup/backup-tasks.ts'
 import { systemTrustContext } from '../../commands/framework/trust-context.ts'
-import { BodyCodec } from '../../journal/commit-codec.ts'
 import { SystemRandom } from '../../platform/system/system-random.ts'
 import { Database } from '../../stores/postgres/database.ts'
 import { PostgresIndexDatabase } from '../../stores/postgres/index-database.ts'
@@ -21,6 +19,7 @@ import { newestCopy, openSource } from '../../stores/postgres/store-transfer/sou
 import { supportedVersion } from '../../stores/postgres/schema.ts'
 import { parseStoreUrl } from '../../store-options.ts'
 import { SqliteDatabase } from '../../features/queries/sqlite/sqlite-database.ts'
+import { hostCodec } from '../../journal/host-codec.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { CheckedStore } from './check-release.ts'
 
@@ -45,7 +44,7 @@ export async function openStores(places: readonly string[], options: OpenOptions
     random: new SystemRandom(),
     supervision: new SupervisionTree(),
   })
-  const codec = new BodyCodec((path) => refAt(host, path))
+  const codec = hostCodec(() => host)
   const url = places.find((place) => /^postgres(ql)?:/.test(place))
   if (url !== undefined) {
     const database = new Database(parseStoreUrl(url))

@@ -5,6 +5,7 @@ import { describeThrown } from '../../../runtime/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { revertedEvent } from '../../../runtime/durable/system-messages.ts'
 import { entityKeyOf, storedEntity } from '../../journal/walk.ts'
+import { payloadForReader } from '../../../runtime/durable/state/shared-objects.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { OldEvent } from '../../../runtime/actor.ts'
 import type { CommitCodec, JournalEvent } from '../../../runtime/contracts/commit.ts'
@@ -46,7 +47,11 @@ export function eventsOf(
 ): RecordedEvent[] {
   const { position, id, seq, atMs, tags, kind, body } = record
   const commit = codec.decode(body)
-  const { events = [] } = commit
+  const events = (commit.events ?? []).map((event): JournalEvent => [
+    event[0],
+    payloadForReader(event),
+    event[2],
+  ])
   const end: JournalEvent[] =
     isForgetting(kind, commit) && !isKeyStream(id) ? [[forgottenName, undefined, 1]] : []
   // After a rollback, a newer release's conversion does not count.

@@ -2,13 +2,12 @@
 import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Indexes } from './indexes/indexes.ts'
-import { BodyCodec } from '../../journal/commit-codec.ts'
+import type { BodyCodec } from '../../journal/commit-codec.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { allShards, servesShard } from './shard-owners.ts'
 import { EntityChanges } from './entity-changes.ts'
 import { EntityWalk } from './entity-walk.ts'
-import { refAt } from '../../../runtime/messaging/ref.ts'
 import { isConclusive, runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite/sqlite-database.ts'
 import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
@@ -23,6 +22,7 @@ import { OwnerQueries } from './owner-queries.ts'
 import { resultKey } from './result-cache.ts'
 import { SharedReads } from './shared-reads.ts'
 import { BuildPace } from './versions/build-pace.ts'
+import { hostCodec } from '../../journal/host-codec.ts'
 import type { ChangeFollower } from './freshness/change-follower.ts'
 import type { ClusterResult } from './freshness/cluster-cache.ts'
 import type { RecordDecoder } from './freshness/record-writes.ts'
@@ -73,7 +73,7 @@ export class NodeQueries {
     this.#deps = deps
     this.walk = new EntityWalk(deps)
     this.changes = new EntityChanges(deps, this.walk)
-    this.#codec = new BodyCodec((path) => refAt(host, path))
+    this.#codec = hostCodec(() => host)
     const isLocal = durability !== undefined && durability.journal.isShared !== true
     const database: IndexDatabase | undefined = isLocal
       ? new SqliteDatabase(durability.journal, folder)

@@ -19,6 +19,7 @@ const attempt = 'send to a connection'
 
 export interface ConnectionOwner {
   secretOf(id: string): string | undefined
+  attributesOf(id: string): Member['attributes']
   find(id: string): Member | undefined
   send(members: readonly Member[], message: unknown): void
   close(id: string, code: number, reason: string): void
@@ -45,7 +46,8 @@ export class RoomConnection implements Connection {
   }
 
   get attributes(): Readonly<Record<string, unknown>> {
-    return copyData((this.#owner.find(this.id) ?? this.#first).attributes ?? {})
+    const stored = this.#owner.find(this.id) ?? this.#first
+    return copyData(stored.attributes ?? this.#owner.attributesOf(this.id) ?? {})
   }
 
   get secret(): string | undefined {

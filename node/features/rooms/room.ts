@@ -20,6 +20,7 @@ import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { resourcesClosed } from '../../../runtime/cell-flags.ts'
 import { askRoom } from './edge-channel.ts'
 import { liveUnavailable } from '../live-views/live-node.ts'
+import { LoginAttributes } from './login-attributes.ts'
 import type { TimerChange } from '../../../runtime/contracts/commit.ts'
 import type { Viewer } from '../../../runtime/actor.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -51,6 +52,7 @@ class Room implements RoomContext, ConnectionOwner {
   readonly #durable: Durable
   readonly #atomic: Atomic
   readonly #members: Members
+  readonly #logins: LoginAttributes
   readonly #views: RoomViews
   readonly #handles = new Map<string, RoomConnection>()
   #table: { readonly members: readonly Member[]; readonly byId: Map<string, Connection> } | undefined
@@ -72,6 +74,7 @@ class Room implements RoomContext, ConnectionOwner {
     this.#atomic = durable.atomic as Atomic
     this.#transient = new TransientState(cell)
     this.#members = new Members(cell, durable)
+    this.#logins = new LoginAttributes(cell)
     this.#startSeq = this.#seq
     this.#views = new RoomViews(cell.host.clock, {
       read: () => this.#read(),
@@ -144,6 +147,10 @@ class Room implements RoomContext, ConnectionOwner {
 
   secretOf(id: string): string | undefined {
     return this.#joining?.id === id ? this.#joining.secret : undefined
+  }
+
+  attributesOf(id: string): Member['attributes'] {
+    return this.#logins.all.get(id)
   }
 
   forget(): void {
@@ -284,9 +291,11 @@ class Room implements RoomContext, ConnectionOwner {
     this.#joining = undefined
     this.#views.changed()
     if (committed !== undefined) this.#transient.endStreak(committed.name)
+    const leaving = committed?.name === 'disconnected' ? committed.call?.connection : undefined
+    if (leaving !== undefined) this.#logins.delete(leaving.id)
     if (joining === undefined) return
     if (committed?.name === 'connected') this.#emit(joining.link, { type: 'joined', socket: joining.socket })
-    else this.#handles.delete(joining.id)
+    else for (const table of [this.#handles, this.#logins]) table.delete(joining.id)
   }
 
   timersChanged(): void {
@@ -294,10 +303,14 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   carryTransient(): CarriedTransient | undefined {
-    return this.#transient.carry()
+    const carried = this.#transient.carry()
+    if (this.#logins.all.size === 0) return carried
+    // No definition has this version, so the receiver builds its own transient state.
+    return { ...(carried ?? { version: -1, data: undefined }), attributes: new Map(this.#logins.all) }
   }
 
   adoptTransient(carried: CarriedTransient): void {
+    for (const [id, attributes] of carried.attributes ?? []) this.#logins.set(id, attributes)
     this.#transient.adopt(carried)
     this.#views.changed()
   }
@@ -384,17 +397,25 @@ class Room implements RoomContext, ConnectionOwner {
         throw new Fault('presence-too-large', `${attempt}: it has ${connectionsMax} connections`, {
           hint: 'Spread the clients over several entities.',
         })
-      this.#stage(member)
+      this.#stage(this.#toStore(member))
       this.#joining = { ...member, secret }
       return this.#messageFrom(member, envelope, { name: 'connected', payload: this.#handleOf(member) })
     }
+    const stored = this.#toStore(member)
     // A repeated request gets no second `joined`, because that would hide the loss of what followed the first.
     if (known.link === member.link && known.socket === member.socket) return undefined
-    this.#store([member])
+    this.#store([stored])
     this.#handleOf(member).data = copyData(member.data)
     if (known.status === 'online') this.#emit(known.link, { type: 'replaced', socket: known.socket })
     this.#emit(member.link, { type: 'joined', socket: member.socket })
     return undefined
+  }
+
+  #toStore(member: Member): Member {
+    if (behaviourOf(this.#cell.host).storesLoginAttributes) return member
+    const { attributes = {}, ...rest } = member
+    this.#logins.set(member.id, attributes)
+    return rest
   }
 
   /** A seat's message has no reply. If this release lacks its handler, the seat ends, so that its client learns of the loss. */

@@ -12,6 +12,8 @@ import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { findMissingData } from '../../stores/backup/missing-data.ts'
 import { expiryFindings, nextExpiries } from './expiries.ts'
+import { unpinned } from '../../platform/compatibility-option.ts'
+import { omittedFolders } from '../../stores/backup/app-folders.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
 import type { ActorStatistics, NodeReport } from '../../commands/admin/statistics/statistics.ts'
@@ -87,6 +89,9 @@ export const serviceCheck: AppCommand = defineCommand({
       ...(node.apps.has('academy') ? app.cluster.exposures() : []).map(({ message, hint }) =>
         warning('access', message, hint),
       ),
+      ...(node.compatibility.isDefault
+        ? [{ check: 'compatibility', level: 'ok', ...unpinned } as const]
+        : []),
       ...formatFindings(node.formatLevel),
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
       ...copyFindings(node),
@@ -240,6 +245,10 @@ export async function recoveryFindings({ node, backup }: Recovery): Promise<Find
   const findings = (node.journalUpkeep?.scrubbing?.damaged() ?? []).map((file) =>
     problem('journal', `${file} of ${node.name} is damaged`, 'Run "journal verify" for the affected actors.'),
   )
+  for (const what of backup === undefined ? [] : await omittedFolders(node))
+    findings.push(
+      warning('backup', `the backup leaves out these files: ${what}`, 'Include them, or copy them yourself.'),
+    )
   // A cut fails during any failover, so a failure becomes a problem only through the age.
   for (const { kind, message, hint } of backup?.status.problems ?? [])
     findings.push((kind === 'failing' ? warning : problem)('backup', message, hint))

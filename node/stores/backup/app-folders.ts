@@ -83,6 +83,21 @@ export async function listAppFolders(journal: string): Promise<AppFolderListing>
   return { files: files.toSorted((a, b) => b.modifiedMs - a.modifiedMs), leftOut }
 }
 
+/** What a backup of this node leaves out, whether those folders have files yet or not. Never rejects. */
+export async function omittedFolders(node: {
+  readonly journalUpkeep?: { readonly folder?: string | undefined } | undefined
+}): Promise<string[]> {
+  const journal = node.journalUpkeep?.folder
+  if (journal === undefined) return []
+  const read = async (entry: string): Promise<Declaration> =>
+    JSON.parse(await readFile(join(journal, entry), 'utf8')) as Declaration
+  // The backup itself reports a declaration that cannot be read.
+  const folders = await Array.fromAsync(glob('files/*/folders/*.json', { cwd: journal }), read).catch(
+    () => [],
+  )
+  return folders.flatMap(({ leftOut }) => leftOut ?? [])
+}
+
 async function* filesIn(folder: string, prefix = ''): AsyncGenerator<FolderFile> {
   for (const name of (await readdir(folder).catch(ignoreMissing)) ?? []) {
     const [source, path] = [join(folder, name), prefix + name]

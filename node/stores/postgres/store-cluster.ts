@@ -2,9 +2,7 @@
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { openLibp2pTransport } from '../../../transports/libp2p/libp2p-transport.ts'
 import { shardCount } from '../../../runtime/cluster/placement/shard-of.ts'
-import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Cluster } from '../../cluster/cluster.ts'
-import { BodyCodec } from '../../journal/commit-codec.ts'
 import { sharedJournalTransfer } from '../../cluster/moves/journal-transfer.ts'
 import { machineName } from '../../platform/system/machine-name.ts'
 import { systemUsage } from '../../platform/system/system-usage.ts'
@@ -21,6 +19,7 @@ import { JournalProxy } from './untrusted/journal-proxy.ts'
 import { peerListenAddresses } from './peer-address.ts'
 import { compactCouncil, deleteObsoleteRecords } from './housekeeping.ts'
 import { attachSequences } from './online-ddl.ts'
+import { hostCodec } from '../../journal/host-codec.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
 import type { ClusterKeys } from './cluster-keys.ts'
 import type { Leaf } from '../../cluster/trust/leaf.ts'
@@ -98,7 +97,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
   const running = starting.move()
   cluster.onClosed(() => running.disposeAsync())
   attachJournal(cluster, journal)
-  const codec = new BodyCodec((path) => refAt(runtime.host, path))
+  const codec = hostCodec(() => runtime.host)
   new JournalProxy({ database, cluster, codec }).start()
   const maintain = maintenanceOf(cluster, database)
   const timer = setInterval(() => {

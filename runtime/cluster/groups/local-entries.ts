@@ -43,6 +43,10 @@ export class LocalEntries {
     return this.#last.get(keyOf(group, path))?.isIn === true
   }
 
+  isOwned(group: string, path: string): boolean {
+    return this.#last.get(keyOf(group, path))?.isOwned === true
+  }
+
   versionOf(group: string, path: string): number | undefined {
     return this.#last.get(keyOf(group, path))?.version
   }
@@ -52,12 +56,14 @@ export class LocalEntries {
   }
 
   /** @returns whether that is a change */
-  put(group: string, path: string, isIn: boolean): boolean {
-    if (this.has(group, path) === isIn) return false
-    const change = { version: ++this.#version, isIn, group, path }
+  put(group: string, path: string, isIn: boolean, isOwned: boolean = false): boolean {
+    const wasIn = this.has(group, path)
+    // An actor that joins by itself takes over the entry that was made for it.
+    if (wasIn === isIn && (isOwned || !this.isOwned(group, path))) return false
+    const change = { version: ++this.#version, isIn, group, path, ...(isOwned && { isOwned }) }
     this.#last.set(keyOf(group, path), change)
     this.#log.push(change)
-    this.#count += isIn ? 1 : -1
+    this.#count += Number(isIn) - Number(wasIn)
     const groups = this.#groups.get(path) ?? new Set()
     if (isIn) this.#groups.set(path, groups.add(group))
     else if (groups.delete(group) && groups.size === 0) this.#groups.delete(path)

@@ -3,6 +3,7 @@ import { numberingSpan } from '../../contracts/journal.ts'
 import { Fault } from '../../fault.ts'
 import { recordsOf } from './records-of.ts'
 import { commitOf, isForgetting, upToDate } from './replay.ts'
+import { payloadForReader } from './shared-objects.ts'
 import type { HistoryOptions, HistoryPage } from '../../actor.ts'
 import type { Journal, JournalRecord } from '../../contracts/journal.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -34,7 +35,7 @@ export async function readHistory(
     const seq = record.seq - offset
     const stored = (commit.events ?? []).slice(0, seq === before.seq ? before.index : undefined)
     for (const [index, event] of [...stored.entries()].toReversed()) {
-      const [name, payload] = upToDate(of, seq, event) ?? []
+      const [name, payload] = upToDate(of, seq, [event[0], payloadForReader(event), event[2]]) ?? []
       if (name === undefined || names?.includes(name) === false) continue
       if (events.length === limit) return { events, next: events.at(-1)?.position ?? null }
       events.push({ name, payload, atMs: record.atMs, position: `${seq}.${index}` })

@@ -5,6 +5,7 @@ import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
 import { escapeText } from '../../escape.ts'
 import { addNewFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
+import { payloadForReader } from './shared-objects.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { Commit, CommitCodec, JournalEvent, CommitCause } from '../../contracts/commit.ts'
 import type { Claim, Journal, JournalHead, JournalRecord, RecordKind } from '../../contracts/journal.ts'
@@ -355,7 +356,7 @@ export function upToDate(
     )
   }
   try {
-    const current = spec.upcast({ name, payload: event[1], version })
+    const current = spec.upcast({ name, payload: payloadForReader(event), version })
     return current === undefined ? undefined : [current.name, current.payload]
   } catch (error) {
     throw Fault.wrap(error, 'event-failed', `Cannot upcast event "${name}" of record ${seq} of "${id}"`)

@@ -1,6 +1,7 @@
 // Preserves what serialization would lose of a state: that an object occurs twice, or that it has no prototype.
 import { payloadDepthMax } from '../../messaging/payload.ts'
-import type { SharedObjects } from '../../contracts/commit.ts'
+import { copyData } from './copy-data.ts'
+import type { SharedObjects, JournalEvent } from '../../contracts/commit.ts'
 
 /** See `SharedObjects`. */
 const noPrototype = 2 ** 31
@@ -70,6 +71,25 @@ export function replaceObjects(root: unknown, replace: (value: object) => unknow
     return replacements.get(value)
   }
   return visit(root)
+}
+
+/** Decoded events whose shared objects are only for their entity's own replay. */
+export const eventsToUnshare: WeakSet<JournalEvent> = new WeakSet()
+
+/** An event's payload for `upcast` or for a reader, which may change each of its objects in place. */
+export function payloadForReader(event: JournalEvent): unknown {
+  return eventsToUnshare.has(event) ? unshared(event[1]) : event[1]
+}
+
+function unshared(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (value instanceof Map)
+    return new Map(Array.from(value, ([key, member]) => [unshared(key), unshared(member)]))
+  if (value instanceof Set) return new Set(Array.from(value, unshared))
+  if (Array.isArray(value)) return value.map(unshared)
+  const prototype: unknown = Object.getPrototypeOf(value)
+  if (prototype !== null && prototype !== Object.prototype) return copyData(value)
+  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, unshared(member)]))
 }
 
 type Replace = (member: unknown) => unknown

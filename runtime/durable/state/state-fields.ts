@@ -4,18 +4,18 @@ import { setOwn } from '../../own-property.ts'
 
 /** The top-level fields of a state that is a plain object; otherwise none. */
 export function fieldsOf(state: unknown): string[] {
-  return isRecord(state) ? Object.keys(state) : []
+  return hasFields(state) ? Object.keys(state) : []
 }
 
 /** The factory's fields that the actor has removed. They are stored, so that recovery does not bring them back. */
 export function removedFields(state: unknown, initialFields: readonly string[]): string[] | undefined {
-  if (!isRecord(state) || initialFields.every((field) => Object.hasOwn(state, field))) return undefined
+  if (!hasFields(state) || initialFields.every((field) => Object.hasOwn(state, field))) return undefined
   return initialFields.filter((field) => !Object.hasOwn(state, field))
 }
 
 /** Copies the missing fields of `initial` into `state`, in place, and returns whether there were any. */
 export function addNewFields(state: unknown, initial: unknown, removed: readonly string[] = []): boolean {
-  if (!isRecord(state) || !isRecord(initial)) return false
+  if (!hasFields(state) || !hasFields(initial)) return false
   const added = Object.keys(initial).filter(
     (field) => !Object.hasOwn(state, field) && !removed.includes(field),
   )
@@ -49,6 +49,11 @@ export function initialState(stored: unknown, current: unknown): unknown {
 
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+}
+
+/** A row of a database driver, for example, may have no prototype. */
+function hasFields(value: unknown): value is Record<string, unknown> {
+  return isRecord(value) || isDictionary(value)
 }
 
 function isDictionary(value: unknown): value is Record<string, unknown> {
