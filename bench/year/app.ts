@@ -1,6 +1,15 @@
 // The measured app. After any cycle its live data is the same: a few counters.
 import { randomUUID } from 'node:crypto'
-import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, param, topic, workflowResult } from 'troupe'
+import {
+  defineActor,
+  defineApp,
+  defineCommand,
+  defineEntity,
+  defineWorkflow,
+  param,
+  topic,
+  workflowResult,
+} from 'troupe'
 import { readHeaps } from './probe.ts'
 import type { App, Node } from 'troupe'
 
@@ -11,7 +20,11 @@ const cart = defineEntity('cart', {
   events: { added: (state) => void state.items++ },
   index: ({ items }) => ({ items }),
   view: ({ items }) => items,
-  on: { add: (self) => self.persist('added'), get: ({ state }) => state.items, close: (self) => self.forget() },
+  on: {
+    add: (self) => self.persist('added'),
+    get: ({ state }) => state.items,
+    close: (self) => self.forget(),
+  },
 })
 
 const counter = defineEntity('counter', {
@@ -24,7 +37,11 @@ const counter = defineEntity('counter', {
   },
 })
 
-const room = defineEntity('room', { state: () => ({}), connections: { graceMs: 100 }, on: { connected() {} } })
+const room = defineEntity('room', {
+  state: () => ({}),
+  connections: { graceMs: 100 },
+  on: { connected() {} },
+})
 
 const order = defineWorkflow(
   'order',
@@ -54,10 +71,15 @@ const cycles: Readonly<Record<string, (node: Node, key: string) => Promise<unkno
   write: (node, key) => node.entity(counter, key).ask('add', undefined, patient),
   passivate: (node) => node.entity(cart, randomUUID()).ask('get', undefined, patient),
   forget: visit,
-  key: (node, key) => node.entity(counter, key).ask('add', undefined, { ...patient, idempotencyKey: randomUUID() }),
+  key: (node, key) =>
+    node.entity(counter, key).ask('add', undefined, { ...patient, idempotencyKey: randomUUID() }),
   retry: (node, key) => node.entity(counter, key).ask('add', undefined, { retry: true }),
   transaction: (node, key) =>
-    node.transact([node.entity(counter, key), node.entity(counter, `${key}b`)], async (a, b) => [await a.ask('add'), await b.ask('add')], { retry: true }),
+    node.transact(
+      [node.entity(counter, key), node.entity(counter, `${key}b`)],
+      async (a, b) => [await a.ask('add'), await b.ask('add')],
+      { retry: true },
+    ),
   receiver: (node, key) => node.entity(counter, key).ask('notify', randomUUID(), patient),
   timer: (node, key) => node.entity(counter, key).ask('later', randomUUID(), patient),
   query: (node) => node.query(counter, { where: { count: { gte: Math.random() } }, limit: 5, ...patient }),
@@ -79,7 +101,13 @@ const cycles: Readonly<Record<string, (node: Node, key: string) => Promise<unkno
     ref.stop()
   },
   async projection(node) {
-    projection ??= node.project({ name: 'items', scope: 'cluster', actor: 'cart/*', state: () => ({ count: 0 }), on: { added: (state) => void state.count++ } })
+    projection ??= node.project({
+      name: 'items',
+      scope: 'cluster',
+      actor: 'cart/*',
+      state: () => ({ count: 0 }),
+      on: { added: (state) => void state.count++ },
+    })
     await projection
     await visit(node)
   },
@@ -88,6 +116,7 @@ const cycles: Readonly<Record<string, (node: Node, key: string) => Promise<unkno
 const cycle = defineCommand({
   name: 'cycle',
   summary: 'Run a cycle once for each of twenty keys.',
+  role: 'admin',
   parameters: { name: param.text('the cycle') },
   async run({ name }, { node }) {
     const run = cycles[name]
@@ -104,7 +133,12 @@ export const app: App = defineApp({
   access: { room: { role: 'user', presence: true }, cart: { role: 'user', watch: true } },
   commands: [
     cycle,
-    defineCommand({ name: 'heaps', summary: 'Measure the live heaps.', run: readHeaps }),
-    defineCommand({ name: 'buy', summary: 'Count a sale.', role: 'user', run: (_, { node }) => node.entity(counter, 'sales').ask('add', undefined, patient) }),
+    defineCommand({ name: 'heaps', summary: 'Measure the live heaps.', role: 'admin', run: readHeaps }),
+    defineCommand({
+      name: 'buy',
+      summary: 'Count a sale.',
+      role: 'user',
+      run: (_, { node }) => node.entity(counter, 'sales').ask('add', undefined, patient),
+    }),
   ],
 })

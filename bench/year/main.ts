@@ -20,7 +20,10 @@ const cycles = Math.ceil(Number(process.env['CYCLES'] ?? 1_000) / width) * width
 
 /** Runs `width` cycles. */
 type Batch = (node: RigNode) => Promise<unknown>
-const batchOf = (cycle: Batch): Batch => (node) => Promise.all(Array.from({ length: width }, () => cycle(node)))
+const batchOf =
+  (cycle: Batch): Batch =>
+  (node) =>
+    Promise.all(Array.from({ length: width }, () => cycle(node)))
 
 async function measure(report: Report, batch: Batch, flags: readonly string[] = []): Promise<void> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-year-'))
@@ -28,8 +31,16 @@ async function measure(report: Report, batch: Batch, flags: readonly string[] = 
   const dateFile = join(folder.path, 'date')
   setDay(dateFile, 0)
   rig.app = join(import.meta.dirname, 'app.ts')
-  rig.env = { ...withDateFrom(dateFile), NODE_OPTIONS: `--expose-gc --import=${import.meta.resolve('./probe.ts')}` }
-  const node = await rig.start('year', ['--data=data', '--threads=1', '--requests-per-second-max=1000000', ...flags])
+  rig.env = {
+    ...withDateFrom(dateFile),
+    NODE_OPTIONS: `--expose-gc --import=${import.meta.resolve('./probe.ts')}`,
+  }
+  const node = await rig.start('year', [
+    '--data=data',
+    '--threads=1',
+    '--requests-per-second-max=1000000',
+    ...flags,
+  ])
   const readings: Record<string, number>[] = []
   for (const round of [1, 2, 3, 4]) {
     for (let done = 0; done < cycles; done += width) await batch(node)
@@ -42,8 +53,16 @@ async function measure(report: Report, batch: Batch, flags: readonly string[] = 
     await node.post('/commands/journal/compact', {})
     const { main, others } = await node.post<{ main: number; others: number }>('/commands/heaps', {})
     const bytesOf = (pattern: string): number =>
-      globSync(join(folder.path, 'data/journal', pattern)).reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0)
-    readings.push({ 'main heap': main, 'other heaps': others, log: bytesOf('log/*'), index: bytesOf('index/**/*.{ldb,log}') })
+      globSync(join(folder.path, 'data/journal', pattern)).reduce(
+        (sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0),
+        0,
+      )
+    readings.push({
+      'main heap': main,
+      'other heaps': others,
+      log: bytesOf('log/*'),
+      index: bytesOf('index/**/*.{ldb,log}'),
+    })
   }
   for (const metric of Object.keys(readings[0] ?? {})) {
     const values = readings.map((reading) => reading[metric] ?? 0)
@@ -60,7 +79,9 @@ function setDay(file: string, day: number): void {
 /** Only the date moves, so whatever expires by uptime stays. */
 function withDateFrom(file: string): NodeJS.ProcessEnv {
   return {
-    LD_PRELOAD: execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], { encoding: 'utf8' }).trim(),
+    LD_PRELOAD: execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], {
+      encoding: 'utf8',
+    }).trim(),
     FAKETIME_TIMESTAMP_FILE: file,
     FAKETIME_CACHE_DURATION: '1',
     FAKETIME_DONT_FAKE_MONOTONIC: '1',
@@ -71,14 +92,35 @@ function withDateFrom(file: string): NodeJS.ProcessEnv {
 
 async function visit({ url }: RigNode, way: 'watch' | 'presence'): Promise<void> {
   using client = connect(url, { token: secret })
-  await (way === 'watch' ? client.entity('cart', randomUUID()).watch() : client.entity('room', 'hall').presence()).caughtUp()
+  await (
+    way === 'watch' ? client.entity('cart', randomUUID()).watch() : client.entity('room', 'hall').presence()
+  ).caughtUp()
 }
 
-const inNode = 'write passivate forget key retry transaction receiver timer query run topic crash projection'.split(' ')
+const inNode =
+  'write passivate forget key retry transaction receiver timer query run topic crash projection'.split(' ')
 
 export const workloads: Workloads = {
-  ...Object.fromEntries(inNode.map((name) => [name, (report: Report) => measure(report, (node) => node.post('/commands/cycle', { name }))])),
-  watch: (report) => measure(report, batchOf((node) => visit(node, 'watch'))),
-  seat: (report) => measure(report, batchOf((node) => visit(node, 'presence'))),
-  'audited-command': (report) => measure(report, batchOf((node) => node.post('/commands/buy', {})), ['--app=healing']),
+  ...Object.fromEntries(
+    inNode.map((name) => [
+      name,
+      (report: Report) => measure(report, (node) => node.post('/commands/cycle', { name })),
+    ]),
+  ),
+  watch: (report) =>
+    measure(
+      report,
+      batchOf((node) => visit(node, 'watch')),
+    ),
+  seat: (report) =>
+    measure(
+      report,
+      batchOf((node) => visit(node, 'presence')),
+    ),
+  'audited-command': (report) =>
+    measure(
+      report,
+      batchOf((node) => node.post('/commands/buy', {})),
+      ['--app=healing'],
+    ),
 }

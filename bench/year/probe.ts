@@ -13,8 +13,13 @@ function heapBytes(): number {
     .reduce((sum, space) => sum + space.space_used_size, 0)
 }
 
-if (isMainThread) process.on('worker', (worker) => void workers.add(worker.once('exit', () => workers.delete(worker))))
-else channel.addEventListener('message', (event) => void ((event as MessageEvent).data === 'read' && post(heapBytes())))
+if (isMainThread)
+  process.on('worker', (worker) => void workers.add(worker.once('exit', () => workers.delete(worker))))
+else
+  channel.addEventListener(
+    'message',
+    (event) => void ((event as MessageEvent).data === 'read' && post(heapBytes())),
+  )
 channel.unref()
 
 function post(message: unknown): void {

@@ -1,7 +1,7 @@
 // Where today's result may differ from a release's. Each entry names the wrong result that was corrected, or the
 // contradiction between two releases. Any other difference needs a row of runtime/compatibility.ts instead.
 
-export type Oracle = '0.4.0' | '0.5.0' | "0.5.0 with '0.5'"
+export type Oracle = '0.4.0' | '0.5.0' | "0.5.0 with '0.5'" | '0.6.0' | "0.6.0 with '0.6'"
 
 export interface ExplainedDifference {
   /** Matches the names of observations. */

@@ -8,19 +8,24 @@ import type { Input, Observed } from './release-run.ts'
 
 export function guardReleases(input: Input): void {
   describe.skipIf(!hasHistory)(`seed ${input.seed}`, () => {
-    let runs: Record<Oracle | 'today' | "today with '0.5'", Observed>
+    let runs: Record<Oracle | 'today' | "today with '0.5'" | "today with '0.6'", Observed>
 
     beforeAll(async () => {
-      const [[of04], [of05, of05Pinned], [today, todayPinned]] = await Promise.all([
-        observeOn('0.4.0', [''], input),
-        observeOn('0.5.0', ['', '0.5'], input),
-        observeOn('today', ['', '0.5'], input),
-      ])
+      const [[of04], [of05, of05Pinned], [of06, of06Pinned], [today, todayPinned, todayWith06]] =
+        await Promise.all([
+          observeOn('0.4.0', [''], input),
+          observeOn('0.5.0', ['', '0.5'], input),
+          observeOn('0.6.0', ['', '0.6'], input),
+          observeOn('today', ['', '0.5', '0.6'], input),
+        ])
       runs = {
         '0.4.0': of04,
         '0.5.0': of05,
         "0.5.0 with '0.5'": of05Pinned,
+        '0.6.0': of06,
+        "0.6.0 with '0.6'": of06Pinned,
         today,
+        "today with '0.6'": todayWith06,
         "today with '0.5'": todayPinned,
       }
     })
@@ -39,6 +44,8 @@ export function guardReleases(input: Input): void {
       ['today', '0.4.0'],
       ['today', '0.5.0'],
       ["today with '0.5'", "0.5.0 with '0.5'"],
+      ['today', '0.6.0'],
+      ["today with '0.6'", "0.6.0 with '0.6'"],
     ] as const)('%s gives the results of %s', (candidate, oracle) => {
       expect(unexplained(oracle, runs[candidate])).toEqual([])
     })

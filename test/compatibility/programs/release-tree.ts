@@ -65,14 +65,18 @@ export class ReleaseTree implements Disposable {
     const next = releases[releases.findIndex((one) => one.commit === commit) + 1]
     if (next?.compatibility !== compatibility) return false
     // A test can also load any file beside it by its name.
-    const helpers = fs.globSync(`${dirname(path)}/*.*`, { cwd: this.folder }).filter((one) => !one.endsWith('.test.ts'))
+    const helpers = fs
+      .globSync(`${dirname(path)}/*.*`, { cwd: this.folder })
+      .filter((one) => !one.endsWith('.test.ts'))
     const files = new Set([path, ...helpers])
     for (const file of files)
       for (const [, name] of fs.readFileSync(this.at(file), 'utf8').matchAll(/'(\.\.?\/[^']+\.\w+)'/g)) {
         const used = join(dirname(file), name!)
         if (used.startsWith('test/') && fs.existsSync(this.at(used))) files.add(used)
       }
-    return spawnSync('git', ['diff', '--quiet', commit, next.commit, '--', ...files], { cwd: root }).status === 0
+    return (
+      spawnSync('git', ['diff', '--quiet', commit, next.commit, '--', ...files], { cwd: root }).status === 0
+    )
   }
 
   publicTests(): string[] {
