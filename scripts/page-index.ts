@@ -28,7 +28,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate a cluster',
     'operations/',
-    'cluster postgres replication upgrade upgrade-troupe upgrade-earlier recovery chaos scenarios mesh restrictive-networks message-policies',
+    'cluster postgres replication upgrade upgrade-troupe recovery chaos scenarios',
   ],
   [
     'Advanced actors',
@@ -43,7 +43,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration compatibility queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
+    'api/README commands console configuration compatibility upgrade-earlier entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
   ],
   [
     'Internals',
