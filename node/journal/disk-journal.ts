@@ -13,6 +13,7 @@ import { PastStateExpiry } from './maintenance/past-state-expiry.ts'
 import { replacesState } from './past-state-policy.ts'
 import { RecentRecords } from './recent-records.ts'
 import { scrub } from './maintenance/scrub.ts'
+import { RepairingReader } from './maintenance/repairing-reader.ts'
 import type { SyncTimes } from './sync-timer.ts'
 import type { Impairment } from './write-health.ts'
 import type {
@@ -87,6 +88,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
   readonly #checkpointBytes: number
   readonly #tip = (): number => this.#log.tip
   readonly #purging = new Mutex()
+  readonly #repairedFiles: string[] = []
   readonly #recent = new RecentRecords()
   /** The last positions that were appended: of all records, and of each type given to `endOf`. */
   #lastPosition = 0
@@ -96,10 +98,12 @@ export class DiskJournal implements Journal, JournalMaintenance {
   #closing: Promise<void> | undefined = undefined
   readonly scrubbing: Scrubbing = {
     damaged: () => this.#log.segments.filter(({ isDamaged }) => isDamaged).map(({ file }) => file),
+    repaired: () => this.#repairedFiles,
     rebuilds: () => this.#deps.repair.rebuilds,
     check: (pace) => scrub({ ...this.#deps, tip: this.#tip }, pace),
     repair: async () => {
       const report = await this.#compactions.exclusively(() => repairLog({ ...this.#deps, tip: this.#tip }))
+      this.#repairedFiles.push(...report.repaired)
       this.scrubbing.onRepair?.(report)
       return report
     },
@@ -113,7 +117,8 @@ export class DiskJournal implements Journal, JournalMaintenance {
     this.#checkpointBytes = deps.checkpointBytes
     const indexedUpTo = (): number => deps.checkpointing.position
     this.#recovery = new Recovery({ ...deps, indexedUpTo })
-    this.#reader = new JournalReader({ ...deps, indexedUpTo })
+    const log = new RepairingReader(deps.log, () => this.scrubbing.repair())
+    this.#reader = new JournalReader({ ...deps, log, indexedUpTo })
     this.#compactions = new CompactionScheduler({ ...deps, tip: this.#tip })
     this.#writeHealth = new WriteHealth({
       ...deps,

@@ -55,11 +55,12 @@ export class LogOpener {
     this.#bytesAll = found.reduce((sum, { size }) => sum + size, 0)
     const { segments } = this.#deps
     for (const [index, one] of found.entries()) {
-      this.#addMissingBefore(one)
+      this.#addMissingBefore(one.number)
       segments.push(await this.#walk.take(one, found[index + 1]))
     }
     const { gaps: ledger } = this.#walk
     this.#isShort = ledger.expected <= this.#options.after
+    if (this.#isShort && found.length === 0) this.#addMissingBefore(2)
     ledger.reach(this.#options.after + 1)
     for (const segment of segments) segment.isDamaged ||= ledger.isDamaged(segment.file)
     const last = found.at(-1)
@@ -69,13 +70,13 @@ export class LogOpener {
   }
 
   /** An empty, damaged segment stands for missing files, so that they are reported and repaired like any damage. */
-  #addMissingBefore(next: FoundSegment): void {
+  #addMissingBefore(nextNumber: number): void {
     const { segments } = this.#deps
     const number = (segments.at(-1)?.lastNumber ?? 0) + 1
     // The repair of a damaged segment also covers the files that are missing after it.
-    if (next.number <= number || segments.at(-1)?.isDamaged === true) return
+    if (nextNumber <= number || segments.at(-1)?.isDamaged === true) return
     const firstPosition = this.#walk.gaps.expected
-    const missing = new Segment({ number, lastNumber: next.number - 1, firstPosition, endPosition: 0 }, 0)
+    const missing = new Segment({ number, lastNumber: nextNumber - 1, firstPosition, endPosition: 0 }, 0)
     missing.isDamaged = true
     segments.push(missing)
   }

@@ -122,6 +122,7 @@ export class LogReader {
     for (let step = await scan.step(); step !== undefined; step = await scan.step()) {
       if (step.frame === undefined) {
         gap = step
+        segment.isDamaged = true
         continue
       }
       const { frame } = step

@@ -93,6 +93,8 @@ export interface RepairReport {
 export interface Scrubbing {
   /** Called after each attempt to repair. */
   onRepair?: (report: RepairReport) => void
+  /** The files that have been rewritten since the journal was opened. @internal */
+  repaired?(): readonly string[]
   /** How often a damaged index has been rebuilt since the journal was opened. @internal */
   rebuilds?(): number
   /** The files that are known to be damaged. */

@@ -24,11 +24,12 @@ export class Scrubber {
   constructor(app: AppContext, journal: Scrubbing, mirrors: Mirrors | undefined) {
     this.#app = app
     this.#journal = journal
+    // Readers may have repaired files while the node started.
+    this.#reportRepaired(journal.repaired?.() ?? [])
     journal.onRepair = ({ repaired, actors }) => {
-      this.#repaired += repaired.length
+      this.#reportRepaired(repaired)
       this.#unrepaired = journal.damaged()
       this.#lacking = actors
-      for (const file of repaired) app.log.warn(`The journal file ${file} was damaged and has been repaired`)
       if (this.#unrepaired.length > 0)
         app.log.error(
           `Cannot repair ${this.#unrepaired.join(', ')}: this node has no good copy of ${actors.length} actors`,
@@ -48,6 +49,11 @@ export class Scrubber {
       this.#unrepaired = journal.damaged()
       await journal.repair()
     })
+  }
+
+  #reportRepaired(files: readonly string[]): void {
+    this.#repaired += files.length
+    for (const file of files) this.#app.log.warn(`The journal file ${file} was damaged and has been repaired`)
   }
 
   async pass(): Promise<void> {
