@@ -18,7 +18,7 @@ const [full, first, middle, last] = [1, 2, 3, 4]
  */
 export async function checkLevelLogs(disk: DurableDisk, folder: string): Promise<void> {
   const scanner = new WalScanner()
-  for (const name of await namesOf(disk, folder)) {
+  for (const name of await levelLogNames(disk, folder)) {
     const file = await disk.open(`${folder}/${name}`, 'read')
     try {
       if (!(await isIntact(file, scanner))) throw damaged(folder, name)
@@ -29,7 +29,8 @@ export async function checkLevelLogs(disk: DurableDisk, folder: string): Promise
   }
 }
 
-async function namesOf(disk: DurableDisk, folder: string): Promise<string[]> {
+/** Oldest first. */
+export async function levelLogNames(disk: DurableDisk, folder: string): Promise<string[]> {
   // LevelDB says what is wrong with a folder that cannot be listed.
   const names = await disk.names(folder).catch(() => [])
   return names.filter((name) => /^\d+\.log$/.test(name)).toSorted((a, b) => parseInt(a, 10) - parseInt(b, 10))

@@ -257,7 +257,14 @@ export class ContinuousBackup {
     })
     const shipping = new Mutex()
     peers.provide('backup-log-damage', () => scrubbing?.damaged() ?? [])
-    peers.provide('backup', (request: ControlRequest) => server.handle(request))
+    // The shipper cannot see that a file is missing, so the first cut waits for the repair of what the start found.
+    // If that repair fails, the cut reports the damage.
+    const firstRepair =
+      scrubbing?.damaged().length === 0 ? undefined : scrubbing?.repair().catch(() => undefined)
+    peers.provide('backup', async (request: ControlRequest) => {
+      await firstRepair
+      return await server.handle(request)
+    })
     peers.provide('backup-ship', (request: ShipRequest) => {
       // A coordinator of version 0.3.0 reports no status.
       if (request.header === undefined) this.#health.sawCut(request.previousMs)

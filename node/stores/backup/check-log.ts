@@ -16,9 +16,17 @@ interface Place {
   readonly bytes: number
 }
 
-/** Reads each log as a starting node would. An accepted loss passes. @throws {Fault} `backup-damaged` */
-export async function checkLogs(backup: string, files: readonly Omit<BackupFile, 'sha256'>[]): Promise<void> {
-  const [gap] = await gapsInLogs(backup, files)
+/**
+ * Reads each log as a starting node would. An accepted loss passes.
+ * @param indexedUpTo by node, a position that its log must reach
+ * @throws {Fault} `backup-damaged`
+ */
+export async function checkLogs(
+  backup: string,
+  files: readonly Omit<BackupFile, 'sha256'>[],
+  indexedUpTo?: ReadonlyMap<string, number>,
+): Promise<void> {
+  const [gap] = await gapsInLogs(backup, files, indexedUpTo)
   if (gap === undefined) return
   throw new Fault('backup-damaged', `Cannot use the journal of ${gap}`, {
     hint: 'Run "journal compact" on that node, which repairs the file, and make a new backup.',
@@ -29,17 +37,24 @@ export async function checkLogs(backup: string, files: readonly Omit<BackupFile,
 export async function gapsInLogs(
   backup: string,
   files: readonly Omit<BackupFile, 'sha256'>[],
+  indexedUpTo?: ReadonlyMap<string, number>,
 ): Promise<string[]> {
   const logs = files.filter(({ path }) => path.startsWith('log/'))
   const gaps: string[] = []
+  for (const [node, position] of indexedUpTo ?? [])
+    if (position > 0 && !logs.some((log) => log.node === node))
+      gaps.push(`"${node}": its log files are missing`)
   for (const [node, file] of new Map(logs.map((log) => [log.node, log]))) {
-    const damage = await firstDamage(pathInBackup(backup, file).slice(0, -file.path.length - 1))
+    const damage = await firstDamage(
+      pathInBackup(backup, file).slice(0, -file.path.length - 1),
+      indexedUpTo?.get(node) ?? 0,
+    )
     if (damage !== undefined) gaps.push(`"${node}": ${damage.file} is damaged at byte ${damage.offset}`)
   }
   return gaps
 }
 
-async function firstDamage(folder: string): Promise<Place | undefined> {
+async function firstDamage(folder: string, indexedUpTo: number): Promise<Place | undefined> {
   const disk = new SystemDurableDisk()
   const all = await listSegments(disk, `${folder}/log`, undefined)
   const superseded = supersededSegments(all)
@@ -50,6 +65,7 @@ async function firstDamage(folder: string): Promise<Place | undefined> {
   const torn = (file: string, offset: number, bytes: number): void => void tails.push({ file, offset, bytes })
   const walk = new LogWalk(disk, `${folder}/log`, { after: 0, frame() {}, progress() {}, torn })
   for (const [index, one] of found.entries()) await walk.take(one, found[index + 1])
+  walk.gaps.reach(indexedUpTo + 1)
   const { resolvedUntil } = await DamageTracker.open(disk, folder)
   const hole = walk.gaps.holes.find(({ toPosition }) => Math.max(1, toPosition - 1) > resolvedUntil)
   const [tail] = tails

@@ -15,6 +15,7 @@ import {
 } from './manifest.ts'
 import { filesChanged, openSnapshot } from './file-snapshot.ts'
 import { readIdentity } from '../../journal/log/identity-file.ts'
+import { peekCheckpoint } from '../../journal/index/peek-checkpoint.ts'
 import { requireEmpty, writeDurably } from './durable-copy.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { checkLogs } from './check-log.ts'
@@ -32,6 +33,8 @@ export interface BackupSource {
   readonly node: string
   readonly kind: FolderKind
   readonly snapshot: FileSnapshot
+  /** The index's position before the snapshot was taken. Only this shows that a log has lost its end. */
+  readonly indexedUpTo?: number | undefined
 }
 
 export interface BackupOptions {
@@ -71,6 +74,8 @@ async function attemptBackup(folders: NodeFolders, options: BackupOptions): Prom
   for (const kind of folderKinds) {
     const folder = folders[kind]
     if (folder === undefined) continue
+    const checkpoint =
+      kind === 'journal' ? await peekCheckpoint(new SystemDurableDisk(), join(folder, 'index')) : undefined
     const snapshot = await openSnapshot(folder, kind, kind === 'journal' && options.skipsAppFolders !== true)
     resources.defer(() => snapshot.close())
     if (!snapshot.files.some(({ path }) => path === headerFiles[kind])) {
@@ -83,7 +88,7 @@ async function attemptBackup(folders: NodeFolders, options: BackupOptions): Prom
       )
     }
     if (!(await snapshot.isConsistent())) throw filesChanged(folder)
-    sources.push({ node, kind, snapshot })
+    sources.push({ node, kind, snapshot, indexedUpTo: checkpoint?.position })
   }
   return await writeBackup(sources, options)
 }
@@ -100,7 +105,12 @@ export async function writeBackup(
   await options.verify?.(sources)
   // All sources are read concurrently, so that no remote snapshot times out while it waits.
   const copied = await settleAll(sources.map((source) => copy(source, options)))
-  await checkLogs(backup, copied.flat())
+  const journals = sources.filter(({ kind }) => kind === 'journal')
+  await checkLogs(
+    backup,
+    copied.flat(),
+    new Map(journals.map(({ node, indexedUpTo = 0 }) => [node, indexedUpTo])),
+  )
   const leftOut = [...new Set(sources.flatMap(({ snapshot }) => snapshot.leftOut ?? []))]
   const manifest: Manifest = {
     troupe: 'backup',
