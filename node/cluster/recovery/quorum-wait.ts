@@ -78,7 +78,9 @@ async function describeWait(deps: QuorumWaitDeps): Promise<string | undefined> {
   if (voters.length === 0)
     return `Waiting for a running cluster, because this node has no council log${unreachable}`
   if (missing.length === 0) return undefined
-  return `Waiting for a quorum, ${quorumOf(voters)} of the last known voters (${list(voters)})${unreachable}`
+  const remedy =
+    book.entries.length === 0 ? '; peers.json is missing or damaged, so pass a running node with --seed' : ''
+  return `Waiting for a quorum, ${quorumOf(voters)} of the last known voters (${list(voters)})${unreachable}${remedy}`
 }
 
 async function isReachable({ book, control }: QuorumWaitDeps, voterId: number): Promise<boolean> {

@@ -246,7 +246,7 @@ function wrongPassphrase(path: string): Fault {
     'passphrase-wrong',
     `Cannot open the trust folder "${escapeText(path, 300)}": wrong passphrase`,
     {
-      hint: 'Use the passphrase that the folder was created with; its keys cannot be read without it.',
+      hint: 'Use the passphrase that the folder was created with; its keys cannot be read without it. If the passphrase is right, the file "cluster" is damaged: restore the folder from a backup.',
       details: { path },
     },
   )
