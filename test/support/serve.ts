@@ -134,6 +134,9 @@ export async function serveProcesses({
       data,
       pid: () => serviceFile().pid,
       output: () => outputs.get(name) ?? '',
+      /** How a stopped node of a cluster has exited, such as `code 0`. */
+      exit: () =>
+        'nodes' in processes ? processes.nodes.find((node) => node.name === name)?.end : undefined,
       /** SIGKILL. */
       kill: () => processes.kill(name),
       /** SIGTERM. */
