@@ -6,6 +6,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Connection } from './connection.ts'
 import { AskLanes } from './operations/ask-lanes.ts'
+import { JoinCode } from './operations/join-code.ts'
 import { requestCancelled } from './service-urls.ts'
 import { Live } from './live.ts'
 import { Presence } from './presence.ts'
@@ -167,6 +168,11 @@ export class Client {
     return this.#connection.mayBe(user)
   }
 
+  /** Ties a secret to the current user. @internal */
+  joinCode(secret: string | undefined): JoinCode | undefined {
+    return secret ? new JoinCode(secret, this.#connection.author()) : undefined
+  }
+
   /** The node that is connected, or that is tried next. */
   get url(): string {
     return this.#connection.url
@@ -270,7 +276,12 @@ export class Client {
       watch: () => new Live(this.#connection, () => ({ type: 'watch', input: entity }), this.#decode),
       events: (options) => this.#events(entity, options),
       presence: <D>(data?: D, options?: PresenceOptions) =>
-        new Presence(this.#connection, { ...entity, secret: options?.secret }, data as D, this.#decode),
+        new Presence(
+          this.#connection,
+          { ...entity, code: options?.joinCode ?? this.joinCode(options?.secret) },
+          data as D,
+          this.#decode,
+        ),
       result: async ({ signal } = {}) => {
         const options = { signal, retry: { forMs: timeoutMsMax }, author: this.#connection.author() }
         for (;;) {

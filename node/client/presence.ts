@@ -1,11 +1,11 @@
 // A client's presence at an entity. If the entity has `connections`, messages travel through it in both directions.
 import { hasTrait } from '../../runtime/faults/declaration.ts'
-import { JoinCode } from './operations/join-code.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Live } from './live.ts'
 import { presenceCharactersMax } from './protocol.ts'
 import type { AnyProtocol } from '../../runtime/actor.ts'
+import type { JoinCode } from './operations/join-code.ts'
 import type { Connection } from './connection.ts'
 
 type PayloadOf<F> = F extends (...payload: infer A) => unknown ? A : never
@@ -23,6 +23,8 @@ export interface PresentClient<D = unknown> {
 export interface PresenceOptions {
   /** Such as a join code. Only the entity's `connected` gets it, whereas all members see `data`. It is never sent for another user. */
   readonly secret?: string | undefined
+  /** A secret that already belongs to a user. @internal */
+  readonly joinCode?: JoinCode | undefined
 }
 
 /** The clients that are present at an entity, this one included until `close`. */
@@ -39,13 +41,15 @@ export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   /** @internal */
   constructor(
     connection: Connection,
-    entity: { readonly type: string; readonly key: string; readonly secret?: string | undefined },
+    {
+      code,
+      ...entity
+    }: { readonly type: string; readonly key: string; readonly code?: JoinCode | undefined },
     data: D,
     decode: (json: unknown) => unknown,
   ) {
     const client = connection.platform.randomKey()
     const input = { ...entity, client, data: encodeData(data) }
-    const code = entity.secret ? new JoinCode(entity.secret, connection.author()) : undefined
     super(connection, () => ({ type: 'presence', input: { ...input, secret: code?.secret } }), decode, code)
     this.#input = input
     this.#connection = connection

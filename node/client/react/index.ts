@@ -24,6 +24,7 @@ import type { Client } from '../client.ts'
 import type { ClientStatus } from '../connection.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { InitialValue } from '../initial-value.ts'
+import type { JoinCode } from '../operations/join-code.ts'
 import type { LiveState } from '../live.ts'
 import type { Presence, PresenceOptions, PresentClient, Seat } from '../presence.ts'
 import type { AnyProtocol } from '../../../runtime/actor.ts'
@@ -241,16 +242,32 @@ export function useRoom(
   const latest = useRef(options)
   useEffect(() => void (latest.current = options))
   useEffect(() => presence.current?.update(options.data), [textOf(options.data)])
+  const joinCode = useJoinCode(client, options.secret)
   const join = useCallback(() => {
-    presence.current = client.entity(type, key as string).presence(latest.current.data, latest.current)
+    presence.current = client
+      .entity(type, key as string)
+      .presence(latest.current.data, { joinCode: joinCode() })
     presence.current.onMessage((message) => latest.current.onMessage?.(message))
     return presence.current
-  }, [client, type, key, options.secret])
+  }, [client, type, key, joinCode])
   const send = useCallback(
     (name: string, payload?: unknown) => presence.current?.send(name, payload) === true,
     [],
   )
   return { ...useLive(options.skip === true ? undefined : join), id: presence.current?.id, send }
+}
+
+/** A secret belongs to the user of its first join. The login may change while the hook is skipped or hidden. */
+function useJoinCode(client: Client, secret: string | undefined): () => JoinCode | undefined {
+  return useMemo(() => {
+    let code: JoinCode | undefined
+    let { loginCount } = client
+    return () => {
+      if (loginCount !== client.loginCount) code?.loginChanged()
+      loginCount = client.loginCount
+      return (code ??= client.joinCode(secret))
+    }
+  }, [client, secret])
 }
 
 function useShared(
@@ -310,9 +327,10 @@ function useInitial<T>(client: Client, state: Watched<T>, initial: InitialValue<
   const { loginCount } = client
   const isForeign = initial?.caller !== undefined && !client.mayBe(initial.caller)
   return useMemo(() => {
-    if (initial === undefined || isForeign) return state
+    if (initial === undefined) return state
     const use = initialUses.get(initial) ?? { loginCount, wasRefused: false }
     initialUses.set(initial, use)
+    if (isForeign) return state
     use.wasRefused ||= state.status === 'failed'
     const isShown = state.status === 'loading' && use.loginCount === loginCount && !use.wasRefused
     return isShown ? { ...state, status: 'stale', value: initial.value } : state

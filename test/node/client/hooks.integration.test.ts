@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { badLink } from './bad-link.ts'
-import { app, card } from './cards-app.ts'
+import { app, card, room } from './cards-app.ts'
 import { openCardPage } from './open-card-page.ts'
 
 describe.skipIf(!hasChromium)('a page', () => {
@@ -40,6 +40,34 @@ describe.skipIf(!hasChromium)('a page', () => {
     await page.evaluate(`cards.client.setToken('bob')`)
     expect(await firstWith(initial)).toBeUndefined()
     expect(await firstWith({ ...initial, caller: undefined })).toEqual(initial.value)
+  })
+
+  test('ignores an initial value that was first rendered before its user signed in', async () => {
+    const initial = await fetchClient(service.url, { token: 'cy' }).view('card', 'd')
+    await page.evaluate(`window.initial = ${JSON.stringify(initial)}`)
+    const first = async () =>
+      (await page.evaluate(`cards.valuesOf('useEntity', 'card', 'd', { initial })`))[0]
+    expect(await first()).toBeUndefined()
+    await page.evaluate(`cards.client.setToken('cy')`)
+    await valuesOf('useEntity', 'card', 'd')
+    expect(await first()).toBeUndefined()
+  })
+
+  test("keeps a skipped seat's secret for its user", async () => {
+    await page.evaluate(`cards.seat('code').then((seat) => void (window.seat = seat))`)
+    for (const token of ['ada', 'ada.2', undefined, 'bob', 'ada']) {
+      await page.evaluate(`cards.client.setToken(${JSON.stringify(token)}), seat.setKey('skipped')`)
+      await page.getByText('seat live').waitFor()
+      await page.evaluate('seat.setKey(undefined)')
+      await page.getByText('seat loading').waitFor()
+    }
+    expect(await service.node.entity(room, 'skipped').ask('joins')).toEqual([
+      'ada code',
+      'ada code',
+      'anonymous undefined',
+      'bob undefined',
+      'ada code',
+    ])
   })
 
   test.each([`dispatchEvent(new Event('online'))`, `document.dispatchEvent(new Event('visibilitychange'))`])(
