@@ -28,7 +28,10 @@ export function publishHandlerBug(error: unknown, directive: Directive, hasCalle
     return
   }
   // A fault without frames wraps another error, or comes from another actor.
-  if (reportsBug(error) && !isBug(error.cause) && stackHead(error).length > 0) publishBug(error, error.code)
+  if (!reportsBug(error) || isBug(error.cause) || stackHead(error).length === 0) return
+  const reference = publishBug(error, error.code)
+  // The caller gets a copy of the fault, and would otherwise log it under a new reference.
+  if (reference !== undefined) Reflect.set(error, 'details', { ...error.details, reference })
 }
 
 function hasBugCode(fault: Fault): boolean {

@@ -68,3 +68,9 @@ export function referenceOf(error: Error): string {
 export function knownReference(error: unknown): string | undefined {
   return Error.isError?.(error) ? (references.get(error) ?? references.get(error.cause as Error)) : undefined
 }
+
+/** The end of a log line, which lets an operator find the bug that a span or an error tracker names. */
+export function referenceNote(error: unknown): string {
+  const reference = knownReference(error)
+  return reference === undefined ? '' : ` (reference ${reference})`
+}

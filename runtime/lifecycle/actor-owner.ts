@@ -2,6 +2,7 @@
 import { closed, down, detached, ended, starting } from '../cell-flags.ts'
 import { outOfContext } from '../context.ts'
 import { Fault } from '../fault.ts'
+import { publishIfBug, referenceNote } from '../faults/bug-reports.ts'
 import { capacityFault } from '../work/activities.ts'
 import { startTask } from '../work/tasks.ts'
 import { behaviourOf } from '../compatibility.ts'
@@ -42,7 +43,8 @@ class ActorOwner implements Owner {
     const cell = this.#cell
     const isAlive = (cell.flags & (ended | detached)) === 0
     if (!isAlive || error instanceof Bug || !behaviourOf(cell.host).containsCallbackErrors) return false
-    const message = `Uncaught exception in a callback: ${describeThrown(error).message}`
+    publishIfBug(error, 'handler-failed')
+    const message = `Uncaught exception in a callback: ${describeThrown(error).message}${referenceNote(error)}`
     const stack = Error.isError(error) ? error.stack : undefined
     cell.host.events.emit('log', cell, { level: 'error', message, details: { stack } })
     if (mustFail(cell, this.#incarnation, error)) outOfContext(() => failRunningCode(cell, error))

@@ -1,5 +1,5 @@
 // Turns a runtime's events into log records.
-import { knownReference } from '../../../runtime/faults/bug-reports.ts'
+import { referenceNote } from '../../../runtime/faults/bug-reports.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { shortStack } from '../../../runtime/diagnostics/stack-head.ts'
 import { plain } from '../plain.ts'
@@ -95,7 +95,7 @@ function describe({ kind, detail }: LifecycleEvent): Pick<LogRecord, 'message' |
   if (kind === 'log') {
     const { message, details } = detail as { readonly message: unknown; readonly details?: unknown }
     return {
-      message: textOf(message) + referenceIn(details),
+      message: textOf(message) + referenceNote(details),
       details: plain(details),
       stack: stackOf(details ?? message),
     }
@@ -104,16 +104,10 @@ function describe({ kind, detail }: LifecycleEvent): Pick<LogRecord, 'message' |
   if (!Fault.is(detail)) return { message: title, details: plain(detail) }
   const { code, message, hint, cause } = detail
   return {
-    message: textOf(`${title}: ${message}`) + referenceIn(detail),
+    message: textOf(`${title}: ${message}`) + referenceNote(detail),
     details: { code, hint },
     stack: stackOf(cause),
   }
-}
-
-/** Lets an operator find the bug that a span or an error tracker names. */
-function referenceIn(error: unknown): string {
-  const reference = knownReference(error)
-  return reference === undefined ? '' : ` (reference ${reference})`
 }
 
 function textOf(value: unknown): string {

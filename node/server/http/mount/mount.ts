@@ -1,5 +1,6 @@
 // Serves the API and the apps' routes below a path of the user's own server, with that server's login.
 import { Fault } from '../../../../runtime/fault.ts'
+import { publishIfBug, referenceNote } from '../../../../runtime/faults/bug-reports.ts'
 import { logOf } from '../../../apps/apps.ts'
 import { fastifyCookie } from '@fastify/cookie'
 import { inTime } from '../../../apps/access-decision.ts'
@@ -101,9 +102,13 @@ export async function identify(
       : fastifyCookie.parse(headers.cookie)
   const finding = Promise.try(() => authenticate({ headers, cookies, token })).catch((error: unknown) => {
     if (Fault.is(error)) throw error
+    const reference = publishIfBug(error, 'request-failed')
     // The error of a session store is not for a visitor who has not even logged in.
-    logOf(node, 'http').error(`"authenticate" failed: ${String(error)}`)
-    throw new Fault('request-failed', 'Cannot check the login', { hint: "Retry, or see the server's log." })
+    logOf(node, 'http').error(`"authenticate" failed: ${String(error)}${referenceNote(error)}`)
+    throw new Fault('request-failed', 'Cannot check the login', {
+      hint: "Retry, or see the server's log.",
+      ...(reference !== undefined && { details: { reference } }),
+    })
   })
   const user = await inTime(node.runtime.host.clock, authenticateMsMax, finding)
   if (user === undefined || user === null || user === false) return anonymous

@@ -14,6 +14,7 @@ export const shelf = defineEntity('shelf', {
     arm: (self) => void self.after(1, 'ring'),
     ring: () => nothing.inTimer,
     call: async (_, place) => await call(place),
+    unencodable: () => () => {},
     buy() {
       throw new Fault('sold-out', 'Sold out')
     },
@@ -30,7 +31,9 @@ export const app = defineApp({
   compatibility: '0.7',
   entities: [shelf, brokenStep, brokenRun, shipping],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
-  access: { shelf: { role: 'user', watch: true, messages: ['byHttp', 'bySocket', 'arm', 'buy'] } },
+  access: {
+    shelf: { role: 'user', watch: true, messages: ['byHttp', 'bySocket', 'arm', 'buy', 'unencodable'] },
+  },
   commands: [
     command('broken command', () => nothing.inCommand),
     command('broken transaction', (node) =>

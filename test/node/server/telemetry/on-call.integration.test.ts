@@ -119,6 +119,14 @@ describe.each([true, false])("with Troupe's own export: %s", (exports) => {
     expect(events.filter(({ tags }) => !node.output().includes(tags.reference)).map(placeOf)).toEqual([])
   })
 
+  test.each(['bySocket', 'unencodable'])('Sentry has the reference of each caller of %s', async (name) => {
+    const shelf = node.client('ada').entity('shelf', 'repeated')
+    for (let count = 0; count < 2; count++) {
+      const { details } = await shelf.ask(name).catch((fault) => fault)
+      await eventually(() => expect(events.map(({ tags }) => tags.reference)).toContain(details.reference))
+    }
+  })
+
   test("a signal saves a worker's profile and heap snapshot", async () => {
     process.kill(node.pid(), 'SIGUSR2')
     for (const type of ['.cpuprofile', '.heapsnapshot'])
