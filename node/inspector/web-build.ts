@@ -11,7 +11,7 @@ import { Fault } from '../../runtime/fault.ts'
 /** Pages may import any module of their family. */
 const sources = [
   'node/{inspector,client}/**/*.*',
-  'actors/**/*.{ts,tsx,css,svg}',
+  'actors/**/*.{ts,tsx,css,svg,json}',
   'runtime/*.ts',
   'node/commands/**/*.ts',
   'package-lock.json',

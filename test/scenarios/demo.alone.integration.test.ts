@@ -27,7 +27,11 @@ test.skipIf(!hasChromium)(
     const { demo, url, output } = await runDemo('--only', 'none')
     await using ui = await openInspector({ url })
     const { page } = ui
-    const open = (name: string) => page.getByRole('link', { name, exact: true }).first().click()
+    const open = async (name: string) => {
+      const folded = page.locator('nav details:not([open])', { has: page.getByText(name, { exact: true }) })
+      if ((await folded.count()) > 0) await folded.locator('summary').click()
+      await page.getByRole('link', { name, exact: true }).first().click()
+    }
     const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
     const charges = async () => Number(await page.locator('.json-number').first().textContent())
 
@@ -105,7 +109,7 @@ test.skipIf(!hasChromium)(
       .toHaveLength(globSync('actors/*/demo.ts').length)
     expect(output()).not.toContain('seeding failed')
     await using ui = await openInspector({ url, token: /the token (\S+)/.exec(output())![1] })
-    for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all()) {
+    for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).locator('a').all()) {
       const route = (await link.getAttribute('href'))!.slice(2)
       await ui.goto(route)
       expect(ui.errors, route).toEqual([])

@@ -9,6 +9,7 @@ export {
   plainText,
 } from './data/format.ts'
 export { download, parseJson } from './data/io.ts'
+export { t, translateMessage } from './data/language.ts'
 export { useCommand, useStream, useTopic } from './data/queries.ts'
 export { href, navigate, useUrlState } from './data/router.ts'
 export { signIn, signOut, useSession } from './data/session.ts'

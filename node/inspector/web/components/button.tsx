@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { Dialog } from './dialog.tsx'
 import { toast } from './toasts.tsx'
 import { useAction } from './action.ts'
+import { t, translateMessage } from '../data/language.ts'
 import type { ActionProps } from './action.ts'
 import type { ReactNode } from 'react'
 
@@ -23,7 +24,7 @@ export function Button({ onClick, primary, danger, confirm, children, ...options
     close()
     void action.run(onClick, (error) => {
       const { message, hint = '' } = error as Error & { hint?: string }
-      toast(`${message}\n${hint}`.trim(), 'bad')
+      toast(`${translateMessage(message)}\n${translateMessage(hint)}`.trim(), 'bad')
     })
   }
   const variant = danger ? 'danger' : primary ? 'primary' : ''
@@ -38,11 +39,11 @@ export function Button({ onClick, primary, danger, confirm, children, ...options
         {children}
       </button>
       {isConfirming && (
-        <Dialog title="Are you sure?" onClose={close}>
+        <Dialog title={t('Are you sure?')} onClose={close}>
           <p>{confirm}</p>
           <div className="row end">
             <button type="button" className="button" onClick={close}>
-              Cancel
+              {t('Cancel')}
             </button>
             <button type="button" className={`button ${variant || 'primary'}`} onClick={run}>
               {children}

@@ -2,6 +2,7 @@
 import { useId, useState } from 'react'
 import { ErrorNotice } from './states.tsx'
 import { useAction } from './action.ts'
+import { markSubmitted } from './typed-text.ts'
 import type { ActionProps } from './action.ts'
 import type { InputHTMLAttributes, ReactNode } from 'react'
 
@@ -30,6 +31,7 @@ export function Form<V = Record<string, string>>({
     setError(undefined)
     const fields = [...form.querySelectorAll<HTMLInputElement>('[name]')]
     await onSubmit(Object.fromEntries(fields.map((field) => [field.name, valueOf(field)])) as V)
+    markSubmitted(form)
     if (reset) form.reset()
   }
   return (

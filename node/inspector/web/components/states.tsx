@@ -1,4 +1,5 @@
 // Loading, empty and error states.
+import { t, translateMessage } from '../data/language.ts'
 import type { PropsWithChildren, ReactNode } from 'react'
 import type { Result } from '../data/queries.ts'
 import type { Toned } from './display.tsx'
@@ -7,7 +8,7 @@ export function Loading(): ReactNode {
   return (
     <div className="empty" role="status" data-loading>
       <span className="spinner" />
-      Loading…
+      {t('Loading…')}
     </div>
   )
 }
@@ -33,9 +34,9 @@ export function ErrorNotice({ error }: { error: unknown }): ReactNode {
   >
   return (
     <div className="notice tone-bad" role="alert">
-      <strong>{message}</strong>
+      <strong>{translateMessage(message ?? '')}</strong>
       <div>
-        {hint} {code !== undefined && <code>{code}</code>}
+        {translateMessage(hint ?? '')} {code !== undefined && <code>{code}</code>}
       </div>
     </div>
   )

@@ -4,11 +4,14 @@ import {
   Button,
   call,
   Card,
+  Code,
   Field,
   Form,
+  Link,
   Page,
   signIn,
   Stack,
+  t,
   Tabs,
   useCommand,
   useSession,
@@ -33,15 +36,15 @@ function PasswordForm(): ReactNode {
     }
   }
   return (
-    <Form submit="Sign in" onSubmit={submit}>
-      <Field label="User name" name="name" autoComplete="username" required />
-      <Field label="Password" name="password" type="password" autoComplete="current-password" required />
+    <Form submit={t('Sign in')} onSubmit={submit}>
+      <Field label={t('User name')} name="name" autoComplete="username" required />
+      <Field label={t('Password')} name="password" type="password" autoComplete="current-password" required />
       {needsCode && (
         <Field
-          label="One-time code"
+          label={t('One-time code')}
           name="code"
           autoComplete="one-time-code"
-          hint="From your authenticator app, or a recovery code."
+          hint={t('From your authenticator app, or a recovery code.')}
           required
         />
       )}
@@ -49,22 +52,44 @@ function PasswordForm(): ReactNode {
   )
 }
 
+function NoAccount(): ReactNode {
+  const { apps, pages } = useSession()
+  return (
+    <Card title={t('No account yet?')}>
+      {pages.some(({ id }) => id === 'academy-join') && (
+        <Link page="academy-join">{t('Register as a pupil')}</Link>
+      )}
+      <p>
+        {t(
+          'If you run this service, open the login link in its terminal. Each start prints a new link, unless you have set an admin token.',
+        )}
+      </p>
+      {apps.includes('identity') && (
+        <>
+          <p>{t('For a login that outlasts restarts, put a password in a file and create an account:')}</p>
+          <Code>{'troupe user create NAME --role admin \\\n  --file FILE --data FOLDER'}</Code>
+        </>
+      )}
+    </Card>
+  )
+}
+
 export default function SignIn(): ReactNode {
   const token = (
-    <Form<{ token: string }> submit="Sign in" onSubmit={(values) => signIn(values.token.trim())}>
+    <Form<{ token: string }> submit={t('Sign in')} onSubmit={(values) => signIn(values.token.trim())}>
       <Field
-        label="API or admin token"
+        label={t('API or admin token')}
         name="token"
         type="password"
         autoComplete="off"
         required
-        hint="You can also open the login URL that the node printed at start."
+        hint={t('You can also open the login URL that the node printed at start.')}
       />
     </Form>
   )
   const tabs = [
-    { id: 'password', title: 'Account', content: <PasswordForm /> },
-    { id: 'token', title: 'Token', content: token },
+    { id: 'password', title: t('Account'), content: <PasswordForm /> },
+    { id: 'token', title: t('Token'), content: token },
   ]
   const accounts = (
     <Stack>
@@ -74,8 +99,9 @@ export default function SignIn(): ReactNode {
   )
   return (
     <div className="sign-in">
-      <Page title="Sign in to Troupe">
+      <Page title={t('Sign in to Troupe')}>
         <Card>{useSession().apps.includes('identity') ? accounts : token}</Card>
+        <NoAccount />
       </Page>
     </div>
   )

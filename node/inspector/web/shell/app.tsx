@@ -1,7 +1,7 @@
 // The application frame: chooses the page and contains its failures.
 import { Component, createElement, Suspense, useEffect, useState } from 'react'
 import { Button } from '../components/button.tsx'
-import { componentOf, pagesOf } from './pages.ts'
+import { componentOf, homeOf, isTranslated, pagesOf } from './pages.ts'
 import { ErrorNotice, Loading } from '../components/states.tsx'
 import { isConnected } from '../data/connection.ts'
 import { loadSession, session } from '../data/session.ts'
@@ -10,6 +10,8 @@ import { Sidebar } from './sidebar.tsx'
 import { Toasts } from '../components/toasts.tsx'
 import { usePageId } from '../data/router.ts'
 import { useStore } from '../data/store.ts'
+import { t, useLanguage } from '../data/language.ts'
+import type { Session } from '../data/session.ts'
 import type { PropsWithChildren, ReactNode } from 'react'
 
 /** A shorter interruption is not worth a banner. */
@@ -27,20 +29,25 @@ export function App(): ReactNode {
         <Loading />
       </main>
     )
+  return <Shell current={current} wanted={wanted} />
+}
+
+function Shell({ current, wanted }: { current: Session; wanted: string }): ReactNode {
   const pages = pagesOf(current)
   const isAnonymous = current.caller.kind === 'anonymous'
-  const [only, ...others] = current.pages.filter(({ app }) => app !== 'identity')
-  const homeId = !isAnonymous && only?.isHome === true && others.length === 0 ? only.id : undefined
-  const home =
-    pages.find(({ id }) => id === homeId) ??
-    pages.find(({ role, group }) => role !== 'public' && group !== undefined) ??
-    pages[0]
+  const home = homeOf(pages, current)
   // Signing in leaves the URL unchanged, so a shared link opens afterwards.
   const fallback = isAnonymous || wanted === '' || wanted === 'sign-in' ? home : undefined
   const page = pages.find(({ id }) => id === wanted) ?? fallback
+  const hasLanguages = page !== undefined && isTranslated(page, current)
+  useLanguage(hasLanguages)
   return (
     <div className="shell">
-      <Sidebar pages={pages} current={page?.id === 'actor' ? 'actors' : page?.id} />
+      <Sidebar
+        hasLanguages={hasLanguages}
+        pages={pages}
+        current={page?.id === 'actor' ? 'actors' : page?.id}
+      />
       <main tabIndex={-1}>
         <ConnectionBanner />
         <PageBoundary key={`${page?.id} ${current.caller.id}`}>
@@ -73,7 +80,7 @@ function ConnectionBanner(): ReactNode {
   return (
     isShown && (
       <div className="notice tone-warn banner" role="alert">
-        <strong>Disconnected.</strong> Showing the last data received while reconnecting…
+        <strong>{t('Disconnected.')}</strong> {t('Showing the last data received while reconnecting…')}
       </div>
     )
   )

@@ -13,6 +13,7 @@ export interface PageEntry {
   readonly group?: string | undefined
   /** The key that follows `g`. */
   readonly shortcut?: string
+  readonly isHome?: boolean
   /** It comes from a user's app instead of the build. */
   readonly hasModule?: boolean
 }
@@ -65,11 +66,35 @@ const signIn: PageEntry = {
 }
 
 export function pagesOf({ pages, caller, can }: Session): PageEntry[] {
+  const appPages = pages.filter(({ app }) => app !== 'identity')
+  // Apps such as the ledger often run only because another app requires them, so they come later.
+  const mainApps = new Set(
+    pages.filter(({ isHome, hasModule }) => isHome === true || hasModule).map(({ app }) => app),
+  )
   return [
     ...(caller.kind === 'anonymous' ? [signIn] : []),
+    ...appPages.filter(({ app }) => mainApps.has(app)).map(inGroup),
+    ...appPages.filter(({ app }) => !mainApps.has(app)).map(inGroup),
     ...builtIn.filter(({ role }) => can(role)),
-    ...pages.toSorted((a, b) => Number(a.app === 'identity') - Number(b.app === 'identity')).map(inGroup),
+    ...pages.filter(({ app }) => app === 'identity').map(inGroup),
   ]
+}
+
+/** An operator of several apps with a home page starts on the overview. */
+export function homeOf(pages: readonly PageEntry[], { caller, can }: Session): PageEntry | undefined {
+  if (caller.kind === 'anonymous') return signIn
+  const homes = pages.filter(({ isHome }) => isHome === true)
+  return (
+    (homes.length === 1 || !can('operate') ? homes[0] : undefined) ??
+    pages.find(({ id }) => id === 'overview') ??
+    pages.find(({ role, group }) => role !== 'public' && group !== undefined) ??
+    pages[0]
+  )
+}
+
+/** Whether a pupil uses the page. */
+export function isTranslated({ id }: PageEntry, { pages }: Session): boolean {
+  return ['academy', 'academy-join', 'sign-in'].includes(id) && pages.some(({ app }) => app === 'academy')
 }
 
 function inGroup(page: Session['pages'][number]): PageEntry {

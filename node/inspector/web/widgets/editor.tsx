@@ -2,7 +2,7 @@
 import { basicSetup, EditorView } from 'codemirror'
 import { classHighlighter } from '@lezer/highlight'
 import { EditorState } from '@codemirror/state'
-import { completeFromList, ifNotIn } from '@codemirror/autocomplete'
+import { autocompletion, completeFromList, ifNotIn } from '@codemirror/autocomplete'
 import { setDiagnostics } from '@codemirror/lint'
 import { javascript, javascriptLanguage } from '@codemirror/lang-javascript'
 import { syntaxHighlighting } from '@codemirror/language'
@@ -53,6 +53,9 @@ export default function Editor({
       parent: element.current as HTMLElement,
       doc: value,
       extensions: [
+        // The editor adds nothing to what is typed: no closing bracket, and no completion that was not selected.
+        EditorState.languageData.of(() => [{ closeBrackets: { brackets: [] } }]),
+        autocompletion({ selectOnOpen: false }),
         basicSetup,
         language === 'yaml' ? yaml() : javascript(),
         javascriptLanguage.data.of({
