@@ -9,7 +9,7 @@ import type { AnyParameter } from '../commands/framework/parameters.ts'
 import type { Settings } from '../service/settings.ts'
 
 /** The settings that the nodes cannot share. */
-const ownSettings = ['name', 'journal', 'cluster', 'listen', 'announce', 'passphraseFile'] as const
+const ownSettings = ['name', 'journal', 'cluster', 'announce', 'passphraseFile'] as const
 
 /** @throws {Fault} `argument-invalid` if the data would be opened without some of the nodes that hold it */
 export function checkNodeCount(
@@ -34,6 +34,9 @@ export async function serveNodes(
 ): Promise<number> {
   const own = ownSettings.find((key) => [settings[key] ?? []].flat().length > 0)
   if (own !== undefined) refuse(`--nodes cannot be combined with --${optionName(own)}`, 'Remove one of them.')
+  const listen = [settings.listen ?? []].flat()
+  // Refuses an unfit address before any node starts.
+  for (const address of listen) withPortOffset(address, count - 1)
   const data = resolve(settings.data ?? defaultDataFolder)
   const folder = join(data, 'local-nodes')
   const { promise: ended, resolve: end } = Promise.withResolvers<unknown>()
@@ -49,6 +52,7 @@ export async function serveNodes(
     words: (name) =>
       wordsOf({
         ...flags,
+        listen: listen.map((address) => withPortOffset(address, Number(name.slice(1)) - 1)),
         ...(name === 'n1' ? { data } : { data: join(folder, name), http: '127.0.0.1:0' }),
       }),
     heard(name, stream, line) {
@@ -65,6 +69,18 @@ export async function serveNodes(
   if (signal.aborted) return 0
   process.stderr.write(`Exiting for a restart: the node ${String(name)} has ended\n`)
   return 1
+}
+
+/** The nodes listen on consecutive ports. Port 0 gives each a free one. */
+function withPortOffset(address: string, offset: number): string {
+  const pattern = address.startsWith('/') ? /(?<=\/tcp\/)\d+/ : /(?<=:)\d+$/
+  const [port] = pattern.exec(address) ?? []
+  if (port === undefined || Number(port) + offset > 65_535)
+    refuse(
+      `--listen ${address} does not leave a port for each node`,
+      'Pass HOST:PORT. The nodes take that port and the next ones.',
+    )
+  return Number(port) === 0 ? address : address.replace(pattern, String(Number(port) + offset))
 }
 
 export function wordsOf(flags: Record<string, unknown>): string[] {
