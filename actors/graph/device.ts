@@ -42,7 +42,7 @@ export interface DeviceOptions extends SyncOptions {
   readonly ignore?: readonly string[] | undefined
   /** The properties that hold the time of a save. In a merge, the later value wins. Default `updated` and `modified`. */
   readonly stamps?: readonly string[] | undefined
-  /** The release whose rules imports follow. Default `TROUPE_COMPATIBILITY`, or else `0.4`. */
+  /** The release whose rules imports and searches follow. Default `TROUPE_COMPATIBILITY`, or else `0.4`. */
   readonly compatibility?: Compatibility | undefined
   /** That of the device's node. @internal */
   readonly behaviour?: () => Behaviour
@@ -118,6 +118,7 @@ export async function startDevice(
     formatLevel: () => source?.formatLevel() ?? formatLevels.graphPropertyMerge,
     stamps,
     queries: engine,
+    stemsQueries: () => behaviour().stemsRussianQueries,
   })
   await graph.load()
   const queries = opening.adopt(new QueryThreads(indexFile, graph.index, engine), (threads) =>

@@ -33,6 +33,8 @@ export interface SearchOptions {
   readonly match?: 'all' | 'any' | undefined
   /** Treat the last word as a prefix. */
   readonly prefix?: boolean | undefined
+  /** Gives the tokens that also match an unquoted word. One that ends with `*` is a prefix. @internal */
+  readonly formsOf?: ((word: string) => readonly string[]) | undefined
   /** The lowest cosine similarity of a vector hit. Default 0.2. */
   readonly similarityMin?: number | undefined
   readonly signal?: AbortSignal | undefined

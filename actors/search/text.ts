@@ -51,8 +51,11 @@ export const indexedTokens = (text: string): string[] => tokenize(text).concat(s
 /** Stands for all words of a title that start with the same character as this word. */
 export const initialToken = ([initial]: string): string => `＾${initial}`
 
-/** The query's words and quoted phrases, each as tokens joined by spaces. Nothing else in a query is syntax. */
-export function queryPhrases(query: string, { match }: SearchOptions): string[] {
+/**
+ * The query's words and quoted phrases, each as tokens joined by spaces. Nothing else in a query is syntax.
+ * The other forms of a word follow it, each after a `|`.
+ */
+export function queryPhrases(query: string, { match, formsOf }: SearchOptions): string[] {
   const parts = query.replace(/[“”„«»]/g, '"').match(/"[^"]*"|[^\s",;，、]+/g) ?? []
   const words = parts.flatMap((part) => {
     if (match !== 'any' || part.startsWith('"') || !unspaced.test(part)) return [part]
@@ -63,6 +66,9 @@ export function queryPhrases(query: string, { match }: SearchOptions): string[] 
   })
   const phrases = words.flatMap((word) => {
     const [names, tokens] = [signedNames(word), tokenize(word)]
+    const forms = word.startsWith('"') || names.length > 0 ? [] : (formsOf?.(tokens.at(-1) ?? '') ?? [])
+    if (forms.length > 0)
+      return [tokens.join(' '), ...forms.map((form) => tokens.toSpliced(-1, 1, form).join(' '))].join('|')
     return names.length === tokens.length ? names : names.concat(tokens.join(' '))
   })
   return [...new Set(phrases)].filter((phrase) => phrase !== '')
@@ -70,19 +76,23 @@ export function queryPhrases(query: string, { match }: SearchOptions): string[] 
 
 /** An FTS5 expression. Tokens contain no quotation marks, so they cannot end their string. */
 export function matchExpression(phrases: readonly string[], { match, prefix }: SearchOptions): string {
-  return (
-    phrases.map((phrase) => `"${phrase}"`).join(match === 'any' ? ' OR ' : ' AND ') +
-    (prefix === true ? '*' : '')
-  )
+  const terms = phrases.map((phrase, index) => {
+    const [typed, ...forms] = phrase.split('|')
+    const term = `"${typed}"${prefix === true && index === phrases.length - 1 ? '*' : ''}`
+    const others = forms.map((form) => form.replace(/[^*]+/, '"$&"'))
+    return others.length === 0 ? term : `(${[term, ...others].join(' OR ')})`
+  })
+  return terms.join(match === 'any' ? ' OR ' : ' AND ')
 }
 
 /** Plain text from the part of the document with the most phrases, or from `start` if it has none. */
 export function snippet(text: string, phrases: readonly string[], start = 0): string {
+  const wanted = phrases.map((phrase) => phrase.replaceAll('*', '').split('|'))
   let bestCount = 0
   const scanLength = Math.min(text.length, 100_000)
   for (let offset = 0; offset < scanLength && bestCount < phrases.length; offset += snippetLength / 2) {
     const tokens = ` ${indexedTokens(text.slice(offset, offset + snippetLength)).join(' ')}`
-    const count = phrases.filter((phrase) => tokens.includes(` ${phrase}`)).length
+    const count = wanted.filter((forms) => forms.some((form) => tokens.includes(` ${form}`))).length
     if (count > bestCount) [bestCount, start] = [count, offset]
   }
   const end = start + snippetLength

@@ -38,13 +38,16 @@ export function folderEntries({ index }: Graph, folder: string): FolderEntries {
   return { folders, notes, isTruncated: id?.startsWith(folder) === true }
 }
 
+/** Russian is usually typed with е in place of ё. */
+const foldTyped = (name: string): string => fold(name).replaceAll('ё', 'е')
+
 /** Link targets that contain `typed`, each in the shortest form that leads from the note `from` to its node. */
 export function linkTargets(graph: Graph, from: string, typed: string): { target: string; id: string }[] {
   const { database, links } = graph.index
-  const part = fold(defaultTitle(typed))
+  const part = foldTyped(defaultTitle(typed))
   const ids = database.column<string>(
-    `SELECT id FROM names JOIN nodes ON key = node WHERE instr(name, ?1) AND name NOT LIKE '((%'
-     GROUP BY id ORDER BY min(instr(name, ?1)), version DESC LIMIT ?2`,
+    `SELECT id FROM names JOIN nodes ON key = node WHERE instr(replace(name, 'ё', 'е'), ?1) AND name NOT LIKE '((%'
+     GROUP BY id ORDER BY min(instr(replace(name, 'ё', 'е'), ?1)), version DESC LIMIT ?2`,
     part,
     namesShown,
   )
@@ -53,7 +56,7 @@ export function linkTargets(graph: Graph, from: string, typed: string): { target
     // Other editors know a note by its file name, except that Logseq encodes a title in it.
     if (!/___|%|^journals\//.test(id)) names.unshift(defaultTitle(id))
     const leadsThere = (name: string): boolean =>
-      fold(name).includes(part) && links.resolve(from, name)?.id === id
+      foldTyped(name).includes(part) && links.resolve(from, name)?.id === id
     return { target: names.find(leadsThere) ?? id, id }
   })
 }

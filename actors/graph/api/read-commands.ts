@@ -1,6 +1,7 @@
 // Commands that read the graph.
 import { once } from 'node:events'
 import { defineCommand, param } from 'troupe'
+import { russianForms } from '../store/russian-forms.ts'
 import { anyCount, deviceOf, nodeId, paging, reader } from './command-parts.ts'
 import { folderEntries, linkTargets, mentionsOf } from './navigation.ts'
 import { edgesShown, neighbourhood, noteView } from './note-view.ts'
@@ -25,10 +26,16 @@ export const readCommands: readonly AppCommand[] = [
       type: ofType,
       mode: param.option(param.choice('vector needs graph.embedder', ['hybrid', 'text', 'vector'])),
       prefix: param.flag('treat the last word as a prefix'),
+      wordForms: param.flag('find other forms of Russian words, as compatibility 0.7 always does'),
       ...paging,
     },
-    run: ({ words, type, ...options }, context) =>
-      deviceOf(context).graph.search(words, { ...options, scope: type, signal: context.signal }),
+    run: ({ words, type, wordForms, ...options }, context) =>
+      deviceOf(context).graph.search(words, {
+        ...options,
+        formsOf: wordForms ? russianForms : undefined,
+        scope: type,
+        signal: context.signal,
+      }),
     render: (hits) =>
       hits.map(({ id, snippet, title }) => `${id}\n  ${snippet || title}`).join('\n') || 'No notes match.',
   }),

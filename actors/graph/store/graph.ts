@@ -16,6 +16,7 @@ import { randomWriter } from './node-document.ts'
 import { contentOf, differences, replaceContent } from './node-state.ts'
 import { searchNotes } from './note-search.ts'
 import { parseOperations } from './operations.ts'
+import { russianForms } from './russian-forms.ts'
 import { Transaction } from './transaction.ts'
 import type { SearchHit, SearchOptions } from 'troupe/search'
 import type { Announcement } from '../attachments/arrival-gate.ts'
@@ -60,6 +61,7 @@ interface GraphParts {
   readonly formatLevel: () => number
   readonly stamps: readonly string[]
   readonly queries: QueryEngine
+  readonly stemsQueries?: () => boolean
 }
 
 export class Graph extends EventEmitter<{ changed: [] }> {
@@ -68,6 +70,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   readonly attachments: Attachments
   readonly #formatLevel: () => number
   readonly #stamps: readonly string[]
+  readonly #stemsQueries: () => boolean
   readonly #gate: ArrivalGate
   readonly #log: FeedLog
   readonly #roster: Roster
@@ -80,11 +83,12 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     log: FeedLog,
     roster: Roster,
     index: GraphIndex,
-    { warn, chunks, formatLevel, stamps, queries }: GraphParts,
+    { warn, chunks, formatLevel, stamps, queries, stemsQueries = () => false }: GraphParts,
   ) {
     super()
     this.setMaxListeners(0)
     this.index = index
+    this.#stemsQueries = stemsQueries
     this.#log = log
     this.#roster = roster
     this.#warn = warn
@@ -147,7 +151,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   /** Understands `-word`, `OR`, `tag:` and `path:`. `scope` is a node type. A `vector` search first waits until all nodes are embedded. */
   async search(words: string, options: SearchOptions = {}): Promise<SearchHit[]> {
     if (options.mode === 'vector') await this.index.search.embedPending(options.signal)
-    return searchNotes(this.index, words, options)
+    return searchNotes(
+      this.index,
+      words,
+      this.#stemsQueries() ? { ...options, formsOf: russianForms } : options,
+    )
   }
 
   /** The nodes with unresolved conflicts, in the order of their IDs. */

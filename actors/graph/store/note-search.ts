@@ -39,9 +39,10 @@ async function searchAlternative(
   const words = wanted.map(({ value }) => value).join(' ')
   const prefix = given.prefix === true && wanted.at(-1)?.isLast === true
   const options = { ...given, prefix, filter: tests.length > 0 ? filter : undefined }
-  if (!prefix || options.mode === 'vector') return index.search.search(words, options)
+  const hasForms = given.formsOf !== undefined && /\p{sc=Cyrl}/u.test(words)
+  if (!(prefix || hasForms) || options.mode === 'vector') return index.search.search(words, options)
   // Notes with the words as they were typed come first, then those with other forms of the words.
-  const exact = index.prefixes.searchText(words, options)
+  const exact = index.prefixes.searchText(words, { ...options, formsOf: undefined })
   if (exact.length === options.limit) return exact
   const ids = new Set(exact.map(({ id }) => id))
   return [...exact, ...(await index.search.search(words, options)).filter(({ id }) => !ids.has(id))]
