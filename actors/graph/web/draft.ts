@@ -1,4 +1,7 @@
 // Saves a note while it is edited. The browser stores the draft at each keystroke, until the graph has it.
+//
+// Each draft has its own storage key, so tabs never overwrite each other's text, and the graph merges their saves. A tab
+// holds a Web Lock for each of its keys. Other tabs wait for that lock, and so recover a draft when its tab has closed.
 import { call } from 'troupe/inspector'
 import { mergeText } from '../merge/merge-text.ts'
 import type { GraphNode } from '../model.ts'
@@ -22,6 +25,7 @@ export interface DraftState {
 const pauseMs = 500
 const longestDelayMs = 3_000
 const retryMs = 2_000
+/** This tab's drafts, by storage key. */
 const drafts = new Map<string, Draft>()
 
 addEventListener('beforeunload', (event) => {
@@ -31,27 +35,62 @@ addEventListener('beforeunload', (event) => {
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 const valuesOf = ({ title, text, tags, properties }: Values): Values => ({ title, text, tags, properties })
 
-/** The drafts of one user of one device. */
-export class Drafts {
-  readonly #prefix: string
+/** Plain HTTP on a network has no locks. An open tab's draft may then be saved twice, which at worst makes a conflict. */
+function withLock(key: string, work: () => unknown): void {
+  if (isSecureContext) void navigator.locks.request(key, work)
+  else work()
+}
 
-  /** Also saves the drafts that an earlier page has left. */
+/** The drafts of one user of one device. Emits `recovered`. */
+export class Drafts extends EventTarget {
+  readonly #prefix: string
+  /** The draft of a note that was just created, until its editor opens. */
+  created: Draft | undefined
+
   constructor(device: string, user: string) {
+    super()
     this.#prefix = `troupe-graph-draft/2 ${JSON.stringify([device, user])} `
-    for (const [key, json] of Object.entries<string>(localStorage))
-      if (key.startsWith(this.#prefix) && !drafts.has(key))
-        void new Draft(key, JSON.parse(json) as DraftState).save()
+  }
+
+  /** Saves the drafts that other pages have left, or leave later. Returns a function that stops watching for new ones. */
+  recover(): () => void {
+    const awaited = new Set<string>()
+    const watch = (key: string | null): void => {
+      if (key?.startsWith(this.#prefix) !== true || drafts.has(key) || awaited.has(key)) return
+      awaited.add(key)
+      withLock(key, () => this.#adopt(key))
+    }
+    const onStorage = ({ key }: StorageEvent): void => watch(key)
+    for (const key of Object.keys(localStorage)) watch(key)
+    if (isSecureContext) addEventListener('storage', onStorage)
+    return () => removeEventListener('storage', onStorage)
   }
 
   unsaved(id: string): Draft | undefined {
-    const draft = drafts.get(this.#prefix + id)
-    return draft?.isEdited === true ? draft : undefined
+    return drafts
+      .entries()
+      .find(([key, draft]) => key.startsWith(this.#prefix) && draft.state.id === id && draft.isEdited)?.[1]
   }
 
   open(note: GraphNode): Draft {
     const values = valuesOf(note)
-    const state = { id: note.id, base: note.version, original: values, values }
-    return this.unsaved(note.id) ?? new Draft(this.#prefix + note.id, state)
+    return this.unsaved(note.id) ?? this.#add({ id: note.id, base: note.version, original: values, values })
+  }
+
+  #add(state: DraftState): Draft {
+    const key = this.#prefix + crypto.getRandomValues(new Uint32Array(3)).join('-')
+    withLock(key, () => new Promise(() => {}))
+    return new Draft(key, state)
+  }
+
+  #adopt(key: string): void {
+    const json = localStorage.getItem(key)
+    if (json === null) return
+    const draft = this.#add(JSON.parse(json) as DraftState)
+    // Saving stores the draft under its new key at once. The old entry goes first, to make room.
+    localStorage.removeItem(key)
+    void draft.save()
+    this.dispatchEvent(new Event('recovered'))
   }
 }
 

@@ -3,6 +3,7 @@ import { Suspense, lazy, useEffect, useSyncExternalStore } from 'react'
 import { Button, Card, Field, Loading, Notice, Row, Stack } from 'troupe/inspector'
 import { splitList } from './parts.tsx'
 import { ParsedField, PropertyForm } from './properties.tsx'
+import { Pictures } from './attachments.tsx'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
 import type { Draft } from './draft.ts'
@@ -65,6 +66,7 @@ export function NoteEditor({ draft, note, onClose }: EditorProps): ReactNode {
         <Suspense fallback={<Loading />}>
           <TextEditor draft={draft} />
         </Suspense>
+        {note && <Pictures note={note} />}
         <Field label="Title" value={values.title} onChange={(title) => draft.change({ title })} />
         <ParsedField
           label="Tags"

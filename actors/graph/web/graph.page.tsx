@@ -1,5 +1,5 @@
 // The knowledge graph's page: notes, the graph view, devices, chat and agents.
-import { useMemo, useState } from 'react'
+import { useEffect, useMemo, useState } from 'react'
 import {
   Link,
   Loaded,
@@ -16,6 +16,7 @@ import {
 import { noPassphraseRisk } from '../keys/warnings.ts'
 import { Agents } from './agents.tsx'
 import { ChatView } from './chat.tsx'
+import { DeletedNotes } from './deleted.tsx'
 import { Devices } from './devices.tsx'
 import { Drafts } from './draft.ts'
 import { GraphView } from './graph-view.tsx'
@@ -78,19 +79,23 @@ function Explorer({ status, onCode }: { status: GraphStatus; onCode: (code: stri
   const { latest } = useStream<Change>('graph changes', {}, { keep: 1 })
   const user = useSession().caller.id
   const drafts = useMemo(() => new Drafts(status.name ?? '', user), [status.name, user])
+  useEffect(() => drafts.recover(), [drafts])
   const tabs = [
     {
       id: 'notes',
       title: 'Notes',
       content: (
         <div className="note-workspace">
-          <Stack>{note === '' ? <Search /> : <Note key={note} id={note} drafts={drafts} />}</Stack>
+          <Stack>
+            {note === '' ? <Search drafts={drafts} /> : <Note key={note} id={note} drafts={drafts} />}
+          </Stack>
           <FolderTree current={note} />
         </div>
       ),
     },
     { id: 'view', title: 'Graph', content: <GraphView center={note || undefined} /> },
     { id: 'query', title: 'Query', content: <QueryView /> },
+    { id: 'deleted', title: 'Deleted', content: <DeletedNotes /> },
   ]
   if (useSession().can('admin')) {
     tabs.push(

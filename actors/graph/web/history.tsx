@@ -14,6 +14,7 @@ import {
   useCommand,
 } from 'troupe/inspector'
 import { useLive } from './parts.tsx'
+import { sittingsOf } from './sittings.ts'
 import type { ReactNode } from 'react'
 import type { Difference, Revision } from '../model.ts'
 
@@ -21,12 +22,24 @@ import type { Difference, Revision } from '../model.ts'
 const diffTimeoutMs = 500
 const contextLines = 3
 
+interface Span {
+  readonly first: number
+  readonly version: number
+}
+
 export function History({ id }: { id: string }): ReactNode {
   const { data = [] } = useLive<(Revision & { deviceName: string })[]>('graph history', { id, limit: 500 })
-  const [shown, show] = useState<number>()
-  const actions = ({ version }: Revision): ReactNode => (
+  const [shown, show] = useState<Span>()
+  const [isGrouped, setGrouped] = useState(true)
+  const sittings = sittingsOf(data)
+  const toggle = sittings.length < data.length && (
+    <Button onClick={() => setGrouped(!isGrouped)}>
+      {isGrouped ? 'Show every version' : 'Group by sitting'}
+    </Button>
+  )
+  const actions = ({ first, version }: Span): ReactNode => (
     <Row>
-      <Button onClick={() => show(version)}>Changes</Button>
+      <Button onClick={() => show({ first, version })}>Changes</Button>
       {version !== data[0]?.version && (
         <Button
           requires="graph-editor"
@@ -39,13 +52,16 @@ export function History({ id }: { id: string }): ReactNode {
     </Row>
   )
   return (
-    <Card title="History" flush>
+    <Card title="History" actions={toggle} flush>
       <Table
         label="Versions"
-        rows={data}
+        rows={isGrouped ? sittings : data.flatMap((revision) => sittingsOf([revision]))}
         empty="No versions"
         columns={[
-          { title: 'Version', cell: ({ version }) => version },
+          {
+            title: 'Version',
+            cell: ({ version, edits }) => (edits === 1 ? version : `${version} (${edits} edits)`),
+          },
           { title: 'Time', cell: ({ atMs }) => formatTime(atMs) },
           { title: 'Author', cell: ({ author }) => author },
           { title: 'Device', cell: ({ deviceName }) => deviceName },
@@ -53,16 +69,23 @@ export function History({ id }: { id: string }): ReactNode {
         ]}
       />
       {shown !== undefined && (
-        <Dialog title={`Version ${shown}`} onClose={() => show(undefined)}>
-          <Differences id={id} version={shown} />
+        <Dialog
+          title={
+            shown.first === shown.version
+              ? `Version ${shown.version}`
+              : `Versions ${shown.first} to ${shown.version}`
+          }
+          onClose={() => show(undefined)}
+        >
+          <Differences id={id} {...shown} />
         </Dialog>
       )}
     </Card>
   )
 }
 
-function Differences({ id, version }: { id: string; version: number }): ReactNode {
-  const query = useCommand<Difference[]>('graph diff', { id, from: version - 1, to: version })
+function Differences({ id, first, version }: Span & { id: string }): ReactNode {
+  const query = useCommand<Difference[]>('graph diff', { id, from: first - 1, to: version })
   return (
     <Loaded query={query}>
       {(rows) => (

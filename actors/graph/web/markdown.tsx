@@ -16,6 +16,7 @@ import { renderFormula } from './formula.ts'
 import { maths } from '../maths.ts'
 import { replaceConflicts } from '../merge/conflict-markers.ts'
 import { NoteLink, useLive } from './parts.tsx'
+import { isPicture } from './attachments.tsx'
 import type { Token, Tokens } from 'marked'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
@@ -178,8 +179,19 @@ function renderTask(token: Tokens.Generic, { id, version, text, tasks, isEditabl
 
 function renderLink(link: WikiLink, label: ReactNode, isEmbedded: boolean, note: Shown): ReactNode {
   const { target } = link
+  const attached = Object.hasOwn(note.attachments, target) ? note.attachments[target] : undefined
+  if (attached !== undefined) {
+    const url = `/api/v1/attachments/${attached.hash}`
+    return isEmbedded && isPicture(target) ? (
+      <img src={url} alt={target} />
+    ) : (
+      <a href={url} download={target}>
+        {label}
+      </a>
+    )
+  }
   const id = note.targets.find(([name]) => name === target)?.[1]
-  if (id !== undefined && isEmbedded && /\.(png|jpe?g|gif|webp)$/i.test(id)) return <EmbeddedImage id={id} />
+  if (id !== undefined && isEmbedded && isPicture(id)) return <EmbeddedImage id={id} />
   if (id !== undefined && isEmbedded && !note.isEmbedded) return <EmbeddedNote id={id} link={link} />
   return (
     <NoteLink id={id ?? (target || note.id)} heading={link.heading}>

@@ -1,5 +1,5 @@
 // One note: its text, conflicts, properties, links and attachments.
-import { useState } from 'react'
+import { useEffect, useState } from 'react'
 import {
   Button,
   Card,
@@ -16,11 +16,12 @@ import {
   formatBytes,
   navigate,
 } from 'troupe/inspector'
+import { Pictures, attach } from './attachments.tsx'
 import { NoteConflicts } from './conflicts.tsx'
 import { NoteEditor } from './editor.tsx'
 import { History } from './history.tsx'
 import { Markdown } from './markdown.tsx'
-import { NoteLink, Tags, upload, useLive } from './parts.tsx'
+import { NoteLink, Tags, useLive } from './parts.tsx'
 import { TodayButton } from './tree.tsx'
 import type { ReactNode } from 'react'
 import type { Mention } from '../api/navigation.ts'
@@ -30,7 +31,23 @@ import type { Drafts } from './draft.ts'
 
 export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode {
   const query = useLive<NoteView>('graph get', { id })
-  const [draft, setDraft] = useState(() => drafts.unsaved(id))
+  const [draft, setDraft] = useState(() =>
+    drafts.created?.state.id === id ? drafts.created : drafts.unsaved(id),
+  )
+  useEffect(() => {
+    drafts.created = undefined
+    const resume = (): void => setDraft((open) => open ?? drafts.unsaved(id))
+    drafts.addEventListener('recovered', resume)
+    return () => drafts.removeEventListener('recovered', resume)
+  }, [drafts, id])
+  /** The version in which this page deleted the note. */
+  const [deletion, setDeletion] = useState<number>()
+  const remove = async (): Promise<void> =>
+    setDeletion((await call<{ version: number }>('graph delete', { id })).version)
+  const create = async (): Promise<void> => {
+    await call('graph create', { id })
+    setDraft(drafts.open(await call<NoteView>('graph get', { id })))
+  }
   const isMissing = (query.error as { code?: string } | undefined)?.code === 'graph-node-unknown'
   if (draft !== undefined) {
     const close = (): void => {
@@ -50,16 +67,24 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
         <Card
           title={id}
           actions={
-            <Button requires="graph-editor" onClick={() => call('graph create', { id })}>
-              Create
-            </Button>
+            deletion === undefined ? (
+              <Button requires="graph-editor" onClick={create}>
+                Create
+              </Button>
+            ) : (
+              <Button primary onClick={() => call('graph restore', { id, version: deletion - 1 })}>
+                Undo
+              </Button>
+            )
           }
         >
-          This note does not exist, or it was deleted.
+          {deletion === undefined
+            ? 'This note does not exist, or it was deleted.'
+            : 'You have deleted this note. You can also restore it later, from the Deleted tab.'}
         </Card>
       ) : (
         <Loaded query={query}>
-          {(note) => <NoteDetails note={note} onEdit={() => setDraft(drafts.open(note))} />}
+          {(note) => <NoteDetails note={note} onDelete={remove} onEdit={() => setDraft(drafts.open(note))} />}
         </Loaded>
       )}
       {isMissing && <Mentions id={id} />}
@@ -68,7 +93,15 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
   )
 }
 
-function NoteDetails({ note, onEdit }: { note: NoteView; onEdit: () => void }): ReactNode {
+function NoteDetails({
+  note,
+  onEdit,
+  onDelete,
+}: {
+  note: NoteView
+  onDelete: () => Promise<void>
+  onEdit: () => void
+}): ReactNode {
   const { id } = note
   const properties = Object.entries(note.properties).map(([name, value]): [string, string] => [
     name,
@@ -80,7 +113,7 @@ function NoteDetails({ note, onEdit }: { note: NoteView; onEdit: () => void }): 
         Edit
       </Button>
       <Rename id={id} />
-      <Button requires="graph-editor" danger onClick={() => call('graph delete', { id })}>
+      <Button requires="graph-editor" danger onClick={onDelete}>
         Delete
       </Button>
     </Row>
@@ -91,6 +124,7 @@ function NoteDetails({ note, onEdit }: { note: NoteView; onEdit: () => void }): 
         <Stack>
           <NoteConflicts note={note} />
           <Markdown note={note} />
+          <Pictures note={note} besides={note.text} />
           <Tags tags={[...note.tags, ...note.inlineTags]} />
           <Facts items={{ ID: id, Type: note.type, ...Object.fromEntries(properties) }} />
         </Stack>
@@ -114,7 +148,7 @@ function NoteDetails({ note, onEdit }: { note: NoteView; onEdit: () => void }): 
               submit="Attach"
               requires="graph-editor"
               reset
-              onSubmit={async ({ file }) => call('graph attach', { id, file: await upload(file) })}
+              onSubmit={({ file }) => attach(id, file)}
             >
               <Field label="File" name="file" type="file" required />
             </Form>

@@ -17,6 +17,8 @@ import { ConflictList } from './conflicts.tsx'
 import { NoteLink, Tags, useLive } from './parts.tsx'
 import { TodayButton } from './tree.tsx'
 import type { ReactNode } from 'react'
+import type { GraphNode } from '../model.ts'
+import type { Drafts } from './draft.ts'
 
 interface Result {
   readonly id: string
@@ -27,12 +29,13 @@ interface Result {
 
 const limit = 50
 
-async function create({ id, text }: { id: string; text: string }): Promise<void> {
-  await call('graph create', { id: id.trim(), text })
-  navigate('graph', { note: id.trim() })
-}
-
-export function Search(): ReactNode {
+export function Search({ drafts }: { drafts: Drafts }): ReactNode {
+  const create = async (values: { id: string }): Promise<void> => {
+    const id = values.id.trim()
+    await Promise.all([call('graph create', { id }), import('./text-editor.tsx')])
+    drafts.created = drafts.open(await call<GraphNode>('graph get', { id }))
+    navigate('graph', { note: id })
+  }
   const [words, setWords] = useUrlState('q')
   const [isCreating, setCreating] = useState(false)
   return (
@@ -63,7 +66,6 @@ export function Search(): ReactNode {
         <Dialog title="New note" onClose={() => setCreating(false)}>
           <Form submit="Create" onSubmit={create}>
             <Field label="Name" name="id" placeholder="projects/Garden" required />
-            <Field label="Text" name="text" rows={10} hint="Markdown, with [[links]] and #tags." />
           </Form>
         </Dialog>
       )}
@@ -76,7 +78,7 @@ function Results({ words }: { words: string }): ReactNode {
   const tag = /^#(\S+)$/.exec(words)?.[1]
   const isSearch = words !== '' && tag === undefined
   const query = useLive<Result[]>(isSearch ? 'graph search' : 'graph list', {
-    ...(isSearch ? { words, prefix: true } : { tag }),
+    ...(isSearch ? { words, prefix: true, wordForms: true } : { tag }),
     limit,
     offset,
   })

@@ -1,4 +1,4 @@
-// CodeMirror for a note's Markdown, with completion of links.
+// CodeMirror for a note's Markdown, with completion of links, and pasted or dropped files.
 import { autocompletion } from '@codemirror/autocomplete'
 import { markdown, markdownLanguage } from '@codemirror/lang-markdown'
 import { syntaxHighlighting } from '@codemirror/language'
@@ -6,8 +6,9 @@ import { EditorState, Transaction } from '@codemirror/state'
 import { classHighlighter } from '@lezer/highlight'
 import { EditorView, minimalSetup } from 'codemirror'
 import { useEffect, useRef } from 'react'
-import { call } from 'troupe/inspector'
+import { call, toast } from 'troupe/inspector'
 import { editsBetween } from '../merge/edits.ts'
+import { attach, isPicture } from './attachments.tsx'
 import type { CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { ReactNode } from 'react'
 import type { Draft } from './draft.ts'
@@ -15,7 +16,33 @@ import type { Draft } from './draft.ts'
 export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
   const element = useRef<HTMLDivElement>(null)
   useEffect(() => {
-    const view = new EditorView({
+    /** Where the links of running uploads belong. The positions follow the edits meanwhile. */
+    const places = new Set<{ at: number }>()
+    const insertFile = async (file: File, at: number): Promise<void> => {
+      const place = { at }
+      places.add(place)
+      try {
+        const name = await attach(draft.state.id, file)
+        const insert = `${isPicture(name) ? '!' : ''}[[${name}]]`
+        const { text } = draft.state.values
+        if (view.dom.isConnected) {
+          const changes = view.state.changes({ from: place.at, insert })
+          const following = [...places].filter((other) => other.at === place.at)
+          view.dispatch({ changes, selection: view.state.selection.map(changes, 1) })
+          for (const other of following) other.at += insert.length
+        } else draft.change({ text: text.slice(0, place.at) + insert + text.slice(place.at) })
+      } catch (error) {
+        toast(`${file.name} was not attached: ${(error as Error).message}`, 'bad')
+      } finally {
+        places.delete(place)
+      }
+    }
+    const insertFiles = (data: DataTransfer | null, at: number): boolean => {
+      const files = [...(data?.files ?? [])]
+      for (const file of files) void insertFile(file, at)
+      return files.length > 0
+    }
+    const view: EditorView = new EditorView({
       parent: element.current as HTMLElement,
       doc: draft.state.values.text,
       extensions: [
@@ -28,7 +55,13 @@ export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
         EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, '\n')),
         EditorView.perLineTextDirection.of(true),
         EditorView.contentAttributes.of({ 'aria-label': 'Text', spellcheck: 'true', autocapitalize: 'on' }),
-        EditorView.updateListener.of(({ docChanged, state }) => {
+        EditorView.domEventHandlers({
+          paste: ({ clipboardData }) =>
+            !isCopiedText(clipboardData) && insertFiles(clipboardData, view.state.selection.main.to),
+          drop: (event) => insertFiles(event.dataTransfer, view.posAtCoords(event, false)),
+        }),
+        EditorView.updateListener.of(({ docChanged, changes, state }) => {
+          for (const place of places) place.at = changes.mapPos(place.at)
           const text = docChanged ? state.doc.toString() : undefined
           if (text !== undefined && text !== draft.state.values.text) draft.change({ text })
         }),
@@ -43,6 +76,11 @@ export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
     }
   }, [draft])
   return <div ref={element} className="editor note-editor" />
+}
+
+/** Office programs also put a picture of the copied text on the clipboard. */
+function isCopiedText(data: DataTransfer | null): boolean {
+  return data !== null && data.types.includes('text/html') && data.getData('text/plain') !== ''
 }
 
 /** Changes only the words that differ, so that the cursor and the undo history stay in place. */

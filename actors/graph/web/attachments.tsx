@@ -1,0 +1,48 @@
+// Attaches files to a note without replacing any, and shows its pictures.
+import { call } from 'troupe/inspector'
+import { findLinks, fold } from '../markup.ts'
+import { upload } from './parts.tsx'
+import type { ReactNode } from 'react'
+import type { GraphNode } from '../model.ts'
+
+export const isPicture = (name: string): boolean => /\.(png|jpe?g|gif|webp)$/i.test(name)
+
+/** Uploads take turns, so that two files cannot choose the same name. */
+let lastUpload: Promise<unknown> = Promise.resolve()
+
+/** Returns the attachment's name. A second `image.png` becomes `image 2.png`. */
+export function attach(id: string, file: File): Promise<string> {
+  const send = async (): Promise<string> => {
+    const name = await freeName(id, file.name.normalize('NFC').replaceAll(/[[\]#|^]/g, '-'))
+    await call('graph attach', { id, file: { ...(await upload(file)), name } })
+    return name
+  }
+  const sent = lastUpload.then(send, send)
+  lastUpload = sent
+  return sent
+}
+
+async function freeName(id: string, wanted: string): Promise<string> {
+  const { attachments, text } = await call<GraphNode>('graph get', { id })
+  // The text may embed a file of a linked folder, which an attachment of the same name would hide.
+  const taken = new Set(
+    [...Object.keys(attachments), ...findLinks(text).map(({ target }) => target)].map(fold),
+  )
+  let name = wanted
+  for (let number = 2; taken.has(fold(name)); number++) name = wanted.replace(/(\.[^.]*)?$/, ` ${number}$&`)
+  return name
+}
+
+/** The attached pictures, apart from those that the Markdown `besides` refers to. */
+export function Pictures({ note, besides = '' }: { note: GraphNode; besides?: string }): ReactNode {
+  const shown = new Set(findLinks(besides).map(({ target }) => target))
+  const pictures = Object.entries(note.attachments).filter(([name]) => isPicture(name) && !shown.has(name))
+  if (pictures.length === 0) return undefined
+  return (
+    <div className="note-pictures">
+      {pictures.map(([name, { hash }]) => (
+        <img key={name} src={`/api/v1/attachments/${hash}`} alt={name} title={name} />
+      ))}
+    </div>
+  )
+}

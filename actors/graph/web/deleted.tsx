@@ -1,0 +1,50 @@
+// The deleted notes, which can be restored.
+import { useState } from 'react'
+import { Button, Card, Loaded, Row, Table, call, formatTime } from 'troupe/inspector'
+import { NoteLink, useLive } from './parts.tsx'
+import type { ReactNode } from 'react'
+
+const limit = 50
+
+export function DeletedNotes(): ReactNode {
+  const [offset, setOffset] = useState(0)
+  const query = useLive<{ id: string; version: number; deletedAtMs: number }[]>('graph deleted', {
+    limit,
+    offset,
+  })
+  return (
+    <Card title="Deleted notes" flush>
+      <Loaded query={query}>
+        {(rows) => (
+          <>
+            <Table
+              label="Deleted notes"
+              rows={rows}
+              empty="No deleted notes"
+              columns={[
+                { title: 'Note', cell: ({ id }) => <NoteLink id={id} /> },
+                { title: 'Deleted', cell: ({ deletedAtMs }) => formatTime(deletedAtMs) },
+                {
+                  title: 'Actions',
+                  cell: ({ id, version }) => (
+                    <Button
+                      requires="graph-editor"
+                      success="Restored"
+                      onClick={() => call('graph restore', { id, version })}
+                    >
+                      Restore
+                    </Button>
+                  ),
+                },
+              ]}
+            />
+            <Row>
+              {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
+              {rows.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
+            </Row>
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}

@@ -1,0 +1,85 @@
+// A writer in Chromium: pictures, several tabs while the server is down, deletion and history.
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { webFolder } from '../../../node/inspector/web-build.ts'
+import { hasChromium, launchChromium } from '../../support/browser.ts'
+import { freePort } from '../../support/programs.ts'
+import { serveInProcess } from '../../support/serve.ts'
+import { eventually, folderWith } from './support.ts'
+
+const sendPicture = (event: string) => `(async () => {
+  const canvas = new OffscreenCanvas(120, 60)
+  canvas.getContext('2d').fillRect(0, 0, 120, 60)
+  const data = new DataTransfer()
+  data.items.add(new File([await canvas.convertToBlob()], 'image.png', { type: 'image/png' }))
+  document.querySelector('.cm-content').dispatchEvent(${event})
+})()`
+
+test.skipIf(!hasChromium)(
+  'keeps a new note, its pictures and the text of every tab through a restart',
+  async () => {
+    await webFolder()
+    await using cleanup = new AsyncDisposableStack()
+    const options = {
+      apps: ['graph'],
+      config: { graph: { name: 'laptop' } },
+      data: folderWith(),
+      http: { listen: `127.0.0.1:${await freePort()}` },
+    }
+    let service = cleanup.use(await serveInProcess(options))
+    const { url, token } = service
+    const context = await cleanup.use(await launchChromium()).newContext()
+    await context.request.post(`${url}/api/v1/session`, { data: { token }, headers: { origin: url } })
+    const text = async (id = 'Сад') => (await service.call('graph get', { id })).text
+    const page = await context.newPage()
+    const click = (name: string, tab = page) => tab.getByRole('button', { name, exact: true }).click()
+    await page.goto(url)
+    await click('New note')
+    await page.keyboard.type('Сад\n')
+    await page.locator('.cm-focused').waitFor()
+    await page.keyboard.type('Планы\n\n')
+    await page.evaluate(sendPicture("new ClipboardEvent('paste', { clipboardData: data })"))
+    await page.evaluate(
+      sendPicture("new DragEvent('drop', { dataTransfer: data, clientX: 900, clientY: 700 })"),
+    )
+    await eventually(() => text()).toBe('Планы\n\n![[image.png]]![[image 2.png]]')
+
+    const second = await context.newPage()
+    await second.goto(page.url())
+    await click('Edit', second)
+    await second.locator('.cm-focused').waitFor()
+    await service.stop()
+    await second.keyboard.type('Наши ')
+    await page.keyboard.type('\n\nКрыжовник')
+    await second.close()
+    service = cleanup.use(await serveInProcess(options))
+    const whole = 'Наши Планы\n\n![[image.png]]![[image 2.png]]\n\nКрыжовник'
+    await eventually(() => text()).toBe(whole)
+    await click('Done')
+    await eventually(() =>
+      page.evaluate('[...document.querySelectorAll(".note-text img")].map((image) => image.naturalWidth)'),
+    ).toEqual([120, 120])
+    await page.getByRole('cell', { name: /\(\d+ edits\)/ }).waitFor()
+    if (process.env['SCREENSHOTS'])
+      await page.screenshot({ path: join(process.env['SCREENSHOTS'], 'writer.png'), fullPage: true })
+
+    await click('Delete')
+    await click('Undo')
+    await click('Delete')
+    await page.getByRole('tab', { name: 'Deleted' }).click()
+    await click('Restore')
+    await page.getByText('No deleted notes').waitFor()
+    expect(await text()).toBe(whole)
+
+    // Release 0.6.0 stored a draft under the ID of its note.
+    const { version: base } = await service.call('graph put', { id: 'Old', text: 'one' })
+    const original = { title: 'Old', text: 'one', tags: [], properties: {} }
+    const entry = [
+      'troupe-graph-draft/2 ["laptop","admin"] Old',
+      JSON.stringify({ id: 'Old', base, original, values: { ...original, text: 'one two' } }),
+    ]
+    await page.evaluate(`localStorage.setItem(...${JSON.stringify(entry)})`)
+    await page.reload()
+    await eventually(() => text('Old')).toBe('one two')
+  },
+)
