@@ -47,6 +47,12 @@ export const app: App = defineApp({
     },
   ],
   pages: [
-    { id: 'proposals', title: 'Proposals', role: 'view', icon: 'M3 14h18v7H3zM7 14V3h10v11M10 8l2 2 2-4' },
+    {
+      id: 'proposals',
+      title: 'Proposals',
+      role: 'view',
+      isHome: true,
+      icon: 'M3 14h18v7H3zM7 14V3h10v11M10 8l2 2 2-4',
+    },
   ],
 })

@@ -4,13 +4,15 @@ import { percentBounds, periodBounds } from '../config.ts'
 import { governance } from '../governance.ts'
 import { parseCommandData } from '../terms.ts'
 import { parseBallot } from '../voting/ballot.ts'
+import { voterNameIn } from '../voting/names.ts'
 import { rules, statuses } from '../voting/types.ts'
 import { isProposer, voterOf } from './accounts.ts'
 import { asciiJson, oneLine, parseJsonFile, renderProposal, voteParameters, voterName } from './shared.ts'
 import type { AppCommand, AppContext, Node } from 'troupe'
-import type { ProposalSummary } from '../voting/types.ts'
+import type { Proposal, ProposalSummary } from '../voting/types.ts'
 import type { Verification } from '../voting/verify.ts'
 
+const waitingShown = 20
 const proposalId = param.text('the ID of the proposal')
 
 export interface NodeVerification {
@@ -64,6 +66,25 @@ export const proposalCommands: readonly AppCommand[] = [
     http: { method: 'GET', path: '/proposals' },
     run: (filter, { node }) => governance(node).list(filter),
     render: renderList,
+  }),
+  defineCommand({
+    name: 'proposal waiting',
+    summary: 'List the proposals that wait for your vote and close soonest.',
+    role: 'view',
+    isHidden: true,
+    async run(_, { node, caller }) {
+      const open = await governance(node).list({ status: 'open', limit: 1_000 })
+      const waiting: Proposal[] = []
+      for (const { id } of open.toSorted((a, b) => a.deadlineMs - b.deadlineMs)) {
+        const proposal = await governance(node).get(id)
+        const { status, electorate, ballots } = proposal
+        const name = voterNameIn(electorate, caller)
+        if (status === 'open' && electorate.includes(name) && !ballots.some(({ voter }) => voter === name))
+          waiting.push(proposal)
+        if (waiting.length === waitingShown) break
+      }
+      return waiting
+    },
   }),
   defineCommand({
     name: 'proposal show',

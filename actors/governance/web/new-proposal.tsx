@@ -3,19 +3,35 @@ import { Dialog, Field, Form, call, navigate, parseJson } from 'troupe/inspector
 import type { ReactElement } from 'react'
 import type { Proposal } from '../voting/types.ts'
 
-type Values = Record<'title' | 'text' | 'rule' | 'duration' | 'command' | 'data', string> & {
+type Values = Record<'title' | 'text' | 'rule' | 'unitMs' | 'command' | 'data', string> & {
+  duration: number | undefined
   quorum: number | undefined
 }
 
+const units = [
+  { value: '60000', label: 'minutes' },
+  { value: '3600000', label: 'hours' },
+  { value: '86400000', label: 'days' },
+]
+
 export function NewProposalDialog({ onClose }: { onClose: () => void }): ReactElement {
-  async function create({ title, text, rule, duration, quorum, command, data }: Values): Promise<void> {
+  async function create({
+    title,
+    text,
+    rule,
+    duration,
+    unitMs,
+    quorum,
+    command,
+    data,
+  }: Values): Promise<void> {
     const name = command.trim()
     const { id } = await call<Proposal>('proposal create', {
       title,
       quorum,
       text: text || undefined,
       rule: rule || undefined,
-      duration: duration || undefined,
+      duration: duration === undefined ? undefined : Math.round(duration * Number(unitMs)),
       kind: name === '' ? 'decision' : 'command',
       payload: name === '' ? parseJson(data) : { name, input: parseJson(data) },
     })
@@ -32,7 +48,10 @@ export function NewProposalDialog({ onClose }: { onClose: () => void }): ReactEl
           name="rule"
           options={[{ value: '', label: 'default' }, 'majority', 'two-thirds', 'quadratic']}
         />
-        <Field label="Duration" name="duration" hint="Such as 30m or 48h. Leave empty for the default." />
+        <div className="toolbar">
+          <Field label="Duration" name="duration" type="number" min={0} placeholder="Default" />
+          <Field label="Unit" name="unitMs" options={units} defaultValue="3600000" />
+        </div>
         <Field label="Quorum in percent" name="quorum" type="number" />
         <Field
           label="Command"

@@ -26,6 +26,7 @@ import {
   useSession,
 } from 'troupe/inspector'
 import { voterNameIn } from '../voting/names.ts'
+import { consequenceOf, incidentOf } from './consequence.ts'
 import type { ReactElement } from 'react'
 import type { NodeVerification } from '../commands/proposals.ts'
 import type { VoterInfo } from '../governance.ts'
@@ -58,6 +59,7 @@ export function ProposalDetails({ id }: { id: string }): ReactElement {
       <Loaded query={query}>
         {(proposal) => (
           <Stack>
+            <BallotCard proposal={proposal} />
             <Stats>
               <Stat label="Yes" value={proposal.tally.yes} />
               <Stat label="No" value={proposal.tally.no} />
@@ -71,11 +73,6 @@ export function ProposalDetails({ id }: { id: string }): ReactElement {
             <Grid>
               <Overview proposal={proposal} />
               <Stack>
-                {proposal.status === 'open' && (
-                  <Card title="Your vote">
-                    <VoteForm proposal={proposal} />
-                  </Card>
-                )}
                 <Ballots proposal={proposal} />
                 <Recount key={`${proposal.status} ${proposal.tally.cast}`} id={id} />
               </Stack>
@@ -87,8 +84,33 @@ export function ProposalDetails({ id }: { id: string }): ReactElement {
   )
 }
 
+function BallotCard({ proposal }: { proposal: Proposal }): ReactElement {
+  const { text, status } = proposal
+  const incident = incidentOf(proposal)
+  return (
+    <Card title={status === 'open' ? 'Your vote' : 'The vote has closed'}>
+      <Grid>
+        <Stack>
+          {text !== '' && <p style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>{text}</p>}
+          <Notice>{consequenceOf(proposal)}</Notice>
+          {incident !== undefined && (
+            <Link page="incidents" params={{ id: incident }}>
+              Open incident {incident}
+            </Link>
+          )}
+        </Stack>
+        {status === 'open' && (
+          <div>
+            <VoteForm proposal={proposal} />
+          </div>
+        )}
+      </Grid>
+    </Card>
+  )
+}
+
 function Overview({ proposal }: { proposal: Proposal }): ReactElement {
-  const { id, text, data, execution, proposer } = proposal
+  const { id, data, execution, proposer } = proposal
   const { caller } = useSession()
   const withdraw = (
     <Button
@@ -103,7 +125,6 @@ function Overview({ proposal }: { proposal: Proposal }): ReactElement {
   return (
     <Card title="Proposal" actions={proposal.status === 'open' && withdraw}>
       <Stack>
-        {text !== '' && <p style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>{text}</p>}
         <Facts
           items={{
             Status: <StatusBadge proposal={proposal} />,

@@ -13,6 +13,7 @@ import {
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
+import { Attention } from './attention.tsx'
 import { NewProposalDialog } from './new-proposal.tsx'
 import { ProposalDetails, StatusBadge } from './proposal-details.tsx'
 import { Contracts, MessagePolicyEditor, Voters } from './settings.tsx'
@@ -33,6 +34,7 @@ export default function ProposalsPage(): ReactElement {
         </Button>
       }
     >
+      <Attention />
       <Tabs
         tabs={[
           { id: 'proposals', title: 'Proposals', content: <ProposalList /> },

@@ -94,7 +94,7 @@ export function Voters(): ReactElement {
           <Field
             label="Public key"
             name="key"
-            hint="Optional: the .pub file of a person who keeps their own key."
+            hint="Optional: the contents of the .pub file of a person who keeps their own key."
           />
           <Field
             label="Policy"

@@ -56,8 +56,8 @@ export function Actions(): ReactNode {
                 <Field
                   label="Arguments"
                   name="args"
-                  placeholder="{ actor: 'shop/cache' }"
-                  hint="A high-risk action waits for a vote."
+
+                  hint="For restart, write { actor: 'shop/cache' }. A high-risk action waits for a vote."
                 />
               </Form>
             </Card>

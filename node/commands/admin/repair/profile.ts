@@ -35,7 +35,8 @@ export const profileProbe: Probe<ThreadProfile['kind'], Promise<Weight[]>> = {
         return nodes.flatMap(({ callFrame, hitCount = 0 }) => weightOf(callFrame, hitCount))
       }
       const nodes = [(await session.post('HeapProfiler.stopSampling')).profile.head]
-      for (const { children } of nodes) nodes.push(...children)
+      for (const { children } of nodes)
+        nodes.push(...children.filter(({ callFrame }) => !isProfiler(callFrame)))
       return nodes.flatMap(({ callFrame, selfSize }) => weightOf(callFrame, selfSize))
     } finally {
       session.disconnect()
@@ -63,6 +64,11 @@ export async function nodeProfile(
     },
   )
   return { kind, functions: functions.toSorted((a, b) => b.share - a.share).slice(0, functionsKept) }
+}
+
+/** Building the profile allocates memory while the sampling still runs. */
+function isProfiler({ url }: Runtime.CallFrame): boolean {
+  return url.startsWith('node:inspector')
 }
 
 function weightOf({ functionName, url, lineNumber }: Runtime.CallFrame, weight: number): Weight[] {
