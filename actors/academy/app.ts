@@ -67,7 +67,13 @@ export const app: App = defineApp({
   commands: [registerCommand, watchCommand, ...operations.map(({ command }) => command)],
   metrics: ({ state }) => (state.coordinator === undefined ? [] : metrics(state.coordinator)),
   pages: [
-    { id: 'academy', title: 'Academy', role: 'player', icon: 'M2 9l10-5 10 5-10 5zM6 11v6q6 4 12 0v-6' },
+    {
+      id: 'academy',
+      title: 'Academy',
+      role: 'player',
+      isHome: true,
+      icon: 'M2 9l10-5 10 5-10 5zM6 11v6q6 4 12 0v-6',
+    },
     {
       id: 'academy-join',
       title: 'Join the academy',

@@ -1,6 +1,7 @@
 // Adds to the sandbox's error messages what a beginner needs to fix them.
 import { messageOf } from '../text.ts'
 import { findCommonMistake } from './common-mistakes.ts'
+import { explainLookAlike } from './look-alikes.ts'
 import { loadProgram, runHandler } from './program.ts'
 import { scriptApi } from './script-api.ts'
 import { findUnpaired, maskText, namesIn, similarName, wrapLoopConditions } from './source-scan.ts'
@@ -73,7 +74,16 @@ export async function explainError(message: string, code: Code, attempt?: Attemp
 export function missingFunction(name: string, { language, source }: Code): string {
   const isScanned = language === 'javascript' && source.length <= explainedLengthMax
   const similar = isScanned ? similarName(name, namesIn(source)) : undefined
+  const lookAlike = similar && explainLookAlike(source, similar, name)
+  if (lookAlike !== undefined) return `Add the function ${name}. ${lookAlike}`
   return `Add the function ${name}.${similar === undefined ? '' : ` You wrote ${similar}: spelling and capitals matter.`}`
+}
+
+/** @param facts what the check expected and what it got */
+export function explainWrongLetter({ language, source }: Code, facts: string): string | undefined {
+  if (language === 'wasm' || source.length > explainedLengthMax) return undefined
+  // A single letter, such as the Russian word а, would match by chance.
+  return explainLookAlike(source, source, facts.replaceAll(/\b\w\b/g, ''))
 }
 
 export function explainWrongResult({ language, source }: Code): string | undefined {
@@ -92,6 +102,8 @@ function syntaxAdvice(source: string, what: string, lineText: string): Advice {
     return { advice: 'JSON.parse was given text that is not JSON. Catch this error with try and catch.' }
   const unpaired = findUnpaired(source)
   if (unpaired !== undefined) return unpaired
+  const lookAlike = explainLookAlike(source, lineText, '')
+  if (lookAlike !== undefined) return { advice: lookAlike }
   if (/\bawait\b/.test(lineText)) return { advice: `Leave out await. ${noWaiting}` }
   if (/\bimport\b/.test(lineText)) return { advice: unavailable['require'] }
   if (lineText.includes('=<')) return { advice: 'Write <= instead of =<.' }
@@ -108,9 +120,17 @@ function runtimeAdvice(source: string, what: string, lineText: string): string |
   if (name !== undefined) {
     if (Object.hasOwn(unavailable, name)) return unavailable[name]
     const similar = similarName(name, [...knownNames, ...namesIn(source)])
+    // The letter may be in this use of the name, or in its declaration.
+    const letter =
+      explainLookAlike(source, name, maskText(source)) ?? explainLookAlike(source, maskText(source), name)
+    if (letter !== undefined) return letter
     if (similar !== undefined) return `Did you mean ${similar}?`
     return `Declare it with let ${name} = …, or put it in quotes if it is text.`
   }
+  const lookAlike = what.startsWith('TypeError')
+    ? explainLookAlike(source, lineText || maskText(source), '')
+    : undefined
+  if (lookAlike !== undefined) return lookAlike
   if (what.includes('is not granted here'))
     return 'Actions work only inside a function, such as function onStart() { … }. The academy calls it for you: do not call it yourself.'
   if (what.includes('A timer needs a delay'))

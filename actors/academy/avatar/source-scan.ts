@@ -16,6 +16,12 @@ export function maskText(source: string): string {
   })
 }
 
+export function maskComments(source: string): string {
+  return source.replaceAll(textOrComment, (text) =>
+    text.startsWith('/') ? text.replaceAll(/[^\n]/g, ' ') : text,
+  )
+}
+
 export function lineAt(source: string, index: number): number {
   return source.slice(0, index).split('\n').length
 }

@@ -4,7 +4,7 @@ import { identity } from 'troupe/identity'
 import { sumUsage, usageKeys } from '../service/metering.ts'
 import { checkName, fail } from '../text.ts'
 import { balanceOf, toCredits, toUnits, transfer, treasury, trialBalance } from '../world/accounts.ts'
-import { isListedTo } from '../world/classes.ts'
+import { classOf, isListedTo } from '../world/classes.ts'
 import { quotaOf, storageBytes } from '../world/users.ts'
 import { checkOwner } from '../world/world.ts'
 import { given, operation } from './operation.ts'
@@ -23,6 +23,8 @@ const limit = (summary: string, min = 0, max = 2 ** 40) => param.option(param.co
 export interface Statement extends Pick<Account, 'entries'> {
   readonly user: string
   readonly balance: number
+  /** The user's teacher has allowed the class to build. */
+  readonly mayBuild?: true
   readonly quota: Quota
   readonly used: Omit<Quota, 'memoryBytes'>
 }
@@ -82,6 +84,7 @@ export const accountOperations: readonly Operation[] = [
       const entries = world.accounts.get(id)?.entries ?? []
       return {
         user: id,
+        ...(classOf(world, id)?.mayBuild && { mayBuild: true }),
         balance: toCredits(balanceOf(world, id)),
         quota: quotaOf(world, id),
         used: {

@@ -35,8 +35,15 @@ export interface CourseRow {
   readonly isHidden: boolean
 }
 
-function summarize(world: World, { id, name, teacher, code, isPaused }: SchoolClass): ClassSummary {
-  return { name, teacher, code, isPaused, learners: world.users.count(`class ${id}`) }
+function summarize(world: World, { id, name, teacher, code, isPaused, mayBuild }: SchoolClass): ClassSummary {
+  return {
+    name,
+    teacher,
+    code,
+    isPaused,
+    ...(mayBuild && { mayBuild }),
+    learners: world.users.count(`class ${id}`),
+  }
 }
 
 function courseRows(world: World, row: SchoolClass): CourseRow[] {
@@ -167,6 +174,20 @@ export const classOperations: readonly Operation[] = [
             : [...new Set(parseList(lessons).map((id) => findLesson(catalogue, id).id))]
         return courseRows(world, world.classes.put({ ...row, course }))
       }),
+  }),
+  operation({
+    name: 'academy class building',
+    summary: "Allow or withdraw building for a class's pupils. What they have built stays.",
+    role: 'teacher',
+    route: 'PUT /classes/:name/building',
+    parameters: { ...parameters, action: param.choice('what to do', ['allow', 'withdraw']) },
+    run: ({ name, action }, { world, user, transact }) =>
+      transact(() =>
+        summarize(
+          world,
+          world.classes.put({ ...ownClass(world, user, name), mayBuild: action === 'allow' || undefined }),
+        ),
+      ),
   }),
   operation({
     name: 'academy pupil password',

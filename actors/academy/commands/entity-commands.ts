@@ -42,6 +42,7 @@ export const entityOperations: readonly Operation[] = [
     name: 'academy entity show',
     summary: "Print an entity's JSON.",
     role: 'developer',
+    isBuilding: true,
     route: 'GET /entities/:id',
     parameters: { id: entityName },
     run: ({ id }, { world, user }) => findEntity(world, user.id, id).spec,
@@ -51,6 +52,7 @@ export const entityOperations: readonly Operation[] = [
     name: 'academy entity put',
     summary: 'Create or replace one of your entities.',
     role: 'developer',
+    isBuilding: true,
     route: 'POST /entities',
     parameters: {
       type: param.choice('entity type', entityTypes),
@@ -76,6 +78,7 @@ export const entityOperations: readonly Operation[] = [
     name: 'academy entity remove',
     summary: 'Remove an entity, or reset one of the starter world.',
     role: 'developer',
+    isBuilding: true,
     route: 'DELETE /entities/:id',
     parameters: { id: entityName },
     run: ({ id }, { world, user, transact }) =>
@@ -90,6 +93,7 @@ export const entityOperations: readonly Operation[] = [
     name: 'academy entity problems',
     summary: 'List rejected entity and lesson files, failed scripts and references to unknown locations.',
     role: 'developer',
+    isBuilding: true,
     route: 'GET /problems',
     run(_, { coordinator, world, user }) {
       const isVisible = ({ owner }: { owner: string }) => user.isAdmin || owner === user.id
@@ -149,6 +153,7 @@ export const entityOperations: readonly Operation[] = [
     name: 'academy library copy',
     summary: 'Copy a published entity into your own.',
     role: 'developer',
+    isBuilding: true,
     route: 'POST /library/:id/copies',
     parameters: {
       id: publicationName,

@@ -31,6 +31,8 @@ interface OperationSpec<P, R> {
   readonly name: string
   readonly summary: string
   readonly role: 'player' | 'developer' | 'teacher' | 'admin'
+  /** Also open to the pupils of a class that may build. */
+  readonly isBuilding?: true
   /** Below `/api/v1/academy`. */
   readonly route: `${HttpBinding['method']} /${string}`
   readonly risk?: 'low'
@@ -45,12 +47,20 @@ export interface Operation {
   readonly handler: RequestHandler
 }
 
-export function operation<P extends ParameterTable, R>({ route, ...spec }: OperationSpec<P, R>): Operation {
+export function operation<P extends ParameterTable, R>({
+  route,
+  isBuilding,
+  ...spec
+}: OperationSpec<P, R>): Operation {
   const [method, path] = route.split(' ') as [HttpBinding['method'], string]
   const command = defineCommand<P, unknown, Config, Service>({
     ...spec,
     http: { method, path: `/academy${path}` },
-    run: (input, context) => forward(spec.name, input, context),
+    role: isBuilding ? 'player' : spec.role,
+    async run(input, context) {
+      if (isBuilding) await authorizeBuilding({ action: spec.name, role: spec.role }, context)
+      return forward(spec.name, input, context)
+    },
   })
   const handler: RequestHandler = async (coordinator, { id, user, input }) => {
     const { world, users, node } = coordinator
@@ -78,6 +88,16 @@ export function operation<P extends ParameterTable, R>({ route, ...spec }: Opera
     })
   }
   return { command, handler }
+}
+
+async function authorizeBuilding(
+  request: { action: string; role: string },
+  context: AcademyContext,
+): Promise<void> {
+  const { app, node, caller } = context
+  if (node.apps.roles.has(caller, request.role)) return
+  const { mayBuild } = (await forward('academy account', {}, context)) as { mayBuild?: true }
+  if (mayBuild !== true) await app.authorize(caller, request)
 }
 
 export function forward(

@@ -1,6 +1,6 @@
 // Checks code against lessons, by playing each one's scene in a private room.
 import { Fault } from 'troupe'
-import { explainError, explainWrongResult } from '../avatar/explain.ts'
+import { explainError, explainWrongLetter, explainWrongResult } from '../avatar/explain.ts'
 import { loadProgram } from '../avatar/program.ts'
 import { handlers } from '../avatar/protocol.ts'
 import { clean, fail, messageOf } from '../text.ts'
@@ -69,7 +69,9 @@ export async function gradeLesson(
     : ''
   room.record('failed', problem.facts)
   const advice = (problem.advice ?? '') === '' ? explainWrongResult(code) : problem.advice
-  const feedback = clean([problem.facts, cause, advice].filter(Boolean).join(' '))
+  const explanation = [problem.facts, cause, advice].filter(Boolean).join(' ')
+  const letter = explainWrongLetter(code, problem.facts) ?? ''
+  const feedback = clean(explanation.includes(letter) ? explanation : `${explanation} ${letter}`)
   return { lesson: id, isPassed: false, feedback, ...record }
 }
 

@@ -73,7 +73,7 @@ function Classes(): ReactNode {
   )
 }
 
-function Learners({ name, code, isPaused }: ClassSummary): ReactNode {
+function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
   const learners = useCommand<LearnerProgress[]>('academy class show', { name }, { refreshMs: 1_000 })
   const [watched, watch] = useState<string>()
   const learner = learners.data?.find((row) => row.name === watched)
@@ -85,6 +85,11 @@ function Learners({ name, code, isPaused }: ClassSummary): ReactNode {
     <Row>
       <Button onClick={() => call(`academy class ${isPaused ? 'resume' : 'pause'}`, { name })}>
         {isPaused ? 'Resume all avatars' : 'Pause all avatars'}
+      </Button>
+      <Button
+        onClick={() => call('academy class building', { name, action: mayBuild ? 'withdraw' : 'allow' })}
+      >
+        {mayBuild ? 'Withdraw building' : 'Allow building'}
       </Button>
       <Button onClick={exportCsv}>Export CSV</Button>
       <Button

@@ -8,6 +8,7 @@ import {
   call,
   navigate,
   signIn,
+  t,
   useSession,
   useUrlState,
 } from 'troupe/inspector'
@@ -29,24 +30,40 @@ export default function Join(): ReactNode {
   const [code] = useUrlState('code')
   return (
     <Page
-      title="Join the academy"
-      description="Learn to program by writing an avatar that explores, talks and trades."
+      title={t('Join the academy')}
+      description={t('Learn to program by writing an avatar that explores, talks and trades.')}
     >
-      <Card title="Your account">
+      <Card title={t('Your account')}>
         {can('player') ? (
           <>
             <p>
-              You are signed in as {caller.id}. <Link page="academy">Open the academy</Link>, or share this
-              page with a new learner.
+              {t('You are signed in as {name}.', { name: caller.id })}{' '}
+              <Link page="academy">{t('Open the academy')}</Link>
             </p>
             <JoinClass code={code} />
           </>
         ) : (
-          <Form inline submit="Register" onSubmit={register}>
-            <Field label="User name" name="name" autoComplete="username" required />
-            <Field label="Password" name="password" type="password" autoComplete="new-password" required />
-            <Field label="Join code, if you have one" name="code" defaultValue={code} autoComplete="off" />
+          <Form inline submit={t('Register')} onSubmit={register}>
+            <Field label={t('User name')} name="name" autoComplete="username" required />
+            <Field
+              label={t('Password')}
+              name="password"
+              type="password"
+              autoComplete="new-password"
+              required
+            />
+            <Field
+              label={t('Join code, if you have one')}
+              name="code"
+              defaultValue={code}
+              autoComplete="off"
+            />
           </Form>
+        )}
+        {!can('player') && (
+          <p>
+            {t('Have you been here before?')} <Link page="sign-in">{t('Sign in')}</Link>
+          </p>
         )}
       </Card>
     </Page>

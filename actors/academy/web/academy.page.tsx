@@ -1,6 +1,6 @@
 // The page for players and developers.
 import './academy.css'
-import { Page, Tabs, useSession } from 'troupe/inspector'
+import { Page, Tabs, t, useCommand, useSession } from 'troupe/inspector'
 import { Build } from './build.tsx'
 import { Learn } from './learn.tsx'
 import { Nodes } from './nodes.tsx'
@@ -9,21 +9,29 @@ import { Scores } from './scores.tsx'
 import { Usage } from './usage.tsx'
 import { WorldMapView } from './world-map.tsx'
 import type { ReactNode } from 'react'
+import type { Statement } from '../commands/account-commands.ts'
 
 export default function Academy(): ReactNode {
   const { can } = useSession()
+  const account = useCommand<Statement>('academy account', can('developer') ? null : {}, { refreshMs: 5_000 })
+  const mayBuild = can('developer') || account.data?.mayBuild === true
   const tabs = [
-    { id: 'learn', title: 'Learn', content: <Learn /> },
-    { id: 'play', title: 'Play', content: <Play /> },
-    { id: 'map', title: 'Map', content: <WorldMapView /> },
-    { id: 'scores', title: 'Scores', content: <Scores /> },
-    ...(can('developer') ? [{ id: 'build', title: 'Build', content: <Build /> }] : []),
-    { id: 'nodes', title: 'Nodes', content: <Nodes /> },
-    { id: 'usage', title: 'Usage', content: <Usage /> },
+    { id: 'learn', title: t('Learn'), content: <Learn mayBuild={mayBuild} /> },
+    { id: 'play', title: t('Play'), content: <Play /> },
+    { id: 'map', title: t('Map'), content: <WorldMapView /> },
+    { id: 'scores', title: t('Scores'), content: <Scores /> },
+    ...(mayBuild ? [{ id: 'build', title: t('Build'), content: <Build /> }] : []),
+    { id: 'nodes', title: t('Nodes'), content: <Nodes /> },
+    { id: 'usage', title: t('Usage'), content: <Usage /> },
   ]
   return (
-    <Page title="Academy" description="Explore the world, program your avatar and send it to other nodes.">
-      <Tabs tabs={tabs} />
+    <Page
+      title={t('Academy')}
+      description={t('Explore the world, program your avatar and send it to other nodes.')}
+    >
+      <div className="academy">
+        <Tabs tabs={tabs} />
+      </div>
     </Page>
   )
 }

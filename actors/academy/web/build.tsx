@@ -12,6 +12,7 @@ import {
   Row,
   Table,
   call,
+  t,
   useCommand,
   useSession,
 } from 'troupe/inspector'
@@ -56,17 +57,21 @@ export function Build(): ReactNode {
   const actions = (row: Listed) => (
     <Row>
       <Button disabled={row.owner !== '' && row.owner !== caller.id} onClick={() => edit(row)}>
-        Edit
+        {t('Edit')}
       </Button>
-      <Button success="Published" onClick={() => call('academy library publish', { id: row.id })}>
-        Publish
+      <Button
+        requires="developer"
+        success={t('Published')}
+        onClick={() => call('academy library publish', { id: row.id })}
+      >
+        {t('Publish')}
       </Button>
       <Button
         danger
-        confirm={`Remove ${row.id}?`}
+        confirm={t('Remove {id}?', { id: row.id })}
         onClick={() => call('academy entity remove', { id: row.id })}
       >
-        Remove
+        {t('Remove')}
       </Button>
     </Row>
   )
@@ -78,19 +83,28 @@ export function Build(): ReactNode {
         </Notice>
       ))}
       <Grid min={460}>
-        <Card title="Editor">
-          <Form submit="Save entity" success="Saved" onSubmit={() => call('academy entity put', draft)}>
+        <Card title={t('Editor')}>
+          <Form
+            submit={t('Save entity')}
+            success={t('Saved')}
+            onSubmit={() => call('academy entity put', draft)}
+          >
             <div className="toolbar">
               <Field
-                label="Type"
+                label={t('Type')}
                 options={Object.keys(templates)}
                 value={draft.type}
                 onChange={(type) => changeType(type as EntityType)}
               />
-              <Field label="Entity name" value={draft.name} onChange={(name) => change({ name })} required />
+              <Field
+                label={t('Entity name')}
+                value={draft.name}
+                onChange={(name) => change({ name })}
+                required
+              />
               {can('admin') && (
                 <Field
-                  label="Shared"
+                  label={t('Shared')}
                   type="checkbox"
                   checked={draft.shared}
                   onChange={(value) => change({ shared: value === 'true' })}
@@ -98,25 +112,25 @@ export function Build(): ReactNode {
               )}
             </div>
             <Editor
-              label="Entity JSON"
+              label={t('Entity JSON')}
               value={draft.file}
               onChange={(file) => change({ file })}
               height={240}
             />
           </Form>
         </Card>
-        <Card title="Your entities" flush>
+        <Card title={t('Your entities')} flush>
           <Loaded query={entities}>
             {(rows) => (
               <Table
-                label="Entities"
+                label={t('Entities')}
                 rows={rows.filter(({ owner }) => owner === caller.id || can('admin'))}
                 rowKey={(row) => row.id}
-                empty="No entities yet"
+                empty={t('No entities yet')}
                 columns={[
-                  { title: 'ID', cell: (row) => row.id },
-                  { title: 'Type', cell: (row) => row.type },
-                  { title: 'Actions', cell: actions },
+                  { title: t('ID'), cell: (row) => row.id },
+                  { title: t('Type'), cell: (row) => row.type },
+                  { title: t('Actions'), cell: actions },
                 ]}
               />
             )}
@@ -133,30 +147,34 @@ function Library(): ReactNode {
   const library = useCommand<Listed[]>('academy library list', {}, live)
   const actions = ({ id, owner }: Listed) => (
     <Row>
-      <Button success="Copied" onClick={() => call('academy library copy', { id })}>
-        Copy
+      <Button success={t('Copied')} onClick={() => call('academy library copy', { id })}>
+        {t('Copy')}
       </Button>
       {(owner === caller.id || can('admin')) && (
-        <Button danger confirm={`Unpublish ${id}?`} onClick={() => call('academy library unpublish', { id })}>
-          Unpublish
+        <Button
+          danger
+          confirm={t('Unpublish {id}?', { id })}
+          onClick={() => call('academy library unpublish', { id })}
+        >
+          {t('Unpublish')}
         </Button>
       )}
     </Row>
   )
   return (
-    <Card title="Common library" flush>
+    <Card title={t('Common library')} flush>
       <Loaded query={library}>
         {(rows) => (
           <Table
-            label="Library"
+            label={t('Library')}
             rows={rows}
             rowKey={(row) => row.id}
-            empty="Nothing is published yet"
+            empty={t('Nothing is published yet')}
             columns={[
-              { title: 'Version', cell: (row) => row.id },
-              { title: 'Type', cell: (row) => row.type },
-              { title: 'Description', cell: (row) => row.description },
-              { title: 'Actions', cell: actions },
+              { title: t('Version'), cell: (row) => row.id },
+              { title: t('Type'), cell: (row) => row.type },
+              { title: t('Description'), cell: (row) => row.description },
+              { title: t('Actions'), cell: actions },
             ]}
           />
         )}

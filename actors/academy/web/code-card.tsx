@@ -9,6 +9,7 @@ import {
   Notice,
   Row,
   call,
+  t,
   toast,
   useCommand,
 } from 'troupe/inspector'
@@ -38,7 +39,9 @@ export function CodeCard({ avatar: { name, version } }: { avatar: AvatarSummary 
   const deploy = async () => {
     setResult(undefined)
     try {
-      toast(`Deployed version ${(await call<{ version: number }>('avatar deploy', { name, code })).version}.`)
+      toast(
+        t('Deployed version {version}.', await call<{ version: number }>('avatar deploy', { name, code })),
+      )
     } catch (fault) {
       setResult({ output: [], memory: {}, error: (fault as Error).message })
     }
@@ -52,30 +55,30 @@ export function CodeCard({ avatar: { name, version } }: { avatar: AvatarSummary 
       <small className="muted">{draft.status}</small>
       <Button
         disabled={version < 2}
-        confirm="Run the previous version, and discard the text in the editor?"
+        confirm={t('Run the previous version, and discard the text in the editor?')}
         onClick={rollBack}
       >
-        Roll back
+        {t('Roll back')}
       </Button>
       <Button
         disabled={code === ''}
         onClick={async () => setResult(await call<Trial>('avatar try', { code }))}
       >
-        Run
+        {t('Run')}
       </Button>
       <Button primary disabled={code === ''} onClick={deploy}>
-        Deploy
+        {t('Deploy')}
       </Button>
     </Row>
   )
   const lines = result === undefined ? [] : trialLines(result)
   return (
-    <Card title={version === 0 ? 'Code' : `Code, version ${version}`} actions={actions}>
+    <Card title={version === 0 ? t('Code') : t('Code, version {version}', { version })} actions={actions}>
       {saved.isLoading ? (
         <Loading />
       ) : (
         <CodeEditor
-          label="Avatar code"
+          label={t('Avatar code')}
           value={code}
           onChange={draft.edit}
           error={result?.error}

@@ -1,13 +1,14 @@
 // The editor for avatars' code, with the API's names and a mark on the line of an error.
-import { Editor } from 'troupe/inspector'
+import { Editor, t, translateMessage } from 'troupe/inspector'
 import { scriptApi } from '../avatar/script-api.ts'
 import type { ReactNode } from 'react'
 
-const completions = scriptApi.map(({ name, parameters, summary }) => ({
-  label: name,
-  detail: parameters,
-  info: summary,
-}))
+const completions = () =>
+  scriptApi.map(({ name, parameters, summary }) => ({
+    label: name,
+    detail: parameters,
+    info: t(summary),
+  }))
 
 interface Props {
   readonly label: string
@@ -23,13 +24,15 @@ export function CodeEditor({ error = '', ...props }: Props): ReactNode {
   return (
     <Editor
       {...props}
-      completions={completions}
-      problem={line === undefined ? undefined : { line: Number(line), message }}
+      completions={completions()}
+      problem={line === undefined ? undefined : { line: Number(line), message: translateMessage(message) }}
     />
   )
 }
 
-/** Names the line in words. */
+/** Names the line in words, in the page's language. */
 export function plainError(error: string): string {
-  return error.replace(/^avatar\.js:(\d+):/, 'Line $1:').replace(/^avatar\.js: /, 'Your code: ')
+  return translateMessage(
+    error.replace(/^avatar\.js:(\d+):/, 'Line $1:').replace(/^avatar\.js: /, 'Your code: '),
+  )
 }

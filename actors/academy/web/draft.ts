@@ -1,6 +1,6 @@
 // Saves what a learner types on the server, and keeps it in this tab until the server has it.
 import { useEffect, useRef, useState } from 'react'
-import { call, useSession } from 'troupe/inspector'
+import { call, t, translateMessage, useSession } from 'troupe/inspector'
 
 const saveAfterMs = 700
 
@@ -39,19 +39,19 @@ export function useDraft(
           shown.has(current) || current === unsaved || current === sessionStorage.getItem(baseKey)
         if (
           !isKnown &&
-          !confirm('This code was changed in another window. Replace that version with this one?')
+          !confirm(t('This code was changed in another window. Replace that version with this one?'))
         ) {
           sessionStorage.removeItem(key)
           setCode(current)
-          return setStatus('Loaded the other version')
+          return setStatus(t('Loaded the other version'))
         }
         await call(commands.save, { ...input, code: unsaved })
         sessionStorage.setItem(baseKey, unsaved)
         if (sessionStorage.getItem(key) !== unsaved) return
         sessionStorage.removeItem(key)
-        setStatus('Saved')
+        setStatus(t('Saved'))
       } catch (error) {
-        setStatus(`Not saved: ${(error as Error).message}`)
+        setStatus(t('Not saved: {reason}', { reason: translateMessage((error as Error).message) }))
       } finally {
         isSaving.current = false
       }
@@ -73,7 +73,7 @@ export function useDraft(
     shown.add(code ?? stored).add(text)
     sessionStorage.setItem(key, text)
     setCode(text)
-    setStatus('Saving…')
+    setStatus(t('Saving…'))
   }
   return { code, status, edit }
 }

@@ -5,10 +5,13 @@ import {
   Card,
   Code,
   Field,
+  Link,
   Loaded,
   Notice,
   Row,
   call,
+  t,
+  translateMessage,
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
@@ -18,6 +21,8 @@ import { useDraft } from './draft.ts'
 import { JoinClass } from './join-class.tsx'
 import { Replay } from './replay.tsx'
 import { TestEvent, trialLines } from './test-event.tsx'
+import { showLesson } from './lesson-text.ts'
+import type { ShownLesson } from './lesson-text.ts'
 import type { ReactNode } from 'react'
 import type { LessonPage, LessonRow } from '../commands/lesson-commands.ts'
 import type { Grade } from '../course/grading.ts'
@@ -38,24 +43,42 @@ interface Playback {
   readonly count: number
 }
 
-export function Learn(): ReactNode {
+export function Learn({ mayBuild }: { mayBuild: boolean }): ReactNode {
   const lessons = useCommand<LessonRow[]>('academy lessons', {}, { refreshMs: 10_000 })
   return (
     <>
       <Loaded query={lessons}>
         {(rows) =>
           rows.length === 0 ? (
-            <Notice>Your teacher has not chosen any lessons yet.</Notice>
+            <Notice>{t('Your teacher has not chosen any lessons yet.')}</Notice>
           ) : (
-            <Course rows={rows} />
+            <>
+              {rows.every(({ isPassed }) => isPassed) && <Finish count={rows.length} mayBuild={mayBuild} />}
+              <Course rows={rows} />
+            </>
           )
         }
       </Loaded>
       <details>
-        <summary>Join a class</summary>
+        <summary>{t('Join a class')}</summary>
         <JoinClass />
       </details>
     </>
+  )
+}
+
+function Finish({ count, mayBuild }: { count: number; mayBuild: boolean }): ReactNode {
+  return (
+    <Notice tone="good">
+      <strong>{t('You have finished the course! Lessons passed: {count}.', { count })}</strong>{' '}
+      {mayBuild ? (
+        <Link page="academy" params={{ tab: 'build' }}>
+          {t('Build a place of your own')}
+        </Link>
+      ) : (
+        t('Next you can build places of your own. Ask your teacher to allow building.')
+      )}
+    </Notice>
   )
 }
 
@@ -67,12 +90,15 @@ function Course({ rows }: { rows: readonly LessonRow[] }): ReactNode {
     rows.findIndex(({ id }) => id === (wanted || firstOpen)),
   )
   const page = useCommand<LessonPage>('academy lesson show', { lesson: rows[index]?.id })
-  const options = rows.map(({ id, title, isPassed }, at) => ({
+  const options = rows.map(({ id, title, task, isPassed }, at) => ({
     value: id,
-    label: `${at + 1}. ${title}${isPassed ? ' ✓' : ''}`,
+    label: `${at + 1}. ${showLesson({ title, text: task, hints: [] }, t).title}${isPassed ? ' ✓' : ''}`,
   }))
-  const next = rows[index + 1]
-  const label = `Lesson (${rows.filter(({ isPassed }) => isPassed).length} of ${rows.length} passed)`
+  const next = rows[index + 1] ?? rows.slice(0, index).find(({ isPassed }) => !isPassed)
+  const label = t('Lesson ({passed} of {count} passed)', {
+    passed: rows.filter(({ isPassed }) => isPassed).length,
+    count: rows.length,
+  })
   return (
     <Loaded query={page}>
       {(lesson) => (
@@ -102,6 +128,7 @@ function Workbench({ lesson, onNext, children }: WorkbenchProps): ReactNode {
     setReplay((last) => ({ frames, isExample, count: (last?.count ?? 0) + 1 }))
   const [result, setResult] = useState<Result>()
   const [avatar] = useCommand<AvatarSummary[]>('avatar list').data ?? []
+  const shown = showLesson(lesson, t)
   const code = draft.code ?? saved
   const showTrial = (trial: Trial) => setResult({ output: trialLines(trial), error: trial.error })
   const check = async () => {
@@ -118,34 +145,45 @@ function Workbench({ lesson, onNext, children }: WorkbenchProps): ReactNode {
     play((await call<Grade>('academy lesson demo', { lesson: lesson.id })).replay ?? [], true)
   const deploy = async () => {
     await call('avatar deploy', { name: avatar?.name, code })
-    setResult({ output: [], success: `${avatar?.name} runs this code now. Follow it on the Play tab.` })
+    setResult({
+      output: [],
+      success: t('{name} runs this code now. Follow it on the Play tab.', { name: avatar?.name ?? '' }),
+    })
   }
   const actions = (
     <Row>
       <small className="muted">{draft.status}</small>
-      {avatar && <Button onClick={deploy}>Deploy to {avatar.name}</Button>}
-      <Button onClick={async () => showTrial(await call<Trial>('avatar try', { code }))}>Run</Button>
+      {avatar && <Button onClick={deploy}>{t('Deploy to {name}', { name: avatar.name })}</Button>}
+      <Button onClick={async () => showTrial(await call<Trial>('avatar try', { code }))}>{t('Run')}</Button>
       <Button primary onClick={check}>
-        Check
+        {t('Check')}
       </Button>
     </Row>
   )
   return (
     <div className="workbench">
-      <Card title="Lesson" actions={lesson.hasDemo && <Button onClick={runExample}>Run the example</Button>}>
+      <Card
+        title={t('Lesson')}
+        actions={lesson.hasDemo && <Button onClick={runExample}>{t('Run the example')}</Button>}
+      >
         {children}
-        <LessonText lesson={lesson} playback={replay} onStartOver={() => draft.edit(lesson.starter)} />
+        <LessonText lesson={shown} playback={replay} onStartOver={() => draft.edit(lesson.starter)} />
         {replay && <Replay key={replay.count} frames={replay.frames} onClose={() => setReplay(undefined)} />}
       </Card>
-      <Card title="Your code" actions={actions}>
+      <Card title={t('Your code')} actions={actions}>
+        {shown.task !== '' && (
+          <div className="lesson-task">
+            <MarkdownText text={shown.task} />
+          </div>
+        )}
         <CodeEditor
-          label="Lesson code"
+          label={t('Lesson code')}
           value={code}
           onChange={draft.edit}
           error={result?.error}
-          height="max(170px, 100vh - 520px)"
+          height="max(190px, 100vh - 480px)"
         />
-        <div className="feedback" role="status" aria-label="Feedback" tabIndex={0}>
+        <div className="feedback" role="status" aria-label={t('Feedback')} tabIndex={0}>
           <Feedback result={result} onNext={onNext} />
         </div>
         <TestEvent code={code} onResult={showTrial} />
@@ -162,31 +200,33 @@ function Feedback({
   onNext: (() => void) | undefined
 }): ReactNode {
   if (result === undefined)
-    return <span className="muted">Run shows what your code does. Check tests it against the lesson.</span>
+    return (
+      <span className="muted">{t('Run shows what your code does. Check tests it against the lesson.')}</span>
+    )
   const { output, error, success, isPassed } = result
   return (
     <>
       {error !== undefined && <Notice tone="warn">{plainError(error)}</Notice>}
       {success !== undefined && (
         <Row>
-          <Notice tone="good">{success}</Notice>
+          <Notice tone="good">{translateMessage(success)}</Notice>
           {isPassed === true && onNext && (
             <Button primary onClick={onNext}>
-              Next lesson
+              {t('Next lesson')}
             </Button>
           )}
         </Row>
       )}
       {output.length > 0 && <Code>{output.join('\n')}</Code>}
       {output.length === 0 && (error ?? success) === undefined && (
-        <span className="muted">Your code ran, and printed nothing.</span>
+        <span className="muted">{t('Your code ran, and printed nothing.')}</span>
       )}
     </>
   )
 }
 
 interface LessonTextProps {
-  readonly lesson: LessonPage
+  readonly lesson: ShownLesson
   readonly playback: Playback | undefined
   readonly onStartOver: () => void
 }
@@ -198,7 +238,7 @@ function LessonText({ lesson, playback, onStartOver }: LessonTextProps): ReactNo
   useEffect(() => {
     if (playback?.isExample === true)
       box.current?.scrollTo(0, box.current.querySelector('pre')?.offsetTop ?? 0)
-    else if (playback !== undefined) box.current?.scrollTo(0, box.current.scrollHeight)
+    else if (playback !== undefined && lesson.task === '') box.current?.scrollTo(0, box.current.scrollHeight)
   }, [playback])
   useEffect(() => {
     if (hints > 0) box.current?.scrollTo(0, box.current.scrollHeight)
@@ -215,10 +255,10 @@ function LessonText({ lesson, playback, onStartOver }: LessonTextProps): ReactNo
       </div>
       <Row>
         <Button disabled={hints >= lesson.hints.length} onClick={() => setHints(hints + 1)}>
-          Hint
+          {t('Hint')}
         </Button>
-        <Button confirm="Replace your code with the starter code?" onClick={onStartOver}>
-          Start over
+        <Button confirm={t('Replace your code with the starter code?')} onClick={onStartOver}>
+          {t('Start over')}
         </Button>
       </Row>
     </>

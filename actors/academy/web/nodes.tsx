@@ -14,6 +14,7 @@ import {
   Table,
   call,
   formatTime,
+  t,
   useCommand,
   useSession,
 } from 'troupe/inspector'
@@ -27,37 +28,44 @@ export function Nodes(): ReactNode {
   const { can } = useSession()
   return (
     <>
-      <Card title="Registry" flush>
+      <Card title={t('Registry')} flush>
         <Loaded query={nodes}>
           {(rows) => (
             <Table
-              label="Nodes"
+              label={t('Nodes')}
               rows={rows}
               rowKey={(row) => row.id}
               columns={[
-                { title: 'Name', cell: (row) => row.name },
-                { title: 'Kind', cell: (row) => row.kind },
-                { title: 'Owner', cell: (row) => row.owner || 'the academy' },
+                { title: t('Name'), cell: (row) => row.name },
+                { title: t('Kind'), cell: (row) => row.kind },
+                { title: t('Owner'), cell: (row) => row.owner || t('the academy') },
                 {
-                  title: 'Last seen',
+                  title: t('Last seen'),
                   cell: (row) =>
-                    row.isOnline ? <Badge tone="good">online</Badge> : formatTime(row.lastSeen),
+                    row.isOnline ? <Badge tone="good">{t('online')}</Badge> : formatTime(row.lastSeen),
                 },
                 {
-                  title: 'Admits',
+                  title: t('Admits'),
                   cell: (row) =>
-                    row.admits === 'everyone' ? 'everyone' : ['its owner', ...row.users].join(', '),
+                    row.admits === 'everyone' ? t('everyone') : [t('its owner'), ...row.users].join(', '),
                 },
-                { title: 'Avatars', cell: (row) => `${row.avatars} of ${row.capacity}`, numeric: true },
-                { title: 'Credits an hour', cell: (row) => row.price, numeric: true },
-                { title: 'Actions', cell: (row) => <Button onClick={() => select(row)}>Details</Button> },
+                {
+                  title: t('Avatars'),
+                  cell: (row) => t('{used} of {limit}', { used: row.avatars, limit: row.capacity }),
+                  numeric: true,
+                },
+                { title: t('Credits an hour'), cell: (row) => row.price, numeric: true },
+                {
+                  title: t('Actions'),
+                  cell: (row) => <Button onClick={() => select(row)}>{t('Details')}</Button>,
+                },
               ]}
             />
           )}
         </Loaded>
       </Card>
-      <Card title="Add your computer">
-        {can('developer') ? <Invite /> : <p>Ask an administrator for the developer role.</p>}
+      <Card title={t('Add your computer')}>
+        {can('developer') ? <Invite /> : <p>{t('Ask an administrator for the developer role.')}</p>}
       </Card>
       {selected !== undefined && <Details node={selected} onClose={() => select(undefined)} />}
     </>
@@ -70,18 +78,20 @@ function Invite(): ReactNode {
     <Stack>
       <Form
         inline
-        submit="Get a join token"
+        submit={t('Get a join token')}
         onSubmit={async (values) =>
           setInstructions(await call<JoinInstructions>('academy node invite', values))
         }
       >
-        <Field label="Node name" name="name" placeholder="my-laptop" required />
+        <Field label={t('Node name')} name="name" placeholder="my-laptop" required />
       </Form>
       {instructions !== undefined && (
         <>
           <p>
-            Run these commands before {formatTime(instructions.expiresAt)}, then type “home” in the terminal.
-            The token works once; keep it secret.
+            {t(
+              'Run these commands before {time}, then type “home” in the terminal. The token works once; keep it secret.',
+              { time: formatTime(instructions.expiresAt) },
+            )}
           </p>
           <Code>{instructions.commands.join('\n')}</Code>
         </>
@@ -99,33 +109,45 @@ function Details({ node, onClose }: { node: NodeSummary; onClose: () => void }):
   return (
     <Dialog title={node.name} onClose={onClose}>
       <Facts
-        items={{ ID: node.id, Address: node.address || 'none', 'Public key': node.publicKey || 'none' }}
+        items={{
+          ID: node.id,
+          [t('Address')]: node.address || 'none',
+          [t('Public key')]: node.publicKey || 'none',
+        }}
       />
       {(can('admin') || node.owner === caller.id) && (
-        <Form submit="Save" success="Saved" onSubmit={save}>
+        <Form submit={t('Save')} success={t('Saved')} onSubmit={save}>
           <Field
-            label="Admits"
+            label={t('Admits')}
             name="admits"
-            options={['everyone', { value: 'listed', label: 'its owner and the listed users' }]}
+            options={[
+              { value: 'everyone', label: t('everyone') },
+              { value: 'listed', label: t('its owner and the listed users') },
+            ]}
             defaultValue={node.admits}
           />
-          <Field label="Listed users" name="users" defaultValue={node.users.join(', ') || 'none'} required />
           <Field
-            label="Capabilities"
+            label={t('Listed users')}
+            name="users"
+            defaultValue={node.users.join(', ') || 'none'}
+            required
+          />
+          <Field
+            label={t('Capabilities')}
             name="capabilities"
-            hint="Any of chat, move and items, or none."
+            hint={t('Any of chat, move and items, or none.')}
             defaultValue={node.capabilities.join(', ') || 'none'}
             required
           />
           <Field
-            label="Capacity in avatars"
+            label={t('Capacity in avatars')}
             name="capacity"
             type="number"
             min={0}
             defaultValue={node.capacity}
           />
           <Field
-            label="Credits per avatar and hour"
+            label={t('Credits per avatar and hour')}
             name="price"
             type="number"
             min={0}

@@ -11,6 +11,7 @@ import {
   Loaded,
   Row,
   call,
+  t,
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
@@ -34,30 +35,30 @@ function Avatars({ avatars }: { avatars: AvatarSummary[] }): ReactNode {
     setCreating(false)
   }
   const form = (
-    <Form inline submit="Create avatar" onSubmit={create}>
-      <Field label="Avatar name" name="name" required />
+    <Form inline submit={t('Create avatar')} onSubmit={create}>
+      <Field label={t('Avatar name')} name="name" required />
     </Form>
   )
-  if (avatar === undefined) return <Card title="Create your first avatar">{form}</Card>
+  if (avatar === undefined) return <Card title={t('Create your first avatar')}>{form}</Card>
   const { name, status } = avatar
   return (
     <>
       <div className="toolbar">
-        <Field label="Avatar" options={avatars.map((one) => one.name)} value={name} onChange={select} />
-        <Button onClick={() => setCreating(true)}>New avatar</Button>
+        <Field label={t('Avatar')} options={avatars.map((one) => one.name)} value={name} onChange={select} />
+        <Button onClick={() => setCreating(true)}>{t('New avatar')}</Button>
         <Button onClick={() => call(status === 'paused' ? 'avatar resume' : 'avatar pause', { name })}>
-          {status === 'paused' ? 'Resume' : 'Pause'}
+          {status === 'paused' ? t('Resume') : t('Pause')}
         </Button>
         <Button
           danger
-          confirm={`Delete ${name} with its code and memory?`}
+          confirm={t('Delete {name} with its code and memory?', { name })}
           onClick={() => call('avatar delete', { name })}
         >
-          Delete
+          {t('Delete')}
         </Button>
       </div>
       {isCreating && (
-        <Dialog title="New avatar" onClose={() => setCreating(false)}>
+        <Dialog title={t('New avatar')} onClose={() => setCreating(false)}>
           {form}
         </Dialog>
       )}
@@ -71,14 +72,16 @@ function Workspace({ avatar }: { avatar: AvatarSummary }): ReactNode {
     <Row>
       <Badge tone="neutral">{avatar.location}</Badge>
       <Badge tone={avatar.status === 'running' ? 'good' : 'warn'}>
-        {avatar.node === null ? avatar.status : `${avatar.status} on ${avatar.node}`}
+        {avatar.node === null
+          ? t(avatar.status)
+          : t('{status} on {node}', { status: t(avatar.status), node: avatar.node })}
       </Badge>
     </Row>
   )
   return (
     <>
       <Grid min={460}>
-        <Card title="World" actions={badges}>
+        <Card title={t('World')} actions={badges}>
           <WorldTerminal name={avatar.name} />
         </Card>
         <CodeCard avatar={avatar} />

@@ -1,5 +1,5 @@
 // An avatar's memory, and a reference of the script API.
-import { Card, Facts, JsonView, Loaded, useCommand } from 'troupe/inspector'
+import { Card, Facts, JsonView, Loaded, t, useCommand } from 'troupe/inspector'
 import { scriptApi } from '../avatar/script-api.ts'
 import type { ReactNode } from 'react'
 
@@ -10,20 +10,20 @@ export function Memory({ name }: { name: string }): ReactNode {
     { refreshMs: 2_000 },
   )
   return (
-    <Card title="Memory and inventory">
+    <Card title={t('Memory and inventory')}>
       <Loaded query={avatar}>{({ memory, inventory }) => <JsonView value={{ memory, inventory }} />}</Loaded>
     </Card>
   )
 }
 
-const reference = Object.fromEntries(
-  scriptApi.map(({ name, parameters, summary }) => [name + parameters, summary]),
-)
-
 export function Reference(): ReactNode {
   return (
-    <Card title="What your code can use">
-      <Facts items={reference} />
+    <Card title={t('What your code can use')}>
+      <Facts
+        items={Object.fromEntries(
+          scriptApi.map(({ name, parameters, summary }) => [name + parameters, t(summary)]),
+        )}
+      />
     </Card>
   )
 }

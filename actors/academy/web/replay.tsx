@@ -1,6 +1,6 @@
 // Plays a check back step by step: the nodes, the avatar, its messages and its memory.
 import { useEffect, useState } from 'react'
-import { Button } from 'troupe/inspector'
+import { Button, t } from 'troupe/inspector'
 import { plainError } from './code-editor.tsx'
 import type { ReactNode } from 'react'
 import type { Frame } from '../course/replay.ts'
@@ -14,7 +14,7 @@ const labels: Readonly<Record<Frame['kind'], string>> = {
   crash: 'Crash',
   restart: 'Restart',
   move: 'Move',
-  passed: 'Check',
+  passed: 'Checked',
   failed: 'Failed',
 }
 
@@ -38,27 +38,30 @@ export function Replay({ frames, onClose }: { frames: readonly Frame[]; onClose:
     if (index === last) setIndex(0)
   }
   return (
-    <section className="replay" aria-label="Replay" data-kind={frame.kind}>
+    <section className="replay" aria-label={t('Replay')} data-kind={frame.kind}>
       <Stage frame={frame} nodes={[...new Set(frames.map(({ node }) => node))]} index={index} />
       <p className="replay-step" tabIndex={0} aria-live={isPlaying ? 'off' : 'polite'}>
         <strong>
-          {labels[frame.kind]} at {frame.atMs / 1_000} s:
+          {t('{step} at {seconds} s:', { step: t(labels[frame.kind]), seconds: frame.atMs / 1_000 })}
         </strong>{' '}
-        {plainError(frame.text)}
+        {frame.kind === 'print' ? frame.text : plainError(frame.text)}
       </p>
       <p className="replay-state mono" tabIndex={0}>
         memory: {frame.memory}
         <br />
-        timers: {frame.timers.join(', ') || 'none'}; carrying: {frame.inventory.join(', ') || 'nothing'}
+        {t('timers: {timers}; carrying: {items}', {
+          timers: frame.timers.join(', ') || t('none'),
+          items: frame.inventory.join(', ') || t('nothing'),
+        })}
       </p>
       <div className="replay-controls">
-        <Button onClick={toggle}>{isPlaying ? 'Pause' : 'Play'}</Button>
+        <Button onClick={toggle}>{isPlaying ? t('Pause') : t('Play')}</Button>
         <Button disabled={index === last} onClick={() => seek(index + 1)}>
-          Step
+          {t('Step')}
         </Button>
         <input
           type="range"
-          aria-label="Replay position"
+          aria-label={t('Replay position')}
           max={last}
           value={index}
           onChange={({ target }) => seek(Number(target.value))}
@@ -66,7 +69,7 @@ export function Replay({ frames, onClose }: { frames: readonly Frame[]; onClose:
         <small>
           {index + 1}/{frames.length}
         </small>
-        <Button onClick={onClose}>Close</Button>
+        <Button onClick={onClose}>{t('Close')}</Button>
       </div>
     </section>
   )
@@ -87,11 +90,15 @@ function Stage({
     <div
       className="replay-stage"
       role="img"
-      aria-label={`Your avatar ${kind === 'crash' ? 'is down' : 'runs'} on ${node}, in ${location}`}
+      aria-label={
+        kind === 'crash'
+          ? t('Your avatar is down on {node}, in {location}', { node, location })
+          : t('Your avatar runs on {node}, in {location}', { node, location })
+      }
     >
       {nodes.map((name) => (
         <small key={name} className="replay-node" data-here={name === node}>
-          node {name}
+          {t('node {name}', { name })}
           {name === node && ` · ${[location, ...items].join(', ')}`}
         </small>
       ))}
@@ -102,7 +109,7 @@ function Stage({
             <span key={index} className="replay-message">
               {kind === 'event' ? '←' : '→'}
             </span>
-            {other ?? 'the world'}
+            {other ?? t('the world')}
           </>
         )}
       </div>

@@ -1,5 +1,5 @@
 // The delivery quests and the scoreboard.
-import { Card, Grid, Loaded, Table, useCommand } from 'troupe/inspector'
+import { Card, Grid, Loaded, Table, t, useCommand } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { Scoreboard } from '../world/scores.ts'
 
@@ -9,30 +9,33 @@ export function Scores(): ReactNode {
     <Loaded query={board}>
       {({ scores, quests }) => (
         <Grid min={420}>
-          <Card title="Scoreboard" flush>
+          <Card title={t('Scoreboard')} flush>
             <Table
-              label="Scoreboard"
+              label={t('Scoreboard')}
               rows={scores}
               rowKey={(row) => row.name}
-              empty="No points yet"
+              empty={t('No points yet')}
               columns={[
-                { title: 'Name', cell: (row) => row.name },
-                { title: 'Points', cell: (row) => row.points, numeric: true },
-                { title: 'Lessons', cell: (row) => row.lessons, numeric: true },
+                { title: t('Name'), cell: (row) => row.name },
+                { title: t('Points'), cell: (row) => row.points, numeric: true },
+                { title: t('Lessons'), cell: (row) => row.lessons, numeric: true },
               ]}
             />
           </Card>
-          <Card title="Deliveries that earn points and credits" flush>
+          <Card title={t('Deliveries that earn points and credits')} flush>
             <Table
-              label="Quests"
+              label={t('Quests')}
               rows={quests}
               rowKey={(row) => `${row.location} ${row.to} ${row.item}`}
-              empty="No quests"
+              empty={t('No quests')}
               columns={[
-                { title: 'Item', cell: (row) => row.item },
-                { title: 'Found in', cell: (row) => row.from },
-                { title: 'Give it to', cell: (row) => `${row.to} in ${row.location}` },
-                { title: 'Points', cell: (row) => row.reward, numeric: true },
+                { title: t('Item'), cell: (row) => row.item },
+                { title: t('Found in'), cell: (row) => row.from },
+                {
+                  title: t('Give it to'),
+                  cell: (row) => t('{name} in {location}', { name: row.to, location: row.location }),
+                },
+                { title: t('Points'), cell: (row) => row.reward, numeric: true },
               ]}
             />
           </Card>

@@ -1,6 +1,6 @@
 // Sends a test event to the code in an editor.
 import { useState } from 'react'
-import { Field, Form, call, parseJson } from 'troupe/inspector'
+import { Field, Form, call, parseJson, t } from 'troupe/inspector'
 import { handlers, sampleEvents } from '../avatar/protocol.ts'
 import type { ReactNode } from 'react'
 import type { Handler } from '../avatar/protocol.ts'
@@ -12,17 +12,17 @@ export function TestEvent({ code, onResult }: { code: string; onResult: (trial: 
     onResult(await call<Trial>('avatar try', { code, event, data: parseJson(data) }))
   return (
     <details>
-      <summary>Send a test event</summary>
-      <Form inline submit="Send" onSubmit={send}>
+      <summary>{t('Send a test event')}</summary>
+      <Form inline submit={t('Send')} onSubmit={send}>
         <Field
-          label="Event"
+          label={t('Event')}
           options={handlers}
           value={event}
           onChange={(name) => setEvent(name as Handler)}
         />
         <Field
           key={event}
-          label="Its fields"
+          label={t('Its fields')}
           name="data"
           defaultValue={JSON.stringify(sampleEvents[event])}
         />
@@ -33,5 +33,5 @@ export function TestEvent({ code, onResult }: { code: string; onResult: (trial: 
 
 export function trialLines({ output, memory }: Trial): string[] {
   const json = JSON.stringify(memory)
-  return json === '{}' ? [...output] : [...output, `→ memory is ${json}`]
+  return json === '{}' ? [...output] : [...output, t('→ memory is {json}', { json })]
 }

@@ -11,6 +11,7 @@ import {
   formatDuration,
   formatNumber,
   formatTime,
+  t,
   useCommand,
 } from 'troupe/inspector'
 import type { ReactNode } from 'react'
@@ -19,12 +20,13 @@ import type { UsageSample } from '../service/metering.ts'
 import type { UsageRecord } from '../world/records.ts'
 
 const live = { refreshMs: 3_000 }
-const resources = [
-  { key: 'cpuMs', title: 'CPU', format: formatDuration },
-  { key: 'networkBytes', title: 'Network', format: formatBytes },
-  { key: 'memoryBytes', title: 'Memory', format: formatBytes },
-  { key: 'storageBytes', title: 'Storage', format: formatBytes },
-] as const
+const resources = () =>
+  [
+    { key: 'cpuMs', title: t('CPU'), format: formatDuration },
+    { key: 'networkBytes', title: t('Network'), format: formatBytes },
+    { key: 'memoryBytes', title: t('Memory'), format: formatBytes },
+    { key: 'storageBytes', title: t('Storage'), format: formatBytes },
+  ] as const
 
 export function Usage(): ReactNode {
   const account = useCommand<Statement>('academy account', {}, live)
@@ -35,29 +37,33 @@ export function Usage(): ReactNode {
       {({ balance, used, quota, entries }) => (
         <>
           <Stats>
-            <Stat label="Credits" value={balance.toFixed(2)} />
-            <Stat label="Avatars" value={used.avatars} hint={`of ${quota.avatars}`} />
+            <Stat label={t('Credits')} value={balance.toFixed(2)} />
             <Stat
-              label="CPU this minute"
+              label={t('Avatars')}
+              value={used.avatars}
+              hint={t('of {limit}', { limit: quota.avatars })}
+            />
+            <Stat
+              label={t('CPU this minute')}
               value={formatDuration(used.cpuMs)}
-              hint={`of ${formatDuration(quota.cpuMs)}`}
+              hint={t('of {limit}', { limit: formatDuration(quota.cpuMs) })}
             />
             <Stat
-              label="Network this minute"
+              label={t('Network this minute')}
               value={formatBytes(used.networkBytes)}
-              hint={`of ${formatBytes(quota.networkBytes)}`}
+              hint={t('of {limit}', { limit: formatBytes(quota.networkBytes) })}
             />
             <Stat
-              label="Storage"
+              label={t('Storage')}
               value={formatBytes(used.storageBytes)}
-              hint={`of ${formatBytes(quota.storageBytes)}`}
+              hint={t('of {limit}', { limit: formatBytes(quota.storageBytes) })}
             />
           </Stats>
           <Grid min={460}>
-            {resources.map(({ key, title, format }) => (
+            {resources().map(({ key, title, format }) => (
               <Card key={key} title={title}>
                 <Chart
-                  label={`${title} in each billing interval`}
+                  label={t('{title} in each billing interval', { title })}
                   times={samples.map(({ atMs }) => atMs)}
                   series={[{ label: title, values: samples.map((sample) => sample[key]) }]}
                   format={format}
@@ -66,17 +72,17 @@ export function Usage(): ReactNode {
               </Card>
             ))}
           </Grid>
-          <Card title="By user and node" flush>
+          <Card title={t('By user and node')} flush>
             <Table
-              label="Usage"
+              label={t('Usage')}
               rows={totals.data ?? []}
               rowKey={(row) => row.id}
-              empty="No usage yet"
+              empty={t('No usage yet')}
               columns={[
-                { title: 'User', cell: (row) => row.user },
-                { title: 'Node', cell: (row) => (row.isOffline ? `${row.node} (uploaded)` : row.node) },
-                { title: 'Events', cell: (row) => formatNumber(row.events), numeric: true },
-                ...resources.map(({ key, title, format }) => ({
+                { title: t('User'), cell: (row) => row.user },
+                { title: t('Node'), cell: (row) => (row.isOffline ? `${row.node} (uploaded)` : row.node) },
+                { title: t('Events'), cell: (row) => formatNumber(row.events), numeric: true },
+                ...resources().map(({ key, title, format }) => ({
                   title,
                   cell: (row: UsageRecord) => format(row[key]),
                   numeric: true,
@@ -84,16 +90,16 @@ export function Usage(): ReactNode {
               ]}
             />
           </Card>
-          <Card title="Statement" flush>
+          <Card title={t('Statement')} flush>
             <Table
-              label="Statement"
+              label={t('Statement')}
               rows={entries}
-              empty="No entries yet"
+              empty={t('No entries yet')}
               columns={[
-                { title: 'Time', cell: (row) => formatTime(row.atMs) },
-                { title: 'For', cell: (row) => row.memo },
-                { title: 'Other account', cell: (row) => row.other },
-                { title: 'Credits', cell: (row) => row.amount.toFixed(3), numeric: true },
+                { title: t('Time'), cell: (row) => formatTime(row.atMs) },
+                { title: t('For'), cell: (row) => row.memo },
+                { title: t('Other account'), cell: (row) => row.other },
+                { title: t('Credits'), cell: (row) => row.amount.toFixed(3), numeric: true },
               ]}
             />
           </Card>

@@ -9,6 +9,7 @@ import {
   Loaded,
   Table,
   call,
+  t,
   useCommand,
   useSession,
 } from 'troupe/inspector'
@@ -23,16 +24,16 @@ export function WorldMapView(): ReactNode {
   return (
     <>
       <Loaded query={map}>{(data) => <Maps {...data} />}</Loaded>
-      <Card title="Report a problem to the administrators">
+      <Card title={t('Report a problem to the administrators')}>
         <Form
           inline
           reset
-          submit="Report"
-          success="Reported"
+          submit={t('Report')}
+          success={t('Reported')}
           onSubmit={(values) => call('academy report', values)}
         >
-          <Field label="Avatar, user or entity" name="subject" required />
-          <Field label="Reason" name="reason" size={50} required />
+          <Field label={t('Avatar, user or entity')} name="subject" required />
+          <Field label={t('Reason')} name="reason" size={50} required />
         </Form>
       </Card>
     </>
@@ -44,7 +45,7 @@ function names(avatars: WorldMap['avatars']): string {
     .slice(0, namesShown)
     .map(({ name }) => name)
     .join(', ')
-  return avatars.length > namesShown ? `${shown} +${avatars.length - namesShown}` : shown || 'no avatars'
+  return avatars.length > namesShown ? `${shown} +${avatars.length - namesShown}` : shown || t('no avatars')
 }
 
 function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
@@ -72,32 +73,32 @@ function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
           `${name} (${kind})`,
           avatars.filter(({ node }) => node === name),
         )
-      : { id, label: `${name} (${kind})`, detail: 'offline', tone: 'bad' as const },
+      : { id, label: `${name} (${kind})`, detail: t('offline'), tone: 'bad' as const },
   )
   return (
     <>
       <Grid min={460}>
-        <Card title="Locations, with north at the top" flush>
-          <Graph label="Locations and their exits" layout="circle" nodes={places} edges={paths} />
+        <Card title={t('Locations, with north at the top')} flush>
+          <Graph label={t('Locations and their exits')} layout="circle" nodes={places} edges={paths} />
         </Card>
-        <Card title="Nodes" flush>
-          <Graph label="Nodes and their avatars" layout="circle" nodes={hosts} edges={[]} />
+        <Card title={t('Nodes')} flush>
+          <Graph label={t('Nodes and their avatars')} layout="circle" nodes={hosts} edges={[]} />
         </Card>
       </Grid>
-      <Card title="Avatars" flush>
+      <Card title={t('Avatars')} flush>
         <Table
-          label="Avatars"
+          label={t('Avatars')}
           rows={avatars}
           rowKey={(row) => row.name}
-          empty="No avatars yet"
+          empty={t('No avatars yet')}
           columns={[
-            { title: 'Name', cell: (row) => row.name },
-            { title: 'Owner', cell: (row) => row.owner },
-            { title: 'Location', cell: (row) => row.location },
-            { title: 'Node', cell: (row) => row.node },
+            { title: t('Name'), cell: (row) => row.name },
+            { title: t('Owner'), cell: (row) => row.owner },
+            { title: t('Location'), cell: (row) => row.location },
+            { title: t('Node'), cell: (row) => row.node },
             {
-              title: 'Status',
-              cell: ({ status }) => <Badge tone={status === 'running' ? 'good' : 'warn'}>{status}</Badge>,
+              title: t('Status'),
+              cell: ({ status }) => <Badge tone={status === 'running' ? 'good' : 'warn'}>{t(status)}</Badge>,
             },
           ]}
         />

@@ -1,6 +1,6 @@
 // An avatar's terminal: typed commands, and its feed of chat, console output and errors.
 import { useEffect, useRef, useState } from 'react'
-import { Terminal, call, plainText, useStream } from 'troupe/inspector'
+import { Terminal, call, plainText, t, translateMessage, useStream } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { FeedLine } from '../service/feed.ts'
 
@@ -19,15 +19,17 @@ export function WorldTerminal({ name }: { name: string }): ReactNode {
   useEffect(() => {
     if (screen === undefined) return
     for (const { cursor, kind, text } of records.filter((line) => line.cursor > shownCursor.current)) {
-      screen.write(`\u001B[${colours[kind]}m${plainText(text)}\u001B[0m`)
+      screen.write(
+        `\u001B[${colours[kind]}m${plainText(kind === 'error' ? translateMessage(text) : text)}\u001B[0m`,
+      )
       shownCursor.current = cursor
     }
   }, [records, screen])
   return (
     <Terminal
-      label="World terminal"
+      label={t('World terminal')}
       prompt="> "
-      greeting={'Type "look" to look around, or "help". Tab completes.'}
+      greeting={t('Type "look" to look around, or "help". Tab completes.')}
       height={400}
       onReady={setScreen}
       complete={(line) => call('avatar complete', { name, line })}
@@ -36,7 +38,15 @@ export function WorldTerminal({ name }: { name: string }): ReactNode {
         write(
           text
             .split('\n')
-            .map((row) => wrap(row, columns))
+            .map((row) =>
+              wrap(
+                row
+                  .split(/( {2,})/)
+                  .map(translateMessage)
+                  .join(''),
+                columns,
+              ),
+            )
             .join('\n'),
         )
       }}

@@ -34,6 +34,8 @@ export interface SchoolClass {
   readonly teacher: string
   readonly code: string
   readonly isPaused: boolean
+  /** Its pupils may build the world without the role `developer`. */
+  readonly mayBuild?: true | undefined
   /** Absent in a class of 0.2.0, whose default course keeps every lesson of that release. */
   readonly format?: 2
   /** The IDs of the lessons that its teacher chose, in order. Without them it follows the default course. */

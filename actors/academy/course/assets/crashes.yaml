@@ -37,6 +37,11 @@ scene: |
   send('onMessage', { from: 'shop', text: '{"item":' })
   did(['tell', 'shop', 'bad order']).when(({ code }) => /catch\s*(\(\w+\))?\s*\{\s*\}/.test(code), 'An empty catch hides the error from the sender.')
   send('onMessage', { from: 'shop', text: '{"item":"pebble"}' }); did(['tell', 'shop', 'ok pebble'])
+  const from = 'buyer' + random(1, 99)
+  for (const text of ['{"item":gem}', 'one gem, please', '{"item":"gem",}']) {
+    send('onMessage', { from, text }); did(['tell', from, 'bad order'])
+  }
+  send('onMessage', { from, text: '{ "count": 2, "item": "fish" } ' }); did(['tell', from, 'ok fish'])
 solution: |
   function onMessage({ from, text }) {
     try {
@@ -54,3 +59,9 @@ mistakes:
   - feedback: 'An empty catch'
     code: |
       function onMessage({ from, text }) { try { tell(from, 'ok ' + JSON.parse(text).item) } catch {} }
+  - feedback: 'with try and catch'
+    code: |
+      function onMessage({ from, text }) { tell(from, text.endsWith('}') ? 'ok ' + JSON.parse(text).item : 'bad order') }
+  - feedback: 'expected tell("buyer'
+    code: |
+      function onMessage({ text }) { try { tell('shop', 'ok ' + JSON.parse(text).item) } catch { tell('shop', 'bad order') } }

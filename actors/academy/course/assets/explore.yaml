@@ -33,6 +33,11 @@ scene: |
   send('onHear', { from: 'guide', text: 'nice day' })
   did().ignoring('tell').when(({ actions }) => actions.some(([name]) => name === 'go'), 'Go only if the text is an exit.')
   send('onHear', { from: 'guide', text: exit }); did(['go', exit]).ignoring('tell')
+  const door = pick('hatch', 'gate', 'ladder')
+  const advice = 'Each room has its own exits, so read them from look().exits.'
+  room({ exits: [door, 'up'] })
+  send('onHear', { from: 'guide', text: exit }); did().ignoring('tell').or(advice)
+  send('onHear', { from: 'guide', text: door }); did(['go', door]).ignoring('tell').or(advice)
 solution: |
   function onHear({ text }) {
     if (look().exits.includes(text)) go(text)
@@ -41,3 +46,6 @@ mistakes:
   - feedback: 'only if the text is an exit'
     code: |
       function onHear({ text }) { go(text) }
+  - feedback: 'its own exits'
+    code: |
+      function onHear({ text }) { if (['north', 'south', 'east', 'west'].includes(text)) go(text) }

@@ -36,6 +36,10 @@ scene: |
     .when(({ actions }) => actions[0][1] === 'pong', 'The receiver comes first: tell(from, …).')
   send('onMessage', { from, text: 'pong' })
   did().when(({ code }) => /if\s*\(\s*text\s*=[^=]/.test(code), 'A single = changes text: compare with ===.')
+  for (const text of [pick('hello', 'thanks', 'where'), 'shopping', 'ping pong']) {
+    send('onMessage', { from, text }); did().or('Answer only if the whole text is "ping".')
+  }
+  send('onMessage', { from: 'scout', text: 'ping' }); did(['tell', 'scout', 'pong'])
 solution: |
   function onMessage({ from, text }) {
     if (text === 'ping') tell(from, 'pong')
@@ -50,3 +54,9 @@ mistakes:
   - feedback: 'expected no action'
     code: |
       function onMessage({ from }) { tell(from, 'pong') }
+  - feedback: 'the whole text'
+    code: |
+      function onMessage({ from, text }) { if (text !== 'pong') tell(from, 'pong') }
+  - feedback: 'the whole text'
+    code: |
+      function onMessage({ from, text }) { if (text.includes('ping')) tell(from, 'pong') }

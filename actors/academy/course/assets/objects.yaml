@@ -37,6 +37,9 @@ scene: |
     .when(({ result }) => result.gem === null, 'undefined + 1 is not a number: start from 0 with ?? 0.')
     .when(({ result }) => 'item' in result, 'counts.item uses the word "item". Write counts[item].')
   call('count', []); returned({})
+  const [often, times] = [pick('fish', 'rope', 'coin'), random(3, 6)]
+  call('count', [item, ...Array(times).fill(often), 'gem', item])
+  returned({ [item]: 2, [often]: times, gem: 1 }).or('Any item can occur any number of times.')
 solution: |
   function count(items) {
     const counts = {}
@@ -47,3 +50,6 @@ mistakes:
   - feedback: 'start from 0'
     code: |
       function count(items) { const c = {}; for (const i of items) c[i] += 1; return c }
+  - feedback: 'any number of times'
+    code: |
+      function count(items) { const c = {}; for (const i of items) c[i] = c[i] ? 2 : 1; return c }
