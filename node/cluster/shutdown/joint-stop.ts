@@ -1,25 +1,28 @@
 // Under a floor, a node needs another for its lease and its writes. So nodes that stop together each hold a lease until
 // their actors have stopped, and go on voting and mirroring until no such lease is left.
+//
+// A root cannot move while its messages wait for a stopped actor whose node is still a member. So a second lease, which
+// ends with a node's drain, keeps the others from stopping their actors before then.
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { pollUntil } from './poll.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Lease } from '../../../runtime/cluster/state/cluster-facts.ts'
 
-const leasePrefix = 'troupe.stopping/'
+type Phase = 'draining' | 'stopping'
 
 export class JointStop {
   readonly #cluster: Cluster
   readonly #clock: Clock
-  readonly #lease: string
-  readonly #epoch: Promise<number | undefined>
+  readonly #epochs: Readonly<Record<Phase, Promise<number | undefined>>>
 
   /** Tells the other nodes that this one has begun to stop. */
   constructor(cluster: Cluster, clock: Clock) {
     this.#cluster = cluster
     this.#clock = clock
-    this.#lease = `${leasePrefix}${cluster.member}`
-    this.#epoch = cluster.leases.acquire(this.#lease).catch(() => undefined)
+    const acquire = (phase: Phase): Promise<number | undefined> =>
+      cluster.leases.acquire(leaseOf(phase, cluster.member)).catch(() => undefined)
+    this.#epochs = { draining: acquire('draining'), stopping: acquire('stopping') }
   }
 
   /** Whether the others lose their quorum with this node, and so could not run what it hands off. */
@@ -37,15 +40,17 @@ export class JointStop {
     return !this.#cluster.mayAct && this.#isAlone && this.endsQuorum
   }
 
-  /** Call once this node's actors have stopped. */
-  async awaitOthers(withinMs: number): Promise<void> {
+  /** Ends a phase of this node, and waits until the others have ended theirs. */
+  async awaitOthers(phase: Phase, withinMs: number): Promise<void> {
     const cluster = this.#cluster
     // The lease also ends with the membership.
-    this.#epoch
-      .then((epoch) => (epoch === undefined ? undefined : cluster.leases.release(this.#lease, epoch)))
+    this.#epochs[phase]
+      .then((epoch) =>
+        epoch === undefined ? undefined : cluster.leases.release(leaseOf(phase, cluster.member), epoch),
+      )
       .catch(() => undefined)
     const isAwaited = ({ name, member }: Lease): boolean =>
-      name.startsWith(leasePrefix) && this.#isConnected(member)
+      name === leaseOf(phase, member) && this.#isConnected(member)
     await pollUntil(this.#clock, () => ![...cluster.facts.leases()].some(isAwaited), withinMs)
   }
 
@@ -56,4 +61,8 @@ export class JointStop {
   #isConnected(member: number): boolean {
     return member !== this.#cluster.member && this.#cluster.talk(member)?.line.isAttached === true
   }
+}
+
+function leaseOf(phase: Phase, member: number): string {
+  return `troupe.${phase}/${member}`
 }

@@ -89,11 +89,12 @@ export class Shutdown {
       'drain overdue work': () => this.#stage('overdueDrain', (limits) => this.#drain(limits)),
       'stop apps': () => this.#stage('hooksMs', (ms) => stopApps(this.#clock.now() + ms)),
       'drain after the apps': () => this.#stage('drainAfterHooks', (limits) => this.#drain(limits)),
+      'let other stopping nodes drain': () => this.#joint?.awaitOthers('draining', this.#budgets.requestsMs),
       'keep the names of roots': () => cluster?.beginLeave(),
       'settle moves': () => this.#stage('movesMs', (ms) => this.#settleMoves(ms)),
       'kill overdue work': () => this.#stage('workMs', (ms) => this.#unfinished(ms === 0)),
       'stop actors': () => (coordinator ?? runtime).stop(),
-      'serve other stopping nodes': () => this.#joint?.awaitOthers(this.#budgets.requestsMs),
+      'serve other stopping nodes': () => this.#joint?.awaitOthers('stopping', this.#budgets.requestsMs),
       'leave the cluster': () => cluster?.leave(),
     }
     for (const stage of Object.values(stages)) {
