@@ -58,6 +58,8 @@ const table = {
   tiesSocketsToResources: { since: '0.6' },
   /** A watch that a room's `close` has ended tries again, so that a member who is invited again gets it back. */
   reopensClosedWatches: { since: '0.7' },
+  /** A request whose token has been replaced, and is no longer valid, fails instead of running with the new token. */
+  refusesUnknownAuthors: { since: '0.7' },
   /** A request's trace reaches its messages without a collector too, and is the active context of a registered SDK. */
   activatesTraces: { since: '0.7' },
   /** A request for a pipeline has `full` and `explore` unless it turns them off. */

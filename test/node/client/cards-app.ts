@@ -64,7 +64,10 @@ export const app = defineApp({
       run: ({ sort }) => Object.keys(sort),
     }),
   ],
-  auth: () => ({ authenticate: (token) => ({ id: token.split('.')[0], kind: 'user', roles: [] }) }),
+  auth: () => ({
+    authenticate: (token) =>
+      token === 'expired' ? undefined : { id: token.split('.')[0], kind: 'user', roles: [] },
+  }),
   access: {
     card: {
       role: 'user',

@@ -362,7 +362,10 @@ export class SocketSession implements MovableSession {
     this.send({ type: 'caller', id, caller: actual })
     if (as === null) return caller
     if (actual === null) throw loginEnded()
-    if (actual !== (await this.#userOf(operation.madeWith))) throw callerChanged()
+    const author = await this.#userOf(operation.madeWith)
+    const isAuthorUnknown = typeof operation.madeWith === 'string' && author === undefined
+    if (isAuthorUnknown ? this.#context.node.behaviour.refusesUnknownAuthors : actual !== author)
+      throw callerChanged()
     return caller
   }
 
