@@ -47,8 +47,8 @@ function defer(owner: Fields, name: string, copyField: () => unknown): void {
       Reflect.defineProperty(owner, name, { value, writable: true })
       return value
     },
-    set(this: Fields, value: unknown): void {
-      Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true })
+    set(this: Fields, next: unknown): void {
+      Object.defineProperty(this, name, { value: next, writable: true, enumerable: true, configurable: true })
     },
   })
 }
