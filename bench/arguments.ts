@@ -1,7 +1,7 @@
 // The arguments of a benchmark run, read from the command line.
 import { parseArgs } from 'node:util'
 import { runsDefault, workloadNames } from './suite.ts'
-import { suggestName } from '../runtime/suggest-name.ts'
+import { suggestName } from '../runtime/faults/suggest-name.ts'
 import type { Suite } from './suite.ts'
 
 /** Upper limit of `--runs`. The longest workload then takes about 90 minutes. */

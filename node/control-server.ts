@@ -1,7 +1,7 @@
 // Authorizes and handles control requests.
 import { BackupServer } from './stores/backup/backup-server.ts'
 import { controlRefused, serveControlRequest } from './cluster/recovery/control-protocol.ts'
-import { isKeyHolder } from './cluster/security/authority-sync.ts'
+import { isKeyHolder } from './cluster/trust/renewal/authority-sync.ts'
 import { isTrustedKind } from './cluster/consensus/proposal-authorization.ts'
 import { watchPlacement } from './stores/backup/placement.ts'
 import type { PausableLog } from './journal/maintenance/maintenance.ts'

@@ -1,5 +1,5 @@
 // Finds misspelt options of a definition. Released programs may have them, so they are warnings and not errors.
-import { suggestName } from './suggest-name.ts'
+import { suggestName } from './faults/suggest-name.ts'
 import type { ActorDefinition } from './definition.ts'
 
 const options: Record<keyof ActorDefinition['spec'], true> = {

@@ -1,7 +1,7 @@
 // Validates actor definitions and compiles their handler tables.
 import { copyData } from './durable/state/copy-data.ts'
 import { Fault } from './fault.ts'
-import { escapeText } from './escape.ts'
+import { escapeText } from './faults/escape.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorSpec, Definition, Handlers, Interceptor, Overflow, Self } from './actor.ts'
 import type { DirectiveRule } from './supervision.ts'

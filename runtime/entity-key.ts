@@ -1,6 +1,6 @@
 // Maps entity keys to path segments, one to one. A key that is a plain name is its own segment.
 import { fromBase64, toBase64, toHex } from './bytes/text-encodings.ts'
-import { escapeText } from './escape.ts'
+import { escapeText } from './faults/escape.ts'
 import { Fault } from './fault.ts'
 import { pathBytesMax } from './path.ts'
 

@@ -1,5 +1,5 @@
 // Validates actor paths: location-independent names with `/`-separated segments.
-import { escapeCharacter, escapeText } from './escape.ts'
+import { escapeCharacter, escapeText } from './faults/escape.ts'
 import { Fault } from './fault.ts'
 
 /** Maximum path length in ASCII bytes. Paths appear in frames and log lines. */

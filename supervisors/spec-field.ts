@@ -1,7 +1,7 @@
 // Validators for the fields of a supervision spec.
-import { escapeText } from '../runtime/escape.ts'
+import { escapeText } from '../runtime/faults/escape.ts'
 import { Fault } from '../runtime/fault.ts'
-import { suggestName } from '../runtime/suggest-name.ts'
+import { suggestName } from '../runtime/faults/suggest-name.ts'
 
 /** Characters of an invalid, possibly untrusted value shown in a fault. */
 const shownCharactersMax = 60

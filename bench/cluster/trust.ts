@@ -1,6 +1,6 @@
 // Creates the keys of benchmark nodes.
 import { join } from 'node:path'
-import { connectToJoinServer } from '../../node/cluster/security/join-client.ts'
+import { connectToJoinServer } from '../../node/cluster/trust/join/join-client.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
 import { scryptPowerBounds } from '../../node/cluster/trust/file-cipher.ts'

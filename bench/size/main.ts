@@ -14,7 +14,7 @@ import { Rig, until } from './rig.ts'
 import { timers } from './timers.ts'
 import { ask, measureUnderTraffic, untilQueriesAnswer, writeHeavily } from './traffic.ts'
 import { inSyncNodes, readClusterState } from '../../node/stores/postgres/store-transfer/cluster-state.ts'
-import { renewalMs } from '../../node/cluster/mirrors/in-sync/baseline-renewal.ts'
+import { renewalMs } from '../../node/cluster/mirrors/catch-up/baseline-renewal.ts'
 import type { Workloads } from '../standalone.ts'
 import type { RigNode } from './rig.ts'
 

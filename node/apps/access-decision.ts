@@ -1,5 +1,5 @@
 // The one decision whether a client may do something with an actor, a topic or a query, whatever the channel.
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { asRefusal, classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import { isThenable } from '../../runtime/thenable.ts'

@@ -1,6 +1,6 @@
 // Validates an app's configuration. An error names the key and where it was set.
 import { Fault } from '../../runtime/fault.ts'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { familyModule } from '../platform/modules/families.ts'
 import { fromText, issuePath, validateInput } from '../commands/framework/validate-input.ts'
 import { WrittenNumber, asText, withNumbers } from './written-number.ts'

@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { LocalRef, refAt } from '../../runtime/messaging/ref.ts'
 import { retryOn } from '../../runtime/messaging/retry.ts'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { loadedApps } from './app.ts'
 import type { AskOptions } from '../../runtime/actor.ts'
 import type { AppNode } from './app-node.ts'

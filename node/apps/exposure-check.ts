@@ -1,6 +1,6 @@
 // Finds misspelt messages and roles in an app's rules and commands, which would otherwise only deny requests.
 import { compiled } from '../../runtime/definition.ts'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Rule } from './access-rules.ts'
 import type { App } from './app.ts'

@@ -1,5 +1,5 @@
 // Imports the commands of the built-in families.
-import { installHint } from '../../runtime/thrown.ts'
+import { installHint } from '../../runtime/faults/thrown.ts'
 import { App } from '../apps/app.ts'
 import { familyModule, familyNames } from '../platform/modules/families.ts'
 import { registerModuleHooks } from '../platform/modules/module-hooks.ts'

@@ -1,7 +1,7 @@
 // Says where a command or a setting that was not found may be.
 import { existsSync } from 'node:fs'
 import { skippedFamilies } from './family-commands.ts'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import type { SessionOptions } from './target.ts'
 
 /** The configuration file that `troupe init` writes. */

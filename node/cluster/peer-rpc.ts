@@ -1,9 +1,9 @@
 // Wires up the RPC service that this node offers to its peers, and counts rejected requests.
 import { Fault } from '../../runtime/fault.ts'
-import { SenderAuthorization } from './security/sender-authorization.ts'
+import { SenderAuthorization } from './authorization/sender-authorization.ts'
 import { PeerRpcHandler } from './peer-rpc-handler.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
-import type { SenderAuthorizationDeps } from './security/sender-authorization.ts'
+import type { SenderAuthorizationDeps } from './authorization/sender-authorization.ts'
 import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './peer-rpc-handler.ts'
 import type { CommandRequest } from '../hosting/thread-rpc/command-protocol.ts'
 import type { RpcMethod } from '../hosting/thread-rpc/rpc-table.ts'

@@ -1,5 +1,5 @@
 // Serves admin commands to other cluster members, with separate streams and limits per member.
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { gather } from './framework/dispatch/gather.ts'
 import { inputOf } from './framework/input.ts'

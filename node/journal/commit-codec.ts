@@ -10,7 +10,7 @@ import {
   restoreSharedObjects,
   eventsToUnshare,
 } from '../../runtime/durable/state/shared-objects.ts'
-import { describeThrown } from '../../runtime/thrown.ts'
+import { describeThrown } from '../../runtime/faults/thrown.ts'
 import type {
   Commit,
   CommitCause,

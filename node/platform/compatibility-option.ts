@@ -5,7 +5,7 @@ import {
   isCompatibility,
   compatibilities,
 } from '../../runtime/compatibility.ts'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 

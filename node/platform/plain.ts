@@ -2,7 +2,7 @@
 import { types } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
-import { describeThrown } from '../../runtime/thrown.ts'
+import { describeThrown } from '../../runtime/faults/thrown.ts'
 
 export interface PlainBounds {
   /** Maximum nesting depth. */

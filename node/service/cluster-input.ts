@@ -1,6 +1,6 @@
 // Builds and validates cluster options from the command line.
 import { basename, resolve } from 'node:path'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
 import { optionName } from '../commands/framework/usage.ts'

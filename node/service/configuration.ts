@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { inputOf } from '../commands/framework/input.ts'
 import { optionName } from '../commands/framework/usage.ts'
 import { configInvalid } from '../apps/app-config.ts'

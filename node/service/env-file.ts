@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { parseEnv } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
-import { describeThrown } from '../../runtime/thrown.ts'
+import { describeThrown } from '../../runtime/faults/thrown.ts'
 import { decodeFile } from '../commands/framework/validate-input.ts'
 import type { Environment } from './settings.ts'
 

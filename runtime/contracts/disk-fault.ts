@@ -1,5 +1,5 @@
 // Builds and classifies disk faults.
-import { escapeText } from '../escape.ts'
+import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 import type { DiskErrorKind } from './disk.ts'
 import type { FaultOutcome } from '../fault.ts'

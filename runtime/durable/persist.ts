@@ -1,7 +1,7 @@
 // Validates and performs `self.persist`, `self.save` and `self.forget`.
 import { readHistory } from './state/history.ts'
 import { checkPayload } from '../messaging/ref.ts'
-import { escapeText } from '../escape.ts'
+import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 import { behaviourOf } from '../compatibility.ts'
 import { storedCopy } from './state/stored-copy.ts'

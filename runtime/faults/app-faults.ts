@@ -1,6 +1,6 @@
 // How Troupe reads what an app throws. An app declares no codes, so these conventions stand in for the fault table.
 // Released apps rely on them: change nothing here without a row in the compatibility table.
-import { describeThrown } from '../thrown.ts'
+import { describeThrown } from './thrown.ts'
 import type { FaultTrait } from './fault-table.ts'
 
 /** The first match wins. */

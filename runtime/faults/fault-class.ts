@@ -1,10 +1,10 @@
 // Expected failures with a stable code, a message and a hint. They serialize across threads and nodes.
-import { faultDetails } from '../fault-details.ts'
-import { describeCauses, describeThrown, installHint } from '../thrown.ts'
+import { faultDetails } from './fault-details.ts'
+import { describeCauses, describeThrown, installHint } from './thrown.ts'
 import { recordedKindOf, setSource, sourceOf } from './fault-source.ts'
 import { setTextMark, textMarkOf } from './text-mark.ts'
-import type { FaultDetails } from '../fault-details.ts'
-import type { Thrown } from '../thrown.ts'
+import type { FaultDetails } from './fault-details.ts'
+import type { Thrown } from './thrown.ts'
 
 /** `unknown` means that the operation may have taken effect. */
 export type FaultOutcome = 'known' | 'unknown'

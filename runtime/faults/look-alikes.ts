@@ -1,6 +1,6 @@
 // Applies the compatibility to an app's fault that only looks like an outage, such as a shop's `offer-expired`.
 import { behaviourOf } from '../compatibility.ts'
-import { escapeText } from '../escape.ts'
+import { escapeText } from './escape.ts'
 import { declaredKindOf, hasTrait } from './declaration.ts'
 import { Fault } from './fault-class.ts'
 import { setSource, sourceOf } from './fault-source.ts'

@@ -1,6 +1,6 @@
 // Remembers whether a fault's text is an app's own or quotes a bug. Only the thread that made the fault can tell, so its
 // record carries a mark wherever the wording alone would mislead. `bug-text.ts` reads the wording of unmarked faults.
-import { describeThrown } from '../thrown.ts'
+import { describeThrown } from './thrown.ts'
 import { isBug } from './app-faults.ts'
 import { sourceOf } from './fault-source.ts'
 import type { FaultLike } from './fault-source.ts'

@@ -1,6 +1,6 @@
 // Classifies a single value as the codec would.
 import { types } from 'node:util'
-import { escapeText } from '../escape.ts'
+import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 
 /** Characters shown of a class's name. */

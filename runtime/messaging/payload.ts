@@ -1,5 +1,5 @@
 // Strict mode: validates that payloads are serializable, and freezes them.
-import { escapeText } from '../escape.ts'
+import { escapeText } from '../faults/escape.ts'
 import { describeUnsupported, payloadKind } from './payload-kind.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 

@@ -1,5 +1,5 @@
 // Applies a definition's `internal` list and `accepts` schemas to a message from outside.
-import { escapeText } from '../escape.ts'
+import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 import { isThenable } from '../thenable.ts'
 import { behaviourOf } from '../compatibility.ts'

@@ -2,7 +2,7 @@
 import { RestoredSubtree, removeRestoredCell } from './restored-subtree.ts'
 import { Cell, keysPerThread } from '../cell.ts'
 import { closed, down, ended, paused, remotelySupervised, resourcesClosed, suspended } from '../cell-flags.ts'
-import { escapeText } from '../escape.ts'
+import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { actorsMax } from '../lifecycle/spawn.ts'

@@ -1,8 +1,8 @@
 // Loads built-in scenarios by name and user scenarios by path.
 import { ActorDefinition } from '../../runtime/definition.ts'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { pathToFileURL } from 'node:url'
 import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'

@@ -1,6 +1,6 @@
 // Formats a message on one line for failed probe expectations.
 import { inspect } from 'node:util'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 
 /** Characters shown of a name or a payload. */
 const shownMax = 200

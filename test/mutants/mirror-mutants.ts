@@ -42,7 +42,7 @@ export const mirrorMutants: readonly Mutant[] = [
   },
   {
     name: 'a replica counts before it has caught up',
-    file: 'node/cluster/mirrors/in-sync/catch-up.ts',
+    file: 'node/cluster/mirrors/catch-up/catch-up.ts',
     find: 'await transferAll(replicator, ids, clock)',
     plant: 'void transferAll(replicator, ids, clock)',
   },
@@ -97,4 +97,4 @@ export const baselineMutants: readonly Mutant[] = [
     find: 'baselines.filter((one) => !involves(one, node))',
     plant: 'baselines',
   },
-].map((mutant) => ({ ...mutant, tests: ['test/node/cluster/mirrors/in-sync/catch-up.test.ts'] }))
+].map((mutant) => ({ ...mutant, tests: ['test/node/cluster/mirrors/catch-up/catch-up.test.ts'] }))

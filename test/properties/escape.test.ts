@@ -1,7 +1,7 @@
 // Properties of escaping, for all texts.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 
 const texts = fc.oneof(
   fc.string({ unit: 'binary' }),

@@ -85,6 +85,9 @@ export function cycles(files: readonly SourceFile[]): string[] {
 /** Code that the simulator runs. It gets time, randomness, disk, threads and sockets through interfaces. */
 const simulated =
   /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster(?!\/trust)|hosting|journal|features\/(live-views|projections|rooms))\/|node\/(cluster-system|control-server))/
+/** The parts of `trust/` that talk to the cluster. The rest handles keys and files. */
+const simulatedTrust =
+  /^node\/cluster\/trust\/(shared-trust|revocation-watch|join\/join-(client|endpoint|framing|tokens)|renewal\/(?!renewal\.))/
 /** The academy, apart from its pages, its files, its uploads and the modules that draw IDs or seeds. */
 const simulatedAcademy =
   /^actors\/academy\/(?!web\/|avatar\/signing|course\/(built-in|scene)|service\/(entity-files|service|upstream)|world\/(avatars|classes|supply))/
@@ -107,8 +110,9 @@ export function determinism(files: readonly SourceFile[]): string[] {
   return files
     .filter(
       ({ path }) =>
-        [simulated, simulatedAcademy, simulatedGateway, simulatedIdentity].some((rule) => rule.test(path)) &&
-        !adapters.test(path),
+        [simulated, simulatedTrust, simulatedAcademy, simulatedGateway, simulatedIdentity].some((rule) =>
+          rule.test(path),
+        ) && !adapters.test(path),
     )
     .flatMap((file) => {
       const uses = file.nodes.filter(

@@ -1,7 +1,7 @@
 // Restores the original value from a tag and its encoded value.
 import { isRecordedKind } from '../../runtime/faults/fault-source.ts'
 import { isTextMark } from '../../runtime/faults/text-mark.ts'
-import type { Thrown } from '../../runtime/thrown.ts'
+import type { Thrown } from '../../runtime/faults/thrown.ts'
 import { setOwn } from '../../runtime/own-property.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'

@@ -1,6 +1,6 @@
 // The codec's slow path: validates a payload as strict mode does and copies it, tagging each special value.
 import { types } from 'node:util'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
 import { findPayloadProblem } from '../../runtime/messaging/payload.ts'

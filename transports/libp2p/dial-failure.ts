@@ -1,6 +1,6 @@
 // Combines the failed attempts of a dial into one fault.
 import { Fault } from '../../runtime/fault.ts'
-import { describeThrown } from '../../runtime/thrown.ts'
+import { describeThrown } from '../../runtime/faults/thrown.ts'
 import { isWebSocketText } from './node-address.ts'
 
 export interface FailedAttempt {

@@ -1,6 +1,6 @@
 // Checks that a release can finish stored work: timers, reliable messages and open runs.
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { validatePayload } from '../../../runtime/messaging/validation.ts'
 import { replayFault } from '../../features/workflows/check-replay.ts'
 import { thrownProblem } from './state-checks.ts'

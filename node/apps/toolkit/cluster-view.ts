@@ -7,8 +7,8 @@ import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Settings } from '../../cluster/consensus/coordination.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
-import type { JoinTokens } from '../../cluster/security/join-tokens.ts'
-import type { MessageFilters } from '../../cluster/security/message-filters.ts'
+import type { JoinTokens } from '../../cluster/trust/join/join-tokens.ts'
+import type { MessageFilters } from '../../cluster/authorization/message-filters.ts'
 
 /** A running node. Its `number` changes when it restarts or rejoins; its `name` and `peer` ID do not. */
 export type ClusterMember = Pick<

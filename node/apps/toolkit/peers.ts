@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../../runtime/fault.ts'
-import type { TrustedPeers } from '../../cluster/security/trusted-peers.ts'
+import type { TrustedPeers } from '../../cluster/authorization/trusted-peers.ts'
 
 /** The signal aborts when the app stops, or when the caller of `run` cancels. */
 export type PeerHandler = (input: never, signal: AbortSignal) => unknown

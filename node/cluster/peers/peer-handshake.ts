@@ -1,5 +1,5 @@
 // The peer handshake: two nodes exchange process identities on a dedicated stream.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { versions } from '../../../transports/session/packet.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'

@@ -1,6 +1,6 @@
 // Manages connections to other nodes, members or not: handshakes, dials and incoming streams.
 import { ReceiveBuffer } from './receive-buffer.ts'
-import { decodeJoinFrame, encodeJoinFrame } from '../security/join-framing.ts'
+import { decodeJoinFrame, encodeJoinFrame } from '../trust/join/join-framing.ts'
 import { acceptHandshake, peerHelloBytesMax, isHelloPrefix, initiateHandshake } from './peer-handshake.ts'
 import { isBulk, remoteProcessOf, PeerConnection, processName, sessionName } from './peer-connection.ts'
 import { SessionAcceptor } from '../../../transports/session/acceptor.ts'

@@ -1,6 +1,6 @@
 // Checks that only the owner can access a path that holds secrets.
 import { lstat, stat } from 'node:fs/promises'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { codeOf } from '../../platform/disk-errors.ts'
 

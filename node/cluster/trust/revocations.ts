@@ -1,7 +1,7 @@
 // Revoked peers and certificates, stored one per file so that concurrent writers do not conflict.
 import { fromHex } from '../../../transports/libp2p/identity/byte-text.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { readFields, textBytes, textField, timeBytes, timeField, writeFields } from './tlv.ts'
 import type { TrustFolder } from './trust-folder.ts'
 

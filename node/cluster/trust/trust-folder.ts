@@ -1,7 +1,7 @@
 // The trust folder: a node's encrypted identity files, written atomically and durably.
 import { Fault } from '../../../runtime/fault.ts'
 import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import { isClusterId } from './cluster-id.ts'
 import { field, readFields, textBytes, textField, writeFields } from './tlv.ts'

@@ -1,5 +1,5 @@
 // Callers, roles, and the one authorization check and audit trail that every transport uses.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { Role } from './signature.ts'
 

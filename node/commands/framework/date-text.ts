@@ -1,5 +1,5 @@
 // Formats and parses times.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 
 /** ISO 8601 in UTC, or raw milliseconds if out of range. */

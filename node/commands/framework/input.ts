@@ -1,7 +1,7 @@
 // Validates command input against the declared parameters and applies defaults.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { suggestName } from '../../../runtime/suggest-name.ts'
+import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 import { durationText, optionWords, parametersOf, usageOf } from './usage.ts'
 import type { AnyParameter } from './parameters.ts'
 import type { AnySignature } from './signature.ts'

@@ -1,7 +1,7 @@
 // Resolves command names, including groups such as `journal ls` and `journal show`.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { suggestName } from '../../../runtime/suggest-name.ts'
+import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 import type { AnySignature } from './signature.ts'
 
 type Named = Pick<AnySignature, 'name'>

@@ -1,7 +1,7 @@
 // Looks up a cluster member by name.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { suggestName } from '../../../runtime/suggest-name.ts'
+import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 

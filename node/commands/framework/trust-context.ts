@@ -1,6 +1,6 @@
 // Dependencies of the key management subcommands, and passphrase and token input.
 import { AddressBook } from '../../cluster/discovery/address-book.ts'
-import { connectToJoinServer } from '../../cluster/security/join-client.ts'
+import { connectToJoinServer } from '../../cluster/trust/join/join-client.ts'
 import { exists } from '../../platform/file-exists.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
@@ -17,7 +17,7 @@ import { scryptPowerBounds } from '../../cluster/trust/file-cipher.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Disk, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { JoinToken } from '../../cluster/trust/join/join-token.ts'
-import type { OpenJoinConnection } from '../../cluster/security/join-client.ts'
+import type { OpenJoinConnection } from '../../cluster/trust/join/join-client.ts'
 import type { PathGuard } from '../../cluster/trust/path-guard.ts'
 import type { TrustCommandOptions } from '../../cluster/trust/trust-commands.ts'
 

@@ -1,5 +1,5 @@
 // Turns external values into a command's input: text conversion, file contents and schemas.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { argumentInvalid, inputOf } from './input.ts'
 import { json, LocalFile } from './parameters.ts'

@@ -1,5 +1,5 @@
 // Parses tokens into the values of a command's parameters.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { argumentInvalid, optionUnknown } from '../../commands/framework/input.ts'
 import {

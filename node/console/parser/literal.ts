@@ -1,5 +1,5 @@
 // Parses JSON5 payload literals.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { roundingIn } from '../../platform/exact-numbers.ts'
 

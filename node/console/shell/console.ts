@@ -1,5 +1,5 @@
 // Executes command lines sequentially on a node and prints their results.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { faultText } from '../../commands/framework/format/fault-text.ts'

@@ -1,5 +1,5 @@
 // Gives cluster spawn options their meaning on a node without a cluster.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { readClusterPlace } from '../../cluster/roots/cluster-place.ts'
 import { readPlace } from '../../hosting/threads/placement/place.ts'

@@ -1,5 +1,5 @@
 // Reads one entity's events from a position, without gap or repeat, and waits for new ones.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { forgottenName } from '../projections/recorded-event.ts'

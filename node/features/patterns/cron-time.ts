@@ -1,7 +1,7 @@
 // Computes the occurrences of a cron pattern in a time zone.
 import { createRequire } from 'node:module'
-import { describeThrown } from '../../../runtime/thrown.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type * as Croner from 'croner'
 

@@ -1,5 +1,5 @@
 // Formats an invalid value briefly for a fault message.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 
 /** Maximum characters shown. */
 const shownMax = 60

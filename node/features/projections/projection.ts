@@ -1,6 +1,6 @@
 // A read model that applies journal events in order and resumes from its checkpoint after a restart.
 import { checkPosition } from './position.ts'
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ClusterReader } from './cluster-reader.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'

@@ -1,7 +1,7 @@
 // Decodes and upcasts the events in journal records.
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { isForgetting, Replay } from '../../../runtime/durable/state/replay.ts'
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { revertedEvent } from '../../../runtime/durable/system-messages.ts'
 import { entityKeyOf, storedEntity } from '../../journal/walk.ts'

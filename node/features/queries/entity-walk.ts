@@ -1,7 +1,7 @@
 // Pages through the stored entities of one type in the whole cluster, by merging the pages of their owners.
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { storesConversions } from '../../../runtime/durable/state/stored-state.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'

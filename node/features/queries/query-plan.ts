@@ -1,6 +1,6 @@
 // Validates a query and converts it to comparisons of sort keys.
 import { fromHex, toHex } from '../../../runtime/bytes/text-encodings.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isComparable, keyAfterPrefix, orderedCharactersMax, sortKey } from './sort-key.ts'
 import { searchField } from '../../../runtime/durable/state/index-fields.ts'

@@ -3,7 +3,7 @@
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { pingName } from '../../../runtime/durable/system-messages.ts'
 import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'

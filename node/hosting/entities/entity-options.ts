@@ -1,6 +1,6 @@
 // Options of an entity type: activation limit, idle timeout and placement.
 import { Fault } from '../../../runtime/fault.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { readPlace } from '../threads/placement/place.ts'
 import type { Place, PlaceRequest } from '../threads/placement/place.ts'
 

@@ -1,5 +1,5 @@
 // Activates entities on a multi-threaded node: the main thread assigns a home and asks that thread to start the entity.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { failedExit } from '../../../runtime/lifecycle/exit.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { Host } from '../../../runtime/cell.ts'

@@ -1,9 +1,9 @@
 // Streams the lines of an export file, with a running checksum to detect truncation.
 import { encodingOf } from '../../platform/text-encoding.ts'
 import { crc32 } from 'node:zlib'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { exportLineMax, malformed } from './export-line.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 

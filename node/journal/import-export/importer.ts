@@ -1,6 +1,6 @@
 // Appends exported records to a journal, skipping those already present.
 import { Fault } from '../../../runtime/fault.ts'
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { AppendBatch, batchRecordsMax } from './append-batch.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { fromExactJson, toExactJson } from '../../../transports/codec/exact-json.ts'

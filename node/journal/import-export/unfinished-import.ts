@@ -1,5 +1,5 @@
 // Marks a journal's folder during an offline import. An actor with only its first records would repeat finished work.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ignoreMissing } from '../damage-tracker.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'

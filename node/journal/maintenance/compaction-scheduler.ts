@@ -1,5 +1,5 @@
 // Schedules and throttles background compaction, and serializes it with manual requests.
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { checkCancelled, Compactor } from './compactor.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

@@ -1,6 +1,6 @@
 // Opens a journal folder for administration while its node is stopped.
 import { BodyCodec } from '../commit-codec.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { openJournal } from '../open-journal.ts'
 import { findCompatibility, initializeCompatibility, readIdentity } from '../log/identity-file.ts'

@@ -2,7 +2,7 @@
 //
 // The record of such a state is stored without its `keepFrom`. A later sweep appends a placeholder that carries the
 // bound instead. The log thus stays the only source of the index, and every release reads it alike.
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { placeholder } from '../log/stored-record.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Append, PastStatePolicy } from '../../../runtime/contracts/journal.ts'

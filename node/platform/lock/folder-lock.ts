@@ -4,7 +4,7 @@ import { access, copyFile, link, readdir, readFile, rename, unlink, writeFile } 
 import { join, resolve } from 'node:path'
 import { folderLocked } from '../../../runtime/contracts/disk-fault.ts'
 import { codeOf } from '../disk-errors.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { inheritOwnerBelow } from '../folder-owner.ts'
 import { claimantOf, LockProtocol } from './lock-protocol.ts'

@@ -1,5 +1,5 @@
 // A node's log: validates the options and passes the records of all threads to the sink.
-import { describeThrown } from '../../../runtime/thrown.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { followLog, logLevels } from './log-record.ts'
 import { outsideOfActors } from '../../../runtime/context.ts'

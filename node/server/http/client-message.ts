@@ -1,7 +1,7 @@
 // Reads a client's message to an actor, and asks it once it is accepted.
 import { isKey, keyCharactersMax } from '../../../runtime/durable/system-messages.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'

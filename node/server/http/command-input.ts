@@ -1,6 +1,6 @@
 // Merges the path, the query and the body of a request into a command's input.
 import { isDeepStrictEqual } from 'node:util'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { fromText, isJsonValue } from '../../commands/framework/validate-input.ts'
 import { literal } from '../../console/parser/literal.ts'

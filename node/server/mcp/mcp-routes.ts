@@ -1,5 +1,5 @@
 // Offers each app's commands as an MCP server, over the Streamable HTTP transport without sessions.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { requestInvalid } from '../http/fault-status.ts'
 import { publicRoute } from '../http/http-context.ts'

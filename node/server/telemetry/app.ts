@@ -2,7 +2,7 @@
 import * as param from '../../commands/framework/param.ts'
 import { defineApp } from '../../apps/app.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { diskMetrics, watchDiskSpace } from './disk-space.ts'
 import { LatencyMetrics, operationsText } from './latency-metrics.ts'

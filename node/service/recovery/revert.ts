@@ -1,5 +1,5 @@
 // revert: returns entities, or all of some types, to an earlier state.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { findMissingData, missingText } from '../../stores/backup/missing-data.ts'

@@ -1,7 +1,7 @@
 // The backup format: `manifest.json`, and each node's files under `nodes/NAME/journal` and `nodes/NAME/cluster`.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isMissingData } from './missing-data.ts'
 import { isSealedKey } from './identity-key.ts'

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { join, relative } from 'node:path'
 import { codeOf, systemDiskFault } from '../../platform/disk-errors.ts'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { backupChunkBytesMax } from './file-snapshot.ts'
 import {

@@ -1,6 +1,6 @@
 // Writes snapshots of node folders to a backup folder.
 import { basename, join, resolve } from 'node:path'
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import {
   appFile,

@@ -1,5 +1,5 @@
 // Encodes and decodes cluster commands and their results.
-import { describeThrown } from '../../thrown.ts'
+import { describeThrown } from '../../faults/thrown.ts'
 import { Fault } from '../../fault.ts'
 import { commandBytesMax } from '../raft/entry.ts'
 import { resultSchema } from './result-schema.ts'

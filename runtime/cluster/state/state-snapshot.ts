@@ -1,5 +1,5 @@
 // Deterministic serialization of the cluster state.
-import { describeThrown } from '../../thrown.ts'
+import { describeThrown } from '../../faults/thrown.ts'
 import { Fault } from '../../fault.ts'
 import { invariant } from '../../invariant.ts'
 import { formatLevels } from '../../format-level.ts'

@@ -1,7 +1,7 @@
 // Entry point of a chaos node process. Reads requests from stdin and logs events to stdout.
 import { createInterface } from 'node:readline'
 import { joinCluster, foundCluster, makeToken } from '../../../node/cluster/trust/trust-commands.ts'
-import { connectToJoinServer } from '../../../node/cluster/security/join-client.ts'
+import { connectToJoinServer } from '../../../node/cluster/trust/join/join-client.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { secondReleaseVariable } from '../../testing/app/roll-release.ts'
 import { MessageWorkload } from './message-workload.ts'

@@ -1,6 +1,6 @@
 // One node of the mesh scenario, inside a namespace. The node named `stage` runs the script and asks its parent for cuts.
 import { createInterface } from 'node:readline'
-import { connectToJoinServer } from '../../../node/cluster/security/join-client.ts'
+import { connectToJoinServer } from '../../../node/cluster/trust/join/join-client.ts'
 import { findScenario } from '../../../scenarios/stage/catalogue.ts'
 import { foundCluster, joinCluster, makeToken } from '../../../node/cluster/trust/trust-commands.ts'
 import { scryptPowerBounds } from '../../../node/cluster/trust/file-cipher.ts'

@@ -1,5 +1,5 @@
 // Verifies a TLS socket or a certificate and returns the authenticated peer.
-import { escapeText } from '../../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { toHex } from './byte-text.ts'
 import { signerOf, verifyValidityPeriod } from './certificate-chain.ts'

@@ -1,6 +1,6 @@
 // Erases an actor from every trusted node of an embedded cluster. Each node passes its erasures on to all members,
 // so a node that was away learns of them when it returns.
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { endSubtree } from '../../../journal/end-subtree.ts'
 import { ErasureLog, parseErasures } from './erasure-log.ts'
 import { Fault } from '../../../../runtime/fault.ts'

@@ -1,6 +1,6 @@
 // Removes erased actors from this node's files, in the background and several at a time.
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { streamsWithin } from '../../../journal/end-subtree.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Erasure, ErasureLog } from './erasure-log.ts'

@@ -4,7 +4,7 @@ import { inSyncMembers } from '../../../../runtime/cluster/state/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 

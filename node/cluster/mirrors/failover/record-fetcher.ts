@@ -1,5 +1,5 @@
 // Brings an owner in sync before it uses a unit: from one in-sync replica, or by merging the unverified and split copies.
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { recordsUnavailable, recordsUnreachable } from '../../../hosting/thread-rpc/unavailable.ts'

@@ -1,5 +1,5 @@
 // Replication at cluster version 1, while some members run a release without replica sets.
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { listActors } from '../list-records.ts'
 import { recordsUnreachable } from '../../../hosting/thread-rpc/unavailable.ts'
 import { transferAll } from '../transfer-records.ts'

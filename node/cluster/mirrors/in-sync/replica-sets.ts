@@ -1,7 +1,7 @@
 // Maintains the in-sync sets of the units that this node owns.
 // Invariant: a write waits for every node that is in the committed set or may be added by a pending update, and
 // for the substitute of a split copy. Under a floor, that is at least one node.
-import { CatchUpRunner, isActive } from './catch-up.ts'
+import { CatchUpRunner, isActive } from '../catch-up/catch-up.ts'
 import { isOpen } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault, wantedCopiesOf } from '../ownership.ts'
 import { replicasToDrop } from './replica-policy.ts'
@@ -15,7 +15,7 @@ import {
 import { hasFloor } from '../../../../runtime/cluster/state/redundancy.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
-import type { CatchUp } from './catch-up.ts'
+import type { CatchUp } from '../catch-up/catch-up.ts'
 import type { ReplicaState } from './replica-policy.ts'
 import type { Unit } from '../ownership.ts'
 import type { UpdateQueue } from './update-queue.ts'

@@ -3,7 +3,7 @@ import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { isBugAs, referenceOf } from '../../../../runtime/faults/bug-reports.ts'
 import { sourceOf } from '../../../../runtime/faults/fault-source.ts'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 
 export interface SpanBug {
   readonly type: string

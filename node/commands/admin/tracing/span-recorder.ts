@@ -1,6 +1,6 @@
 // Records a span per handled message in one thread, and propagates the trace in W3C format through metadata.
 import { randomBytes } from 'node:crypto'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { parseTraceParent } from './trace-context.ts'
 import { bugIn } from './span-bug.ts'

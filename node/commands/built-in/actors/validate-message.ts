@@ -1,7 +1,7 @@
 // Validates an external payload against the schema declared for its message.
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { suggestName } from '../../../../runtime/suggest-name.ts'
+import { suggestName } from '../../../../runtime/faults/suggest-name.ts'
 import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
 import { checkNotInternal, validatePayload } from '../../../../runtime/messaging/validation.ts'
 import { behaviourOf } from '../../../../runtime/compatibility.ts'

@@ -14,7 +14,7 @@ import {
   repeated,
 } from '../../framework/parameters.ts'
 import { endSubtree } from '../../../journal/end-subtree.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { execute } from '../../framework/dispatch/execute.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { isPath } from '../../../../runtime/path.ts'

@@ -1,6 +1,6 @@
 // Console output for `events`.
 import { dayTime } from '../../framework/format/units.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { valueLine } from '../../framework/format/value.ts'
 import type { EventLine, events as command } from './events.ts'
 import type { Style } from '../../framework/format/style.ts'

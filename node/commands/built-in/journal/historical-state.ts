@@ -1,7 +1,7 @@
 // Rebuilds an actor's historical state from the journal without affecting the running actor.
 import { decodeKey } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { rebuildState } from '../../../../runtime/durable/state/replay.ts'
 import { stateRecords } from './state-records.ts'
 import { recordUnknown } from './show.ts'

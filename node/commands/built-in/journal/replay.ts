@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { stateRecords } from './state-records.ts'
 import { appliedTo, commitOf, Replay } from '../../../../runtime/durable/state/replay.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { journalAccess } from './journal-access.ts'
 import { dateText } from '../../framework/date-text.ts'
 import { recordUnknown, seqBounds } from './show.ts'

@@ -1,6 +1,6 @@
 // journal show: decodes one actor's records.
 import { Fault } from '../../../../runtime/fault.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { journalAccess } from './journal-access.ts'
 import { dateText } from '../../framework/date-text.ts'
 import { count, option, path } from '../../framework/parameters.ts'

@@ -1,5 +1,5 @@
 // projections: lists the node's projections, or shows the state of one.
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { optional, text } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'

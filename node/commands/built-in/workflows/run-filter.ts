@@ -1,7 +1,7 @@
 // The filter that selects workflow runs, and the entity types that it covers.
 import { bodyOfWorkflow } from '../../../features/workflows/workflow.ts'
 import { choice, flag, option, text } from '../../framework/parameters.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { queryRowsMax } from '../../../features/queries/query-plan.ts'
 import { meets, severalSteps } from '../../../features/workflows/summary.ts'

@@ -1,7 +1,7 @@
 // Looks up actors in this thread by path, and suggests a similar path on failure.
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { suggestName } from '../../../../runtime/suggest-name.ts'
+import { suggestName } from '../../../../runtime/faults/suggest-name.ts'
 import { deadLetterFault } from '../../../../runtime/messaging/router.ts'
 import { detached } from '../../../../runtime/cell-flags.ts'
 import type { Cell } from '../../../../runtime/cell.ts'

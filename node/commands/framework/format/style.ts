@@ -1,6 +1,6 @@
 // Output styling: colour, width and character set.
 import { styleText } from 'node:util'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
 
 /** Semantic colours. Colour is never the only indicator. */

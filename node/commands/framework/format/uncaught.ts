@@ -1,5 +1,5 @@
 // Formats uncaught errors from actor code.
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { stackHead } from '../../../../runtime/diagnostics/stack-head.ts'
 import type { Style } from './style.ts'
 

@@ -1,6 +1,6 @@
 // Answers queries from one index, once it has the writes that they must see.
 import { isCaughtUp } from './entity-index.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { missingKey, typeOfKey } from '../sort-key.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'

@@ -1,5 +1,5 @@
 // A node's indexes, and the background work that keeps them close to the journal.
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { TypeIndex } from '../versions/type-index.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { shardCount } from '../../../../runtime/cluster/placement/shard-of.ts'

@@ -4,7 +4,7 @@ import { indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts
 import { decodeKey } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Durability } from '../../../../runtime/durable/durable-context.ts'

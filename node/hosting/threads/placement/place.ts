@@ -1,6 +1,6 @@
 // Pure policy that chooses the thread for a new root.
 import { Fault } from '../../../../runtime/fault.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import type { Ref } from '../../../../runtime/actor.ts'
 
 /** Maximum characters of an invalid value quoted in a fault. */

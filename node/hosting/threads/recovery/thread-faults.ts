@@ -1,6 +1,6 @@
 // Faults for each way in which a worker thread can be lost.
 import { Fault } from '../../../../runtime/fault.ts'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { stackHead } from '../../../../runtime/diagnostics/stack-head.ts'
 import type { Culprit } from '../../../../runtime/contracts/threads.ts'
 import type { FaultCode } from '../../../../runtime/fault.ts'

@@ -1,7 +1,7 @@
 // Finds the compiler settings that apply to a file.
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { noteConsulted } from './consulted-files.ts'
 import { library } from './libraries.ts'
 import type { TsConfigJson } from 'get-tsconfig'

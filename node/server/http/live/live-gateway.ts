@@ -2,7 +2,7 @@
 import { decide, rulesFor } from '../../../apps/access-decision.ts'
 import { hash } from 'node:crypto'
 import { entityPath } from '../../../../runtime/entity-key.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { liveHubOf } from '../../../features/live-views/live-hub.ts'

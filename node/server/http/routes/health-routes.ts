@@ -1,6 +1,6 @@
 // Liveness and readiness probes.
-import { pendingCopiesOf, withEstimate } from '../../../cluster/mirrors/in-sync/initial-copies.ts'
-import type { CopyProgress } from '../../../cluster/mirrors/in-sync/initial-copies.ts'
+import { pendingCopiesOf, withEstimate } from '../../../cluster/mirrors/catch-up/initial-copies.ts'
+import type { CopyProgress } from '../../../cluster/mirrors/catch-up/initial-copies.ts'
 import type { FastifyInstance } from 'fastify'
 import type { NodeHealth } from '../../../cluster/membership/member-lifecycle.ts'
 import type { Node } from '../../../node.ts'

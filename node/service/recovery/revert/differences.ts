@@ -1,6 +1,6 @@
 // Describes how a revert changes a state, one line for each field.
 import { isDeepStrictEqual } from 'node:util'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { plain } from '../../../platform/plain.ts'
 
 export function* differencesOf(field: string, now: unknown, then: unknown): Generator<string> {

@@ -2,7 +2,7 @@
 // serve a retry.
 import { isClaimedByUntrusted } from '../../../../runtime/cluster/state/home.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
-import { escapeText } from '../../../../runtime/escape.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { rpcMethod } from '../../../hosting/thread-rpc/rpc-table.ts'

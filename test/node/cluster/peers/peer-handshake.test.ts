@@ -8,7 +8,7 @@ import {
   peerHandshakeMsMax,
 } from '../../../../node/cluster/peers/peer-handshake.ts'
 import { FakeJoinStream } from '../fixtures/fake-join-stream.ts'
-import { encodeJoinFrame } from '../../../../node/cluster/security/join-framing.ts'
+import { encodeJoinFrame } from '../../../../node/cluster/trust/join/join-framing.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 
 const own = { uid: '0'.repeat(32), name: 'a', cluster: 'one' }

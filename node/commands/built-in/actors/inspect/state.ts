@@ -1,7 +1,7 @@
 // state: shows an actor's current or historical state.
 import { seqBounds } from '../../journal/show.ts'
 import { Fault } from '../../../../../runtime/fault.ts'
-import { escapeText } from '../../../../../runtime/escape.ts'
+import { escapeText } from '../../../../../runtime/faults/escape.ts'
 import { actorAt } from '../../../framework/dispatch/actor-lookup.ts'
 import { journalAccess } from '../../journal/journal-access.ts'
 import { count, definition, option, path, text } from '../../../framework/parameters.ts'

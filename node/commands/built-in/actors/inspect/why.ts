@@ -1,6 +1,6 @@
 // why: diagnoses an actor or a node.
 import { detached, down, queued, unready } from '../../../../../runtime/cell-flags.ts'
-import { escapeText } from '../../../../../runtime/escape.ts'
+import { escapeText } from '../../../../../runtime/faults/escape.ts'
 import { invariant } from '../../../../../runtime/invariant.ts'
 import { actorUnknown } from '../../../framework/dispatch/actor-lookup.ts'
 import { eventView } from '../../../framework/format/event-view.ts'

@@ -16,7 +16,7 @@ import {
   repeated,
   text,
 } from '../../../framework/parameters.ts'
-import { escapeText } from '../../../../../runtime/escape.ts'
+import { escapeText } from '../../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../../runtime/fault.ts'
 import {
   foundCluster,
@@ -36,7 +36,7 @@ import type { AuthorityStage } from '../../../../cluster/trust/authority.ts'
 import type { JoinKind } from '../../../../cluster/trust/join/token-store.ts'
 import type { FolderInput } from './node-folder.ts'
 import type { NewKeyInput, TokenInput, TrustContext } from '../../../framework/trust-context.ts'
-import type { OpenJoinConnection } from '../../../../cluster/security/join-client.ts'
+import type { OpenJoinConnection } from '../../../../cluster/trust/join/join-client.ts'
 import type { Parameter } from '../../../framework/parameters.ts'
 import type { Style } from '../../../framework/format/style.ts'
 import type { Command } from '../../../framework/define.ts'

@@ -1,7 +1,7 @@
 // A simulated cluster with many stored entities, and checks of its copies that read each node's log.
 import { expect } from 'vitest'
 import { defineApp, defineEntity } from '../../../../../index.ts'
-import { pendingCopiesOf } from '../../../../../node/cluster/mirrors/in-sync/initial-copies.ts'
+import { pendingCopiesOf } from '../../../../../node/cluster/mirrors/catch-up/initial-copies.ts'
 import { numberingSpan } from '../../../../../runtime/contracts/journal.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 import { drain } from '../../../../contracts/journal-writer.ts'

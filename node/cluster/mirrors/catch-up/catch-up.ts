@@ -1,5 +1,5 @@
 // Brings other nodes' copies of roots and shards up to date in the background, while their owner keeps serving.
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { listActors } from '../list-records.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'

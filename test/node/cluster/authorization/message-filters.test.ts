@@ -1,6 +1,6 @@
 // Which sender and name a message filter judges.
 import { expect, test } from 'vitest'
-import { MessageFilters } from '../../../../node/cluster/security/message-filters.ts'
+import { MessageFilters } from '../../../../node/cluster/authorization/message-filters.ts'
 
 const [core, edge, other, gone] = [-1, -2, -3, -4]
 const members = [

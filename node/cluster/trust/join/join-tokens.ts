@@ -1,11 +1,11 @@
 // Lets the apps of a running node issue join tokens and find out which peer used one.
-import { writeToken } from '../trust/join/join-token.ts'
-import { TokenStore } from '../trust/join/token-store.ts'
-import { noAuthority, readAuthority, readRoots } from '../trust/trust.ts'
-import { rootEndMs } from '../trust/authority.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { JoinKind, TokenRequest } from '../trust/join/token-store.ts'
-import type { TrustFolder } from '../trust/trust-folder.ts'
+import { writeToken } from './join-token.ts'
+import { TokenStore } from './token-store.ts'
+import { noAuthority, readAuthority, readRoots } from '../trust.ts'
+import { rootEndMs } from '../authority.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { JoinKind, TokenRequest } from './token-store.ts'
+import type { TrustFolder } from '../trust-folder.ts'
 
 export interface IssuedJoinToken {
   readonly id: string

@@ -1,12 +1,12 @@
 // Replicates the certificate authority's key to the voters, so that every quorum can issue certificates.
-import { Authority } from '../trust/authority.ts'
-import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { voterIdOf } from '../consensus/voter-id.ts'
-import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
-import type { Cluster } from '../cluster.ts'
-import type { ControlClient } from '../recovery/control-protocol.ts'
-import type { PeerId } from '../../../runtime/contracts/transport.ts'
-import type { Trust } from '../trust/trust.ts'
+import { Authority } from '../authority.ts'
+import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
+import { voterIdOf } from '../../consensus/voter-id.ts'
+import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
+import type { Cluster } from '../../cluster.ts'
+import type { ControlClient } from '../../recovery/control-protocol.ts'
+import type { PeerId } from '../../../../runtime/contracts/transport.ts'
+import type { Trust } from '../trust.ts'
 
 const checkEveryMs = 1_000
 const backoffLimitMs = 60_000

@@ -8,7 +8,7 @@
 // Step 2 only reads, so nodes that start together check each other. If each is behind the other, their copies are merged.
 // Invariant: a unit is served from one rolled-back disk only if no other holder has answered.
 import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { describeThrown } from '../../../../runtime/thrown.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { replicaUpdatesMax } from '../../../../runtime/cluster/commands/command.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'

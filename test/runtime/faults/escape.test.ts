@@ -1,6 +1,6 @@
 // Escaping and truncation of untrusted text.
 import { describe, expect, test } from 'vitest'
-import { escapeText } from '../../runtime/escape.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 
 describe('unchanged text', () => {
   for (const text of [

@@ -3,7 +3,7 @@ import { holdFindings } from '../../../../../node/service/doctor/cluster-checks.
 import { expect, test } from 'vitest'
 import { placementHoldMs } from '../../../../../runtime/cluster/state/held-placement.ts'
 import { restoreState, snapshotState } from '../../../../../runtime/cluster/state/state-snapshot.ts'
-import { StockedCluster } from './stocked-cluster.ts'
+import { StockedCluster } from '../in-sync/stocked-cluster.ts'
 
 const writes = 60
 

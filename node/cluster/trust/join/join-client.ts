@@ -1,12 +1,12 @@
 // Connects a node that has a join token but no certificate to a join server.
 import { sendJoinRequest } from './join-framing.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { openJoinStream } from '../../../transports/libp2p/join-endpoint.ts'
-import { fallbackMs, isWebSocketText } from '../../../transports/libp2p/node-address.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { JoinChannel } from '../trust/trust-commands.ts'
-import type { JoinToken } from '../trust/join/join-token.ts'
-import type { PeerId } from '../../../runtime/contracts/transport.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { openJoinStream } from '../../../../transports/libp2p/join-endpoint.ts'
+import { fallbackMs, isWebSocketText } from '../../../../transports/libp2p/node-address.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { JoinChannel } from '../trust-commands.ts'
+import type { JoinToken } from './join-token.ts'
+import type { PeerId } from '../../../../runtime/contracts/transport.ts'
 
 /** An open connection to a join server. */
 export interface OpenJoinConnection extends JoinChannel {

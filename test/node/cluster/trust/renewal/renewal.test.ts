@@ -1,24 +1,28 @@
 // Certificate renewal and its scheduling.
 import { expect, test } from 'vitest'
-import { leafLifeMsDefault, earlierMsDefault } from '../../../../node/cluster/trust/authority.ts'
-import { IdentityKey } from '../../../../transports/libp2p/identity/identity-key.ts'
-import { PrivateKey } from '../../../../transports/libp2p/identity/keys.ts'
-import { readCertificate } from '../../../../transports/libp2p/identity/certificate-reader.ts'
+import { leafLifeMsDefault, earlierMsDefault } from '../../../../../node/cluster/trust/authority.ts'
+import { IdentityKey } from '../../../../../transports/libp2p/identity/identity-key.ts'
+import { PrivateKey } from '../../../../../transports/libp2p/identity/keys.ts'
+import { readCertificate } from '../../../../../transports/libp2p/identity/certificate-reader.ts'
 import {
   Renewal,
   renewalDueMs,
   expiredRetryMsMax,
   renewalRetryMsBounds,
-} from '../../../../node/cluster/trust/renewal.ts'
-import { requestRenewal } from '../../../../node/cluster/trust/join/request-join.ts'
-import { revoke } from '../../../../node/cluster/trust/trust-commands.ts'
-import { addRevocation, readRevocations, revocationsMax } from '../../../../node/cluster/trust/revocations.ts'
-import { writeJoinRequest } from '../../../../node/cluster/trust/join/join-request.ts'
-import { readJoinResponse } from '../../../../node/cluster/trust/join/join-response.ts'
-import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import { askOf, binding, TrustFixture } from './trust-fixture.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
-import type { Trust } from '../../../../node/cluster/trust/trust.ts'
+} from '../../../../../node/cluster/trust/renewal/renewal.ts'
+import { requestRenewal } from '../../../../../node/cluster/trust/join/request-join.ts'
+import { revoke } from '../../../../../node/cluster/trust/trust-commands.ts'
+import {
+  addRevocation,
+  readRevocations,
+  revocationsMax,
+} from '../../../../../node/cluster/trust/revocations.ts'
+import { writeJoinRequest } from '../../../../../node/cluster/trust/join/join-request.ts'
+import { readJoinResponse } from '../../../../../node/cluster/trust/join/join-response.ts'
+import { ManualClock } from '../../../../../scenarios/testing/manual-clock.ts'
+import { askOf, binding, TrustFixture } from '../trust-fixture.ts'
+import type { Fault } from '../../../../../runtime/fault.ts'
+import type { Trust } from '../../../../../node/cluster/trust/trust.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })
 const refused = (name: string): unknown =>

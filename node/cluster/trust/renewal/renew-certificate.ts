@@ -1,12 +1,12 @@
 // Obtains a node's next certificate, also before it has joined and after the current one has expired.
-import { Fault } from '../../../runtime/fault.ts'
-import { fingerprintOf } from '../../../transports/libp2p/identity/verify-peer.ts'
-import { openJoinStream } from '../../../transports/libp2p/join-endpoint.ts'
-import { sendJoinRequest } from './join-framing.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { ControlClient } from '../recovery/control-protocol.ts'
-import type { DialTarget, PeerStream } from '../../../runtime/contracts/transport.ts'
-import type { Trust } from '../trust/trust.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { fingerprintOf } from '../../../../transports/libp2p/identity/verify-peer.ts'
+import { openJoinStream } from '../../../../transports/libp2p/join-endpoint.ts'
+import { sendJoinRequest } from '../join/join-framing.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { ControlClient } from '../../recovery/control-protocol.ts'
+import type { DialTarget, PeerStream } from '../../../../runtime/contracts/transport.ts'
+import type { Trust } from '../trust.ts'
 
 export interface RenewCertificateDeps {
   readonly trust: Trust

@@ -1,9 +1,9 @@
 // Tests reconnecting after a certificate renewal.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/stories/hello/counter.ts'
-import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { counter } from '../../../../../scenarios/stories/hello/counter.ts'
+import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 
-const file = new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
+const file = new URL('../../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 
 test('replaces all connections without losing messages', async () => {
   await using cluster = new TestCluster()

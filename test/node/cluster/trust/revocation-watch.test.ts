@@ -1,9 +1,9 @@
 // Tests that revocations apply locally at once and are published only by trusted nodes.
 import { expect, test } from 'vitest'
-import { address, TrustFixture } from '../trust/trust-fixture.ts'
+import { address, TrustFixture } from './trust-fixture.ts'
 import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts'
 import { makeToken, revoke } from '../../../../node/cluster/trust/trust-commands.ts'
-import { RevocationWatch } from '../../../../node/cluster/security/revocation-watch.ts'
+import { RevocationWatch } from '../../../../node/cluster/trust/revocation-watch.ts'
 import type { Cluster } from '../../../../node/cluster/cluster.ts'
 import type { Command } from '../../../../runtime/cluster/commands/command.ts'
 

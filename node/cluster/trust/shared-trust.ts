@@ -1,12 +1,12 @@
 // Distributes root certificates and revocations to all nodes through the council.
 import { createHash } from 'node:crypto'
 import { fromBase64, toBase64 } from '../../../transports/libp2p/identity/byte-text.ts'
-import { ofAgreedName } from '../trust/revocations.ts'
+import { ofAgreedName } from './revocations.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
-import type { EndorsedRoots } from '../trust/endorsement.ts'
-import type { Revocation } from '../trust/revocations.ts'
+import type { EndorsedRoots } from './endorsement.ts'
+import type { Revocation } from './revocations.ts'
 
 /** This setting holds the chunk count and hash; chunks are stored under numbered subkeys. */
 const rootsKey = 'trust.roots'

@@ -1,6 +1,6 @@
 // Sanitizing fault details.
 import { expect, test } from 'vitest'
-import { faultDetails } from '../../runtime/fault-details.ts'
+import { faultDetails } from '../../../runtime/faults/fault-details.ts'
 
 test('plain data comes out as it went in, as a frozen copy', () => {
   const given = {

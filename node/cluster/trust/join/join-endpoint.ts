@@ -1,6 +1,6 @@
 // Passes the requests on a node's join endpoint to its join server.
-import type { PeerStream } from '../../../runtime/contracts/transport.ts'
-import type { JoinServer } from '../trust/join/join-server.ts'
+import type { PeerStream } from '../../../../runtime/contracts/transport.ts'
+import type { JoinServer } from './join-server.ts'
 
 /** Issues a certificate to a peer with a token or an expiring certificate. */
 export async function handleJoinRequest(

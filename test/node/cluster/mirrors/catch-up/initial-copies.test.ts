@@ -1,6 +1,6 @@
 // Once a restarted node's copies are complete, the cluster can lose any node.
 import { expect, test } from 'vitest'
-import { pendingCopiesOf } from '../../../../../node/cluster/mirrors/in-sync/initial-copies.ts'
+import { pendingCopiesOf } from '../../../../../node/cluster/mirrors/catch-up/initial-copies.ts'
 import { Bank } from '../../membership/bank.ts'
 
 test('a rolling restart without any drain strands no shard if it waits for the copies', async () => {

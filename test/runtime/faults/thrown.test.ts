@@ -1,6 +1,6 @@
 // Descriptions of arbitrary thrown values.
 import { describe, expect, test } from 'vitest'
-import { describeThrown, thrownMessageMax, thrownNameMax } from '../../runtime/thrown.ts'
+import { describeThrown, thrownMessageMax, thrownNameMax } from '../../../runtime/faults/thrown.ts'
 
 function hostile(trap: string): object {
   return new Proxy(

@@ -1,9 +1,9 @@
 // Framing for join requests and responses: a four-byte big-endian length followed by the payload.
-import { Fault } from '../../../runtime/fault.ts'
-import { ReceiveBuffer } from '../peers/receive-buffer.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { PeerStream } from '../../../runtime/contracts/transport.ts'
-import type { FaultCode } from '../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { ReceiveBuffer } from '../../peers/receive-buffer.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { PeerStream } from '../../../../runtime/contracts/transport.ts'
+import type { FaultCode } from '../../../../runtime/fault.ts'
 
 export const joinFrameBytesMax = 65_536
 /** Response timeout. */

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { Authority } from '../../../../node/cluster/trust/authority.ts'
 import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts'
-import { SharedTrust } from '../../../../node/cluster/security/shared-trust.ts'
-import { TrustFixture } from '../trust/trust-fixture.ts'
+import { SharedTrust } from '../../../../node/cluster/trust/shared-trust.ts'
+import { TrustFixture } from './trust-fixture.ts'
 import { agreedName, ofAgreedName } from '../../../../node/cluster/trust/revocations.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
-import type { OwnTrust } from '../../../../node/cluster/security/shared-trust.ts'
+import type { OwnTrust } from '../../../../node/cluster/trust/shared-trust.ts'
 import type { Command } from '../../../../runtime/cluster/commands/command.ts'
 
 class Place {

@@ -1,10 +1,10 @@
 // Publishes revocations from the local trust folder to the cluster, and applies the cluster's pardons locally.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { agreedName, isAgreed, ofAgreedName, readRevocations, revocationNames } from '../trust/revocations.ts'
+import { agreedName, isAgreed, ofAgreedName, readRevocations, revocationNames } from './revocations.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../cluster.ts'
-import type { Revocation } from '../trust/revocations.ts'
-import type { Trust } from '../trust/trust.ts'
+import type { Revocation } from './revocations.ts'
+import type { Trust } from './trust.ts'
 
 /** Poll interval for the trust folder. */
 export const revocationsEveryMs = 2_000

@@ -1,7 +1,7 @@
 // Name suggestions for typos.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { suggestName } from '../../runtime/suggest-name.ts'
+import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 
 const known = [
   'strategy',

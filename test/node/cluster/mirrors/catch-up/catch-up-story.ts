@@ -1,7 +1,7 @@
 // One seeded run of writes, crashes during catch-up, erasures, compactions, and wiped or restored disks.
 import { expect } from 'vitest'
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
-import { entityAt, StockedCluster } from './stocked-cluster.ts'
+import { entityAt, StockedCluster } from '../in-sync/stocked-cluster.ts'
 
 export async function runCatchUpStory(seed: number) {
   const random = seededRandom(`catch-up ${seed}`)

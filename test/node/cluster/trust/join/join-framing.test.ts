@@ -6,9 +6,9 @@ import {
   decodeJoinFrame,
   joinResponseMsMax,
   encodeJoinFrame,
-} from '../../../../node/cluster/security/join-framing.ts'
-import { FakeJoinStream } from '../fixtures/fake-join-stream.ts'
-import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
+} from '../../../../../node/cluster/trust/join/join-framing.ts'
+import { FakeJoinStream } from '../../fixtures/fake-join-stream.ts'
+import { ManualClock } from '../../../../../scenarios/testing/manual-clock.ts'
 
 function headOf(length: number): Uint8Array {
   const head = new Uint8Array(4)

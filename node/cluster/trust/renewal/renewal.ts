@@ -1,7 +1,7 @@
 // Renews the certificate after two thirds of its lifetime, retrying with backoff.
-import { Fault } from '../../../runtime/fault.ts'
-import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
-import type { Leaf } from './leaf.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
+import type { Leaf } from '../leaf.ts'
 
 /** Bounds of the retry backoff. */
 export const renewalRetryMsBounds: readonly [number, number] = [1_000, 300_000]
