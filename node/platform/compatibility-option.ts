@@ -33,6 +33,6 @@ export function standaloneBehaviour(compatibility?: Compatibility): Behaviour {
 
 /** For a node whose data may already exist. */
 export const unpinned: { readonly message: string; readonly hint: string } = {
-  message: 'No compatibility is set, so the defaults of Troupe 0.4.0 apply',
+  message: 'The compatibility is not pinned, so the defaults of Troupe 0.4.0 apply',
   hint: `Read docs/reference/compatibility.md, then pass --compatibility ${compatibilities.at(-1)}, or set it in defineApp.`,
 }
