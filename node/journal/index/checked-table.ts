@@ -21,6 +21,8 @@ import { asBuffer } from './keys.ts'
 import type { LevelTable } from './level-table.ts'
 import type { Table, TableRange, TableEntry, TableChange } from './table.ts'
 import type { Fault } from '../../../runtime/faults/fault-class.ts'
+import { checkLevelFiles } from './level-blocks.ts'
+import type { CheckedFile } from './level-blocks.ts'
 
 /** The second database's own keys sort after those of the index. */
 const ownKeys = Uint8Array.of(255)
@@ -133,6 +135,11 @@ class CheckedTable implements Table {
   async compact(): Promise<void> {
     await this.#databases.values.compact()
     await this.#databases.checksums.compact()
+  }
+
+  async *checkFiles(): AsyncGenerator<CheckedFile> {
+    for (const folder of [this.#folder, `${this.#folder}/checksums`])
+      yield* checkLevelFiles(new SystemDurableDisk(), folder)
   }
 
   reset(): Promise<void> {

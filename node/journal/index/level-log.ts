@@ -1,6 +1,7 @@
 // Checks LevelDB's write-ahead log before opening, because LevelDB silently skips corrupt blocks.
 import { Fault } from '../../../runtime/fault.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
+import { addToCrc, crcStart, storedCrc } from './level-crc.ts'
 
 /** The log is a row of blocks, and no fragment of a batch goes over the end of one. */
 const blockBytes = 32_768
@@ -78,21 +79,10 @@ class WalScanner {
 
 /** Four bytes for the sum of the type and the data, two for their length, one for the type. */
 function hasRightSum(block: Buffer, at: number, end: number): boolean {
-  let sum = -1
-  for (let place = at + 6; place < end; place++)
-    sum = (table[(sum ^ (block[place] ?? 0)) & 255] ?? 0) ^ (sum >>> 8)
-  sum = ~sum
-  // LevelDB masks stored CRCs, so that data with embedded CRCs checksums well.
-  const masked = (((sum >>> 15) | (sum << 17)) + 0xa282ead8) >>> 0
-  return masked === block.readUInt32LE(at)
+  let sum = crcStart
+  for (let place = at + 6; place < end; place++) sum = addToCrc(sum, block[place] ?? 0)
+  return storedCrc(sum) === block.readUInt32LE(at)
 }
-
-/** Lookup table for CRC-32C; zlib only has CRC-32. */
-const table: Int32Array = Int32Array.from({ length: 256 }, (_, byte) => {
-  let sum = byte
-  for (let bit = 0; bit < 8; bit++) sum = (sum & 1) === 0 ? sum >>> 1 : (sum >>> 1) ^ 0x82f63b78
-  return sum
-})
 
 function damaged(folder: string, name: string): Fault {
   return new Fault(

@@ -21,6 +21,7 @@ import type { ActorUpdate } from './actor-changes.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { Head } from './head.ts'
 import type { Table, TableChange, TableRange } from './table.ts'
+import type { CheckedFile } from './level-blocks.ts'
 
 const seqMax = Number.MAX_SAFE_INTEGER
 
@@ -50,6 +51,10 @@ export class RecordIndex {
   /** Whether the table detects damage by itself, and can begin anew. */
   get canRefill(): boolean {
     return this.#files.reset !== undefined
+  }
+
+  async *checkFiles(): AsyncGenerator<CheckedFile> {
+    yield* this.#files.checkFiles?.() ?? []
   }
 
   get #table(): Table {

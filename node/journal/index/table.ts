@@ -1,4 +1,5 @@
 // The interface of an ordered key-value store with atomic batches, implemented by LevelDB and the test kit.
+import type { CheckedFile } from './level-blocks.ts'
 
 /** Callers may retain entries but must not mutate them. */
 export type TableEntry = readonly [key: Uint8Array, value: Uint8Array]
@@ -36,6 +37,8 @@ export interface Table {
   compact?(): Promise<void>
   /** Deletes the table's files, however damaged, and continues empty. Only a table that detects damage has this. */
   reset?(): Promise<void>
+  /** Reads the files themselves, one at a time, beside any other call. */
+  checkFiles?(): AsyncIterable<CheckedFile>
   /** Waits for running operations. No calls may follow. */
   close(): Promise<void>
 }

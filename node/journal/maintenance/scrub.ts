@@ -7,12 +7,16 @@ import type { IndexRepair } from './index-repair.ts'
 /** Actors whose heads are looked up together. */
 const actorsAtOnce = 1_000
 
+/** A byte that is only checksummed counts less toward the pace than a byte that is decoded. */
+const fileCheckWeight = 1 / 8
+
 type ScrubDeps = CompactorDeps & { readonly repair: IndexRepair }
 type Pace = ((bytes: number) => unknown) | undefined
 
 /** `pace` is awaited with the number of bytes read. */
 export async function scrub(deps: ScrubDeps, pace: Pace): Promise<void> {
   const { log, checkpointing } = deps
+  await checkIndexFiles(deps, pace)
   const lastSeqs = new Map<string, number>()
   await log.check(async (frame) => {
     for (const { id, seq, position } of readRecords(frame, 0))
@@ -22,6 +26,17 @@ export async function scrub(deps: ScrubDeps, pace: Pace): Promise<void> {
   })
   await compareHeads(deps, lastSeqs)
   await scanIndex(deps, pace)
+}
+
+/** Comes before any read of the index. An abort in each scrub would come too late for `CrashLoopGuard` to count it. */
+async function checkIndexFiles({ gate, index, repair }: ScrubDeps, pace: Pace): Promise<void> {
+  for await (const { path, bytes, isDamaged } of index.checkFiles()) {
+    if (isDamaged) {
+      await gate.run(() => repair.rebuildAll(`${path} has a damaged block`)).catch(unlessIndexDamage)
+      return
+    }
+    await pace?.(bytes * fileCheckWeight)
+  }
 }
 
 /** Damage that cannot be repaired ends the scan. The log then has a gap, which is reported already. */

@@ -1,5 +1,6 @@
 // Bursts of large states wait for a real disk, and small entities go on beside them.
 import { expect, test } from 'vitest'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { startNode } from '../../../index.ts'
 import { temporaryFolder } from '../../actors/ledger/support.ts'
 import { page } from './large-page.ts'
@@ -20,4 +21,20 @@ test.for([
   const large = Promise.all(numbers.map((number) => edit(`k${number % entities}`, 1_000_000)))
   expect(await Promise.race([large, edit('small', 1)])).toBe(1)
   expect(await large).toEqual(numbers.map((number) => Math.floor(number / entities) + 1))
+})
+
+test('with mirrors on a slow network', async () => {
+  await using cluster = new TestCluster({ journal: 'disk', shape: { latencyMs: 20 } })
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], {
+    compatibility: '0.7',
+    load: [`${import.meta.dirname}/large-page.ts`],
+  })
+  await cluster.advance(5_000)
+  const numbers = Array.from({ length: 120 }, (_, number) => number)
+  const edits = numbers.map((number) =>
+    node.entity(page, `k${number % 30}`).ask('edit', 1_000_000, { timeoutMs: 60_000 }),
+  )
+  expect(await cluster.through(Promise.all(edits))).toEqual(
+    numbers.map((number) => Math.floor(number / 30) + 1),
+  )
 })

@@ -83,14 +83,19 @@ export const damages = {
 export async function afterDamage(original: string, damage: (folder: string) => void, isRunning = false) {
   using copy = fs.mkdtempDisposableSync(`${original}-`)
   fs.cpSync(original, copy.path, { recursive: true })
-  if (!isRunning) damage(copy.path)
-  const first = await open(copy.path)
-  if (isRunning) damage(copy.path)
+  return await examine(copy.path, damage, isRunning)
+}
+
+export async function examine(folder: string, damage, isRunning: boolean, onAudit = (_) => {}) {
+  if (!isRunning) damage(folder)
+  const first = await open(folder)
+  if (isRunning) damage(folder)
   const atOnce = await audit(first)
+  onAudit(atOnce)
   await first.journalUpkeep.scrubbing.check()
   await first.journalUpkeep.compact({ erases: true })
   await first.stop()
-  await using second = await open(copy.path)
+  await using second = await open(folder)
   return { atOnce, later: await audit(second), findings: (await second.journalUpkeep.verify({})).findings }
 }
 
