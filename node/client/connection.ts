@@ -28,6 +28,7 @@ import type { SeatMove } from './operations/seat-move.ts'
 import type { Platform } from './platform.ts'
 import type { ClientFrame, Operation, SendFrame, ServerFrame } from './protocol.ts'
 import type { SocketListener } from './service-socket.ts'
+import type { UnusedCookies } from './operations/author.ts'
 
 export type ClientStatus = 'connecting' | 'open' | 'closed'
 
@@ -82,6 +83,7 @@ export class Connection implements Carrier {
   #lastCaller: string | undefined
   /** The user of the page's cookies, until the server has named the caller of an operation. */
   #greetedCaller: string | undefined
+  unusedCookies: UnusedCookies | undefined
   /** Whether an earlier login of this client was somebody's. */
   #hadUser = false
   /** Attempts in a row that have used up their time to open a socket. */
@@ -130,7 +132,10 @@ export class Connection implements Carrier {
 
   /** The current user, for something that takes several operations. */
   author(): Author {
-    return new Author({ caller: this.#caller ?? this.#greetedCaller, token: this.credentials.token })
+    return new Author(
+      { caller: this.#caller ?? this.#greetedCaller, token: this.credentials.token },
+      this.unusedCookies,
+    )
   }
 
   /** While the caller is unknown, only a client that has had no user before assumes that a page's data is its user's. */
@@ -218,6 +223,7 @@ export class Connection implements Carrier {
   reconnect(): void {
     if (this.status === 'closed' || this.#idlePath !== undefined) return
     this.#forgetCaller()
+    if (this.credentials.usesCookies) this.unusedCookies = { isReplaced: false }
     for (const previous of this.previous) previous.close()
     this.#lost('the login has changed', { keepsNode: true })
     for (const sibling of this.#siblings) sibling.reconnect()
@@ -227,10 +233,15 @@ export class Connection implements Carrier {
   #tryReconnect(): void {
     const all = [this, ...this.#siblings].flatMap((one) => Array.from(one.#operations.values()))
     const isBusy = all.some((one) => one instanceof Request && one.isSent)
-    if (this.credentials.usesCookies && !isBusy) this.reconnect()
+    if (!this.credentials.usesCookies || isBusy || this.unusedCookies !== undefined) return
+    this.reconnect()
+    // The page may yet announce this same sign-in.
+    for (const one of [this, ...this.#siblings]) one.unusedCookies = undefined
   }
 
   #forgetCaller(): void {
+    if (this.unusedCookies !== undefined) this.unusedCookies.isReplaced = true
+    this.unusedCookies = undefined
     this.#hadUser ||= (this.#lastCaller ?? this.#greetedCaller ?? this.credentials.token) !== undefined
     this.#greetedCaller = undefined
     this.#caller = undefined
@@ -305,6 +316,7 @@ export class Connection implements Carrier {
   }
 
   #opened(): void {
+    this.unusedCookies = undefined
     this.sentToken = undefined
     this.#problem = undefined
     this.#slowOpens = 0

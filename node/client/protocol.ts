@@ -91,8 +91,11 @@ export type ClientFrame =
       readonly acks?: boolean
       /** The client understands `marked`. */
       readonly marks?: boolean
-      /** The token with which the operation was made, if the client has not learned whose it is. It replaces `as`. */
-      readonly madeWith?: string
+      /**
+       * The token with which the operation was made, if the client has not learned whose it is. It replaces `as`.
+       * Null stands for cookies that were replaced before any connection used them.
+       */
+      readonly madeWith?: string | null
     })
   /** Asks for a heartbeat. Only after a greeting. */
   | { readonly type: 'ping' }

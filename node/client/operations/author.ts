@@ -7,20 +7,28 @@ export interface Login {
   readonly token: string | undefined
 }
 
+/** The cookies that a page has announced with `reconnect`, before any connection has used them. */
+export interface UnusedCookies {
+  isReplaced: boolean
+}
+
 export class Author {
+  readonly #cookies: UnusedCookies | undefined
   #caller: string | undefined
   /** Stands for the user until the server has named them. */
   #token: string | undefined
 
-  constructor({ caller, token }: Login) {
+  constructor({ caller, token }: Login, cookies?: UnusedCookies) {
+    this.#cookies = cookies
     this.#caller = caller
     this.#token = token
   }
 
   /** The fields of a frame that is sent with this token. What a guest has begun continues as the first user. */
-  claim(token: string | undefined): { readonly as: string | null; readonly madeWith?: string } {
+  claim(token: string | undefined): { readonly as: string | null; readonly madeWith?: string | null } {
     this.#token ??= token
     if (this.#caller !== undefined) return { as: this.#caller }
+    if (this.#cookies?.isReplaced === true) return { as: null, madeWith: null }
     // Nobody has an empty name, so a server that ignores `madeWith` refuses the frame.
     return this.#token === undefined || this.#token === token
       ? { as: null }

@@ -8,6 +8,7 @@ import type { Platform } from '../platform.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { PreviousSocket } from '../previous-socket.ts'
 import type { ClientFrame, SendFrame, ServerFrame } from '../protocol.ts'
+import type { UnusedCookies } from './author.ts'
 
 export interface Receiver {
   /** Given if several operations are attempts at one thing. */
@@ -25,6 +26,7 @@ export interface Carrier {
   readonly credentials: Credentials
   readonly cookieLogin: CookieLogin | undefined
   readonly caller: string | undefined
+  readonly unusedCookies: UnusedCookies | undefined
   readonly sentToken: string | undefined
   readonly socket: object | undefined
   readonly previous: readonly PreviousSocket[]

@@ -5,6 +5,7 @@ import { OpenOperation } from './open-operation.ts'
 import type { Carrier, Receiver, SocketLoss } from './open-operation.ts'
 import type { PreviousSocket } from '../previous-socket.ts'
 import type { ClientFrame, Operation, SendFrame, ServerFrame } from '../protocol.ts'
+import { Author } from './author.ts'
 
 export class Request extends OpenOperation {
   readonly #operation: Operation
@@ -14,6 +15,9 @@ export class Request extends OpenOperation {
     super(connection, receiver)
     this.#operation = operation
     this.#text = JSON.stringify(operation)
+    if (connection.unusedCookies !== undefined)
+      this.author =
+        receiver.author ?? new Author({ caller: undefined, token: undefined }, connection.unusedCookies)
     if (operation.type === 'call' && /^(login|register)$/.test(operation.name)) this.author = undefined
   }
 

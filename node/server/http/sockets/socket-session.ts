@@ -359,6 +359,8 @@ export class SocketSession implements MovableSession {
     this.#context.guard.checkRate(caller, this.#request)
     const actual = caller.kind === 'anonymous' ? null : caller.id
     if (as === undefined || as === actual) return caller
+    if (operation.madeWith === null && this.#context.node.behaviour.refusesUnknownAuthors)
+      throw callerChanged()
     this.send({ type: 'caller', id, caller: actual })
     if (as === null) return caller
     if (actual === null) throw loginEnded()

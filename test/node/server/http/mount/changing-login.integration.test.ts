@@ -93,3 +93,31 @@ test('a visitor does not see what authenticate has thrown', async () => {
     expect.not.stringContaining('session store'),
   ])
 })
+
+test.for([
+  ['0.7', 'caller-changed'],
+  ['0.6', 'done'],
+])('with %s, a request between two changes of cookies is %s', async ([compatibility, outcome]) => {
+  await using own = await startService({
+    apps: [app],
+    compatibility,
+    threads: 0,
+    http: { listen: '127.0.0.1:0' },
+  })
+  await using host = createServer()
+  own.mount(host, { path: '/t', authenticate: () => ({ id: 'ada' }) })
+  await once(host.listen(0, '127.0.0.1'), 'listening')
+  using client = connect(`http://127.0.0.1:${host.address().port}/t`)
+  const write = (retry) =>
+    client
+      .entity('diary', 'a')
+      .ask('write', '', { retry })
+      .then(
+        () => 'done',
+        ({ code }) => code,
+      )
+  client.reconnect()
+  const between = [write(true), write(false)]
+  client.reconnect()
+  expect(await Promise.all([...between, write(true)])).toEqual([outcome, outcome, 'done'])
+})
