@@ -7,6 +7,7 @@ import { familyNames } from '../platform/modules/families.ts'
 import type { Load } from '../../runtime/diagnostics/load-meter.ts'
 import type { NodeLatencies, OperationStatistics } from '../commands/admin/statistics/statistics.ts'
 import type { Node } from '../node.ts'
+import { LastReadings } from './last-readings.ts'
 
 const windowMs = 30_000
 /** An operation is failing if at least this many, and this share, of its recent calls have ended in errors. */
@@ -28,17 +29,18 @@ interface Sample {
 }
 
 export class RecentFailures {
-  readonly #previous = new Map<string, NodeLatencies>()
+  readonly #previous = new LastReadings<NodeLatencies>()
   #samples: Sample[] = []
 
   add(readings: readonly NodeLatencies[], atMs: number): void {
     const rows = readings.flatMap((reading) => {
       const before = this.#previous.get(reading.node)
-      this.#previous.set(reading.node, reading)
+      this.#previous.set(reading.node, reading, atMs)
       const { operations = [], startedAtMs } = reading
       if (before?.startedAtMs === startedAtMs) return increaseOf(before.operations ?? [], operations)
       return atMs - startedAtMs < windowMs ? operations : []
     })
+    this.#previous.dropSilent()
     this.#samples = [...this.#samples.filter((sample) => atMs - sample.atMs < windowMs), { atMs, rows }]
   }
 

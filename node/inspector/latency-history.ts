@@ -2,6 +2,7 @@
 import { addHistogram, emptyHistogram, latencyQuantile } from '../../runtime/diagnostics/handler-latency.ts'
 import type { LatencyHistogram } from '../../runtime/diagnostics/handler-latency.ts'
 import type { NodeLatencies } from '../commands/admin/statistics/statistics.ts'
+import { LastReadings } from './last-readings.ts'
 
 /** How far back the inspector's latency charts go. */
 export const latencyHistoryMsMax = 86_400_000
@@ -39,7 +40,7 @@ export interface LatencyRange {
 
 export class LatencyHistory {
   readonly #tiers = tiers.map(({ slotMs, keptMs }) => ({ slotMs, keptMs, slots: new Map<number, Slot>() }))
-  readonly #last = new Map<string, { readonly reading: NodeLatencies; readonly atMs: number }>()
+  readonly #last = new LastReadings<NodeLatencies>()
   readonly #beganMs: number
   #sampledMs: number
 
@@ -59,7 +60,7 @@ export class LatencyHistory {
       for (const [definition, histogram] of added) addTo(slot.byDefinition, definition, histogram)
       for (const old of slots.keys()) if (old < nowMs - keptMs) slots.delete(old)
     }
-    for (const [node, { atMs }] of this.#last) if (atMs < nowMs - latencyHistoryMsMax) this.#last.delete(node)
+    this.#last.dropSilent()
     this.#sampledMs = nowMs
   }
 
@@ -88,8 +89,8 @@ export class LatencyHistory {
   }
 
   #increase(reading: NodeLatencies, atMs: number): [string, LatencyHistogram][] {
-    const last = this.#last.get(reading.node)?.reading
-    this.#last.set(reading.node, { reading, atMs })
+    const last = this.#last.get(reading.node)
+    this.#last.set(reading.node, reading, atMs)
     if (last === undefined && reading.startedAtMs < this.#beganMs) return []
     const before = new Map(
       last?.startedAtMs === reading.startedAtMs ? last.definitions.map((row) => [row.definition, row]) : [],

@@ -10,6 +10,7 @@ import type { NodeLatencies, OperationStatistics } from '../commands/admin/stati
 import type { Node } from '../node.ts'
 import type { LatencyRange, LatencySummary } from './latency-history.ts'
 import type { Marker, Timeline } from './timeline.ts'
+import { LastReadings } from './last-readings.ts'
 
 const slowestListed = 20
 
@@ -48,7 +49,7 @@ export class LatencyMonitor {
   readonly #node: Node
   readonly #timeline: Timeline
   readonly #history: LatencyHistory
-  readonly #versions = new Map<string, NodeLatencies['versions']>()
+  readonly #versions = new LastReadings<NodeLatencies['versions']>()
   #operations: OperationStatistics[] = []
   #incomplete: string[] = []
 
@@ -63,10 +64,12 @@ export class LatencyMonitor {
     const readings = answers.flatMap(({ data }) => data ?? [])
     this.#incomplete = answers.filter(({ data }) => data === undefined).map(({ node }) => node)
     this.#operations = readings.flatMap(({ operations = [] }) => operations)
-    this.failures.add(readings, this.#node.runtime.host.clock.wall())
-    this.#history.add(readings.map(bySubject), this.#node.runtime.host.clock.wall())
+    const nowMs = this.#node.runtime.host.clock.wall()
+    this.failures.add(readings, nowMs)
+    this.#history.add(readings.map(bySubject), nowMs)
     for (const reading of readings) this.#noteDeployment(reading)
-    for (const { node, versions } of readings) this.#versions.set(node, versions)
+    for (const { node, versions } of readings) this.#versions.set(node, versions, nowMs)
+    this.#versions.dropSilent()
   })
 
   async read({ range, definition, internals }: LatencyQuery): Promise<LatencyView> {
@@ -96,7 +99,7 @@ export class LatencyMonitor {
   /** A node with a new name, as in a rolling deployment of containers, is compared with all others. */
   #noteDeployment({ node, versions }: NodeLatencies): void {
     const own = this.#versions.get(node)
-    const earlier = own === undefined ? [...this.#versions.values()] : [own]
+    const earlier = own === undefined ? this.#versions.all() : [own]
     const changed = Object.entries(versions).filter(
       ([name, version]) =>
         earlier.some((one) => (one[name] ?? version) !== version) &&

@@ -2,6 +2,7 @@
 import { append } from '../monitor/history.ts'
 import type { DefinitionTraffic, OperationStatistics } from 'troupe'
 import type { NodeHealth, OperationReading, Outcomes } from '../finding.ts'
+import { forgetAbsentNodes } from './absent-nodes.ts'
 
 /** The success rate is the mean of this many samples. */
 const rateSamples = 5
@@ -77,6 +78,7 @@ export class OperationFeed {
               this.#increase(row, previous.get(key)),
           )
     }
+    forgetAbsentNodes(this.#previous, reports)
     const active = increases.filter(({ succeeded, failures }) => succeeded + failures.length > 0)
     const traffic = new Map<string, Outcomes>()
     for (const { subject, succeeded, failures } of active) {

@@ -8,6 +8,7 @@ import type { LatencyHistogram } from 'troupe'
 import type { Finding, NodeHealth, Outcomes, Range } from '../finding.ts'
 import type { History } from '../monitor/history.ts'
 import type { StoredBaseline } from './baseline.ts'
+import { forgetAbsentNodes } from './absent-nodes.ts'
 
 /** Definitions whose traffic and latency the healing loop learns. */
 const learnedDefinitionsMax = 100
@@ -244,6 +245,7 @@ export class ServiceLevels {
         sums.set(row.definition, addHistogram(addHistogram(sum, row), before, -1))
       }
     }
+    forgetAbsentNodes(this.#histograms, nodes)
     return sums
   }
 }

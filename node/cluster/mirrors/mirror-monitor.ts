@@ -60,6 +60,7 @@ export class MirrorMonitor {
   choose(self: Member): readonly number[] {
     const { count, facts, voters } = this.#deps
     const late = new Set(this.#stalledFor(mirrorLateMs))
+    for (const peer of this.#everLate) if (facts().member(peer) === undefined) this.#everLate.delete(peer)
     for (const peer of late) this.#everLate.add(peer)
     return nextMirrors([...facts().members()], {
       of: self,

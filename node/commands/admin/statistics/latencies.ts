@@ -10,8 +10,15 @@ import type { Probe } from '../../framework/dispatch/probe.ts'
 import type { NodeQuery } from './node-query.ts'
 import type { DefinitionLatency, NodeLatencies } from './statistics.ts'
 
-/** The last reading of every thread that a node has had, by thread id and definition. */
-const readings = new WeakMap<object, Map<number, Map<string, DefinitionLatency>>>()
+/** The last reading by thread id and definition. */
+type Readings = Map<number, Map<string, DefinitionLatency>>
+
+/** Stands for the sum of all retired threads. */
+const retiredId = -1
+/** A query that is still running may have a reading of a thread that has just ended, so the newest ones stay apart. */
+const endedThreadsKept = 64
+
+const readings = new WeakMap<object, Readings>()
 const totals = new WeakMap<object, OperationTotals>()
 let queries = 0
 
@@ -34,7 +41,7 @@ export const nodeLatencies: NodeQuery<NodeLatencies> = {
   name: 'node-latencies',
   async run(node, _input, signal) {
     const sequence = ++queries
-    const { parts } = await gather(node, latenciesProbe, { input: null, signal, ms: threadTimeoutMs })
+    const { parts, silent } = await gather(node, latenciesProbe, { input: null, signal, ms: threadTimeoutMs })
     const threads = readings.get(node.runtime) ?? new Map<number, Map<string, DefinitionLatency>>()
     readings.set(node.runtime, threads)
     const operations = totals.get(node.runtime) ?? new OperationTotals(node)
@@ -47,6 +54,15 @@ export const nodeLatencies: NodeQuery<NodeLatencies> = {
       for (const row of data.handlers)
         if (row.count > (rows.get(row.definition)?.count ?? 0)) rows.set(row.definition, row)
     }
+    if (silent.length === 0) {
+      const ended = [...threads.keys()].filter(
+        (id) => id !== retiredId && parts.every((part) => part.id !== id),
+      )
+      for (const id of ended.slice(0, -endedThreadsKept)) {
+        operations.retire(id)
+        retire(threads, id)
+      }
+    }
     const sums = new Map<string, LatencyHistogram>()
     for (const row of threads.values().flatMap((rows) => rows.values()))
       sums.set(row.definition, addHistogram(sums.get(row.definition) ?? emptyHistogram(), row))
@@ -58,6 +74,13 @@ export const nodeLatencies: NodeQuery<NodeLatencies> = {
       versions: versionsOf(node),
     }
   },
+}
+
+function retire(threads: Readings, id: number): void {
+  const sums = threads.get(retiredId) ?? new Map<string, DefinitionLatency>()
+  for (const [definition, row] of threads.get(id) ?? [])
+    sums.set(definition, { ...addHistogram(sums.get(definition) ?? emptyHistogram(), row), definition })
+  threads.set(retiredId, sums).delete(id)
 }
 
 function versionsOf({ definitions }: CommandNode): Record<string, number> {

@@ -10,6 +10,7 @@ import type { OperationStatistics } from './statistics.ts'
 
 /** Children and unnamed roots whose definition a node looks up at once. Others count under their root. */
 const actorLookupsMax = 8
+const departedSeriesKept = 500
 
 type Sums = Map<string, OperationCounts & { readonly node: string }>
 
@@ -20,7 +21,7 @@ interface Place {
 
 export class OperationTotals {
   readonly #node: CommandNode
-  /** The last reading of every thread that the node has had, so that no sum falls. */
+  /** The last reading of each thread that is not retired. */
   readonly #threads = new Map<number, { readonly sequence: number; readonly placed: OperationCounts[] }>()
   readonly #attributed: Sums = new Map()
   #lookups = 0
@@ -35,7 +36,24 @@ export class OperationTotals {
     for (const counts of unplaced) void this.#attribute(counts)
   }
 
+  /** Keeps the counts of a thread that has ended, so that no sum falls. */
+  retire(thread: number): void {
+    for (const counts of this.#threads.get(thread)?.placed ?? [])
+      addTo(this.#attributed, this.#node.name, counts)
+    this.#threads.delete(thread)
+  }
+
+  /** Drops the series of nodes that have left, once there are many. Pods get new names with each release. */
+  #dropDeparted(): void {
+    const { cluster, name } = this.#node
+    const departed = [...this.#attributed].filter(
+      ([, { node }]) => node !== name && cluster?.facts.memberByName(node) === undefined,
+    )
+    for (const [key] of departed.slice(0, -departedSeriesKept)) this.#attributed.delete(key)
+  }
+
   read(): OperationStatistics[] {
+    this.#dropDeparted()
     const sums: Sums = new Map()
     for (const { placed } of this.#threads.values())
       for (const counts of placed) addTo(sums, this.#node.name, counts)
