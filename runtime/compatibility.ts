@@ -127,6 +127,8 @@ const table = {
   expiresKeysOfDeleted: { since: '0.7' },
   /** The keys of every completed step expire, and not only those of a job's steps. */
   releasesStepKeys: { since: '0.7' },
+  /** On PostgreSQL, a new reader with the scope `cluster` follows the journal's positions. */
+  readsStoreByPosition: { since: '0.7' },
   /** A node keeps no spare thread, so a lost worker's actors wait for a new one to start. */
   omitsSpareThread: { since: '0.7' },
   /** A cluster that has had three nodes keeps three voters, and acknowledges no write from one disk. */

@@ -35,6 +35,7 @@ export const formatLevels = {
   returnChecks: 8,
   markedRewrites: 8,
   cursorArchives: 8,
+  releaseBatches: 8,
 
   // Backup
   backupPassphraseChange: 5,

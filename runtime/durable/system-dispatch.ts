@@ -61,7 +61,7 @@ export function dispatchSystemMessage(
       return convert(cell, durable, envelope)
     case releaseName:
       if (durable !== undefined && envelope.call?.isUntrusted !== true)
-        releaseKey(cell, durable, envelope.payload)
+        for (const release of [envelope.payload].flat()) releaseKey(cell, durable, release)
       return 'taken'
     case pingName:
       if (envelope.payload === 'keys' && durable?.atomic !== undefined)

@@ -20,15 +20,18 @@ export interface ReaderOptions {
 export interface JournalReaderContext {
   readonly journal: Journal
   readonly clock: Clock
+  warn?(message: string): void
 }
 
 /** What streams and projections need from a reader of either scope. */
-export type RecordReader = Pick<JournalReader, 'isClosed' | 'page' | 'wake' | 'close'>
+export type RecordReader = Pick<JournalReader, 'isClosed' | 'isTruncated' | 'page' | 'wake' | 'close'>
 
 /** For a single sequential consumer. Holds at most one page. */
 export class JournalReader {
   /** The journal's tip when a page last lacked records. Only a record before it can have replaced one of those. */
   tipAtLastGap = 0
+  /** Whether it has passed a damaged part of the log that could not be repaired. */
+  isTruncated = false
   readonly #context: JournalReaderContext
   readonly #until: number | undefined
   readonly #tags: readonly string[] | undefined
@@ -84,6 +87,12 @@ export class JournalReader {
     const page = await journal.feed(from, { countMax: this.#countMax, tags: this.#tags })
     invariant(page.next > from, 'A journal read did not advance')
     this.#adjustPageSize(page)
+    if (page.hasHoles === true && !this.isTruncated) {
+      this.isTruncated = true
+      this.#context.warn?.(
+        `A reader of events is truncated: the journal has lost records after position ${from}.`,
+      )
+    }
     if (this.#tags === undefined && page.records.length < page.next - from) {
       if (journal.refreshTip !== undefined) await journal.refreshTip()
       this.tipAtLastGap = journal.tip

@@ -24,7 +24,6 @@ export interface ClusterReaderContext extends JournalReaderContext {
   /** Undefined on a standalone node. */
   cluster?(): EventCluster | undefined
   readonly codec: CommitCodec
-  warn?(message: string): void
   behaviour?(): Behaviour
   formatLevel?(): number
 }
@@ -41,6 +40,11 @@ export interface ClusterReaderOptions {
 }
 
 type Pages = AsyncGenerator<FeedPage, void, void>
+
+/** A shared journal has every node's records in one order, so one position replaces the cursor of each actor. */
+export function prefersPositions({ journal, behaviour }: ClusterReaderContext): boolean {
+  return journal.isShared === true && behaviour?.().readsStoreByPosition === true
+}
 
 /** For a single sequential consumer. */
 export class ClusterReader implements RecordReader {

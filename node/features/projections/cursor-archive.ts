@@ -5,6 +5,9 @@ import { formatLevels } from '../../../runtime/format-level.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import type { CheckpointContext } from './checkpoint-store.ts'
 
+/** Cursors of deleted actors that are archived together. */
+export const cursorBatch = { least: 4, most: 1_024 } as const
+
 export class CursorArchive {
   readonly #context: CheckpointContext
   readonly #marks: KeyArchive

@@ -1,6 +1,6 @@
 // A pull-based async stream of events in journal order.
 import { eventsOf, upcasted, upcastOf } from './recorded-event.ts'
-import { ClusterReader } from './cluster-reader.ts'
+import { ClusterReader, prefersPositions } from './cluster-reader.ts'
 import { beyondTip, checkClusterStart, isTruncated, positionOf } from './position.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { compileFilter } from './event-filter.ts'
@@ -13,6 +13,7 @@ import type { From } from './position.ts'
 import type { ClusterReaderContext } from './cluster-reader.ts'
 import type { RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
+import { CursorArchive, cursorBatch } from './cursor-archive.ts'
 
 /** Filters and range of an event stream. */
 export interface EventOptions extends EventFilter {
@@ -33,6 +34,8 @@ export interface EventStreamContext extends ClusterReaderContext {
    * @throws {Fault} when there are too many
    */
   enter(reader: RecordReader): () => void
+  /** The number that the next reader to enter gets. Numbers are reused, and with them the archives of ended streams. */
+  nextSlot(): number
 }
 
 /** Each iteration starts over and reads on demand, so a slow consumer affects only itself. */
@@ -63,7 +66,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
 
   /** Whether the journal has been truncated past the start position. Undefined until iteration starts. */
   get truncated(): boolean | undefined {
-    return this.#reader instanceof ClusterReader ? this.#reader.isTruncated : this.#isTruncated
+    return this.#reader?.isTruncated === true || this.#isTruncated
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<RecordedEvent, void, void> {
@@ -74,30 +77,38 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
       if (this.#from > journal.tip) throw beyondTip(this.#from, journal.tip, 'read events')
     }
     const until = live ? undefined : journal.tip
-    const reader =
-      scope === 'cluster'
-        ? new ClusterReader(this.#context, { filter: this.#filter, isLive: live })
-        : new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
+    const hasCursors = scope === 'cluster' && !prefersPositions(this.#context)
+    const archive =
+      hasCursors && live
+        ? new CursorArchive(this.#context, `$stream-${this.#context.nextSlot()}`, false)
+        : undefined
+    const reader = hasCursors
+      ? new ClusterReader(this.#context, { filter: this.#filter, isLive: live, ...(archive && { archive }) })
+      : new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
     this.#reader = reader
     const leave = this.#context.enter(reader)
     const close = (): void => reader.close()
     signal?.addEventListener('abort', close, { once: true })
     if (signal?.aborted === true) close()
     try {
-      this.#isTruncated = scope !== 'cluster' && (await isTruncated(journal, this.#from))
-      yield* this.#events(reader)
+      this.#isTruncated = !hasCursors && (await isTruncated(journal, this.#from))
+      yield* this.#events(reader, archive)
     } finally {
       signal?.removeEventListener('abort', close)
       reader.close()
       leave()
     }
   }
-  async *#events(reader: RecordReader): AsyncGenerator<RecordedEvent, void, void> {
+
+  async *#events(
+    reader: RecordReader,
+    archive: CursorArchive | undefined,
+  ): AsyncGenerator<RecordedEvent, void, void> {
     // A stream does not declare what it wants, and may be after the deletions of entities without events.
     const { withoutEvents } = this.#filter
     if (withoutEvents !== undefined) this.#context.warn?.(`${withoutEvents.message}. ${withoutEvents.hint}`)
     let isEmpty = true
-    for (let page = await reader.page(); page !== undefined; page = await reader.page())
+    for (let page = await reader.page(); page !== undefined; page = await reader.page()) {
       for (const event of this.#eventsOf(
         page,
         reader instanceof JournalReader ? reader.tipAtLastGap : Infinity,
@@ -106,6 +117,8 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
         isEmpty = false
         yield event
       }
+      if (archive !== undefined && reader instanceof ClusterReader) await archiveCursors(reader, archive)
+    }
     if (this.#context.behaviour?.().acceptsEventlessFilter === true) return
     const isWholeHistory = this.#options.live !== true && this.#options.from === undefined && !reader.isClosed
     if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
@@ -120,5 +133,16 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
         if (now !== undefined) yield now
       }
     }
+  }
+}
+
+async function archiveCursors(reader: ClusterReader, archive: CursorArchive): Promise<void> {
+  if (reader.deleted.size < cursorBatch.most || reader.isClosed) return
+  const cursors = new Map(reader.deleted.entries().take(cursorBatch.most))
+  try {
+    await archive.add(cursors)
+    reader.forget(cursors.keys())
+  } catch {
+    // A stream must go on while the disk is full. The cursors stay in memory until a later page stores them.
   }
 }

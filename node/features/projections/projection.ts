@@ -6,7 +6,7 @@ import { ClusterReader } from './cluster-reader.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { PositionWaits } from './position-waits.ts'
 import { saveEventsDefault, saveMsDefault } from './projection-spec.ts'
-import { CursorArchive } from './cursor-archive.ts'
+import { CursorArchive, cursorBatch } from './cursor-archive.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fold, FoldOptions } from './fold.ts'
@@ -22,9 +22,6 @@ export const passedMax = 10_000
 export const retainedBytesMax = 16_777_216
 /** How long `stop` waits for a handler, in milliseconds. */
 export const stopMsMax = 5_000
-
-/** Cursors of deleted actors that are archived together. */
-const cursorBatch = { least: 4, most: 1_024 }
 
 export type ProjectionStatus = 'running' | 'failed' | 'stopped'
 
@@ -71,9 +68,9 @@ export class Projection<S = unknown> implements AsyncDisposable {
     this.ended = this.#runToEnd()
   }
 
-  /** Whether the journal had been truncated past the start position, or a cluster has deleted unread records. */
+  /** Whether the journal had been truncated past the start position, or unread records were deleted or lost. */
   get truncated(): boolean {
-    return this.#startsTruncated || (this.#reader instanceof ClusterReader && this.#reader.isTruncated)
+    return this.#startsTruncated || this.#reader.isTruncated
   }
 
   /** The live state. It is mutated in place, so copy what you need to keep. */
@@ -205,7 +202,8 @@ export class Projection<S = unknown> implements AsyncDisposable {
   }
 
   async #take(record: JournalRecord): Promise<void> {
-    if (this.#spec.scope === 'cluster' && this.#fold.retain(record) > retainedBytesMax) this.#isSaveDue = true
+    if (this.#reader instanceof ClusterReader && this.#fold.retain(record) > retainedBytesMax)
+      this.#isSaveDue = true
     for (const event of await this.#eventsOf(record)) {
       if (this.#reader.isClosed) return
       await this.#apply(event)

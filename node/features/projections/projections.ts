@@ -29,7 +29,7 @@ export class Projections {
   /** By name; the value is undefined during startup. */
   readonly #projections = new Map<string, Projection | undefined>()
   readonly #starting = new Set<Promise<unknown>>()
-  readonly #readers = new Set<RecordReader>()
+  readonly #readers = new Map<number, RecordReader>()
   readonly #warned = new Set<string>()
   #isClosed = false
 
@@ -46,7 +46,7 @@ export class Projections {
   events(options: EventOptions): EventStream {
     const enter = (reader: RecordReader): (() => void) => this.#enter(reader)
     return new EventStream(
-      { ...this.#journal('read events'), enter },
+      { ...this.#journal('read events'), enter, nextSlot: () => this.#nextSlot() },
       this.#withScope(options, 'An event stream'),
     )
   }
@@ -77,7 +77,7 @@ export class Projections {
   /** Closes all streams, checkpoints and stops all projections, and rejects new ones. */
   async close(): Promise<void> {
     this.#isClosed = true
-    for (const reader of this.#readers) reader.close()
+    for (const reader of this.#readers.values()) reader.close()
     await Promise.allSettled(this.#starting)
     await Promise.all(this.list.map((projection) => projection.stop()))
   }
@@ -129,8 +129,15 @@ export class Projections {
   #enter(reader: RecordReader): () => void {
     if (this.#isClosed) reader.close()
     if (this.#readers.size >= eventStreamsMax) throw streamsFull()
-    this.#readers.add(reader)
-    return () => void this.#readers.delete(reader)
+    const slot = this.#nextSlot()
+    this.#readers.set(slot, reader)
+    return () => void this.#readers.delete(slot)
+  }
+
+  #nextSlot(): number {
+    let slot = 0
+    while (this.#readers.has(slot)) slot++
+    return slot
   }
 }
 

@@ -8,6 +8,7 @@ import { upcastOf } from './recorded-event.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Progress, CheckpointContext } from './checkpoint-store.ts'
+import { prefersPositions } from './cluster-reader.ts'
 
 /**
  * Claims and loads the checkpoint, or writes the first one.
@@ -23,14 +24,14 @@ export async function startProjection<S>(
   if (filter.withoutEvents !== undefined && context.behaviour?.().acceptsEventlessFilter !== true)
     throw filter.withoutEvents
   const upcast = spec.upcast ?? upcastOf(spec.definition)
-  const isCluster = spec.scope === 'cluster'
-  if (isCluster) checkClusterStart(spec.from, attempt)
+  if (spec.scope === 'cluster') checkClusterStart(spec.from, attempt)
   if (context.journal.refreshTip !== undefined) await context.journal.refreshTip()
   const first = positionOf(spec.from ?? 'start', context.journal.tip, attempt)
   const record = new CheckpointStore(context, spec.name, spec.version ?? 1)
   const options = { context, record, handlers: spec.on, filter, upcast }
   try {
     const stored = await record.claim()
+    const isCluster = spec.scope === 'cluster' && (stored?.actors !== undefined || !prefersPositions(context))
     // A change of scope rebuilds the projection.
     const known = (stored?.actors !== undefined) === isCluster ? stored : undefined
     if (isCluster && declaredScope === undefined && known !== stored) throw scopeUndeclared(attempt)
@@ -38,7 +39,7 @@ export async function startProjection<S>(
     if (context.journal.refreshTip !== undefined) await context.journal.refreshTip()
     const { tip } = context.journal
     if (!isCluster && known !== undefined && known.next > tip) throw beyondTip(known.next, tip, attempt)
-    const fold = new Fold(options, known ?? newProgress(first, spec))
+    const fold = new Fold(options, known ?? newProgress(first, spec, isCluster))
     if (known === undefined) await record.write(fold.pack())
     const truncated = !isCluster && (await isTruncated(context.journal, fold.progress.next))
     return new Projection<S>(options, spec, { fold, truncated })
@@ -48,9 +49,9 @@ export async function startProjection<S>(
   }
 }
 
-function newProgress(next: number, spec: AnyProjectionSpec): Progress {
+function newProgress(next: number, spec: AnyProjectionSpec, hasCursors: boolean): Progress {
   const progress = { next, index: 0, state: spec.state(), applied: 0, skipped: 0 }
-  return spec.scope === 'cluster' ? { ...progress, actors: new Map() } : progress
+  return hasCursors ? { ...progress, actors: new Map() } : progress
 }
 
 /** A rebuild repeats whatever the handlers do beside changing the state, so a default must not cause one. */

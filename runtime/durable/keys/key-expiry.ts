@@ -31,7 +31,10 @@ export function briefExpiry(
   const { host, definition } = cell
   if (!definition.isAtomic || host.formatLevel() < formatLevels.briefKeys) return undefined
   const expiresMs = host.clock.wall() + briefKeyMsMax
-  if (!durable.deliveryState.timers.has(expiryTimer))
+  if (
+    !durable.deliveryState.timers.has(expiryTimer) &&
+    durable.stage().timers?.some(({ key }) => key === expiryTimer) !== true
+  )
     (durable.stage().timers ??= []).push(expiryTimerAt(expiresMs))
   return { isBrief: true, expiresMs }
 }
@@ -60,7 +63,7 @@ export function releaseKey(cell: Cell, durable: DurableContext, payload: unknown
   const row = once && durable.deliveryState.keys?.get(keyId(cell, once))
   const expiry = row && briefExpiry(cell, durable)
   if (row !== undefined && expiry !== undefined)
-    durable.stage().replies = [[row[0], { ...entryOf(row), ...expiry }]]
+    durable.stage().replies = [...(durable.stage().replies ?? []), [row[0], { ...entryOf(row), ...expiry }]]
 }
 
 /** Handles the timer. If this fails, the timer stays due and fires again. */

@@ -6,7 +6,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../../platform/app-clock.ts'
-import { releaseName } from '../../../../runtime/durable/system-messages.ts'
+import { sendRelease } from './key-releases.ts'
 import type { Log, Ref } from '../../../../runtime/actor.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepRecord, WorkflowSelf } from '../history.ts'
@@ -66,7 +66,7 @@ export function stepAsk(
     const writes = isDurable && !readOnly.has(message)
     const idempotencyKey = writes ? digestOf(`${stepKey} ${counts.get(call)}`) : undefined
     const release = (options?: { ifMissing: true }): void =>
-      localRef(ref).tellFrom(undefined, releaseName, { key: idempotencyKey, name: message, payload: options })
+      sendRelease(ref, { key: idempotencyKey, name: message, payload: options })
     try {
       const reply = await persistently({ ref, log: self.log, stopped }, () =>
         ref.ask(message, payload, { idempotencyKey }),

@@ -1,6 +1,7 @@
 // What deleted entities leave in projections and in the journal, against counts that the test keeps.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { defineEntity, defineWorkflow } from '../../../../index.ts'
 import { startTestNode } from '../../../../scenarios/testing/index.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { cart } from './cart.ts'
@@ -97,3 +98,36 @@ test.for([
     expect(projection.state).toEqual({ added: keys, closed: 1 })
   },
 )
+
+test('a live stream archives the cursors of deleted actors, and gives each event of a reused key once', async () => {
+  await using node = await startTestNode({ compatibility: '0.7' })
+  const counts = { added: 0, $forgotten: 0 }
+  const stop = new AbortController()
+  const reading = (async () => {
+    for await (const { event } of node.events({ scope: 'cluster', live: true, signal: stop.signal }))
+      counts[event]++
+  })()
+  for (const name of ['add', 'close', 'add']) {
+    await Promise.all(Array.from({ length: 1_100 }, (_, key) => node.entity(cart, `k${key}`).ask(name, '')))
+    await node.advance(1_000)
+  }
+  stop.abort()
+  await reading
+  expect(counts).toEqual({ added: 2_200, $forgotten: 1_100 })
+  expect(await node.runtime.host.durability.journal.head('$projection/$stream-0/keys$lasting')).toBeDefined()
+})
+
+test('steps that end together release their keys in few writes, and the replies expire', async () => {
+  const order = defineWorkflow('order', (flow) => flow.ask(till, 'one', 'pay'))
+  const till = defineEntity('till', {
+    state: () => ({ paid: 0 }),
+    on: { pay: ({ state }) => `receipt ${++state.paid}` },
+  })
+  await using node = await startTestNode({ compatibility: '0.7' })
+  await Promise.all(Array.from({ length: 12 }, (_, key) => node.entity(order, `k${key}`).ask('start')))
+  await node.advance(1_000)
+  expect(await storedText(node, 'till/')).toContain('receipt 12')
+  expect((await node.runtime.host.durability.journal.head('till/one')).seq).toBeLessThan(12 + 4)
+  await node.advance(1_500_000)
+  expect(await storedText(node, 'till/')).not.toContain('receipt')
+})

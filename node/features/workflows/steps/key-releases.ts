@@ -1,0 +1,27 @@
+// Tells entities that steps no longer need their keys. Runs commit together, so their releases share one message, and
+// with it one write, for each entity. They wait only for one turn, because a busy entity soon archives its keys for good.
+import type { Ref } from '../../../../runtime/actor.ts'
+import { behaviourOf } from '../../../../runtime/compatibility.ts'
+import { localRef } from '../../../../runtime/messaging/ref.ts'
+import { releaseName } from '../../../../runtime/durable/system-messages.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
+
+/** By thread and by receiver. */
+const batches = new WeakMap<object, Map<string, object[]>>()
+
+export function sendRelease(receiver: Ref, release: object): void {
+  const ref = localRef(receiver)
+  const { host, path } = ref
+  if (!behaviourOf(host).releasesStepKeys || host.formatLevel() < formatLevels.releaseBatches)
+    return ref.tellFrom(undefined, releaseName, release)
+  const open = batches.get(host) ?? new Map<string, object[]>()
+  batches.set(host, open)
+  const batch = open.get(path) ?? []
+  batch.push(release)
+  if (open.has(path)) return
+  open.set(path, batch)
+  host.clock.later(() => {
+    open.delete(path)
+    ref.tellFrom(undefined, releaseName, batch)
+  })
+}
