@@ -38,3 +38,21 @@ test('with mirrors on a slow network', async () => {
     numbers.map((number) => Math.floor(number / 30) + 1),
   )
 })
+
+test('a disk that stalls still gives the fault, and loses no accepted write', async () => {
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const { node } = await cluster.start('a', { load: [`${import.meta.dirname}/large-page.ts`] })
+  const pages = Array.from({ length: 120 }, (_, key) => node.entity(page, `k${key}`))
+  const editAll = (length) =>
+    Promise.all(pages.map((ref) => ref.ask('edit', length, { timeoutMs: 60_000 }).catch(({ code }) => code)))
+  await cluster.through(editAll(1))
+  const stall = Promise.withResolvers()
+  cluster.diskOf('a').hook = ({ path }) => (path.includes('log/') ? { delay: stall.promise } : undefined)
+  const burst = editAll(1_000_000)
+  await cluster.advance(5_000)
+  stall.resolve()
+  const outcomes = await cluster.through(burst)
+  expect(new Set(outcomes)).toEqual(new Set([2, 'journal-busy']))
+  await cluster.advance(5_000)
+  expect(await cluster.through(editAll(1))).toEqual(outcomes.map((outcome) => (outcome === 2 ? 3 : 2)))
+})
