@@ -13,8 +13,9 @@ const stemOf = (path: string) => path.split('.')[0]!.split('/').slice(-2).join('
 /** The long tier has slow variations of what the other tests cover. 0.2.0 had them among its integration tests. */
 const longStems = new Set(globSync('test/**/*.long.test.ts', { cwd: root }).map(stemOf))
 
-function tierOf(path: string): string {
-  if (path.includes('.integration.')) return longStems.has(stemOf(path)) ? 'long' : 'integration'
+function tierOf(path: string, version: string): string {
+  if (path.includes('.integration.'))
+    return version === '0.2.0' && longStems.has(stemOf(path)) ? 'long' : 'integration'
   return path.includes('.long.') ? 'long' : 'unit'
 }
 
@@ -34,7 +35,9 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
     using tree = new ReleaseTree(release)
     // The internals of 0.2.0 are too different, and integration tests start internal programs by their paths.
     const isWide = tier === 'unit' && release.version !== '0.2.0'
-    const all = (isWide ? tree.tests() : tree.publicTests()).filter((path) => tierOf(path) === tier)
+    const all = (isWide ? tree.tests() : tree.publicTests()).filter(
+      (path) => tierOf(path, release.version) === tier,
+    )
     const files = all.filter((path) => !notOnSource.test(path))
     if (isWide)
       expect(files.filter((file) => !accepted.includes(file)).length / all.length).toBeGreaterThan(0.9)

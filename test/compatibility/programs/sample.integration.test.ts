@@ -1,4 +1,4 @@
-// A few of each release's own tests, unedited, on today's source. all.long.test.ts runs the rest.
+// A few tests of the first and the last release, unedited, on today's source. all.long.test.ts runs all releases.
 import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
@@ -12,13 +12,16 @@ const patterns = [
 ]
 const withoutSlowTests = '^(?!.*agrees with a scan)'
 
-test.skipIf(!hasHistory).each(releases)('a sample of the tests of $version passes', async (release) => {
-  using tree = new ReleaseTree(release)
-  tree.useSource()
-  const files = globSync(patterns, { cwd: tree.folder })
-  expect(files).toHaveLength(patterns.length)
-  if (release.version !== '0.2.0') files.push('test/runtime/durable/reliable.test.ts')
-  const { passed, failed } = await tree.runTests(files, withoutSlowTests)
-  expect(failed).toEqual({})
-  expect(new Set(passed.map((name) => name.split(':')[0]))).toEqual(new Set(files))
-})
+test.skipIf(!hasHistory).each([releases[0], releases.at(-1)])(
+  'a sample of the tests of $version passes',
+  async (release) => {
+    using tree = new ReleaseTree(release)
+    tree.useSource()
+    const files = globSync(patterns, { cwd: tree.folder })
+    expect(files).toHaveLength(patterns.length)
+    if (release.version !== '0.2.0') files.push('test/runtime/durable/reliable.test.ts')
+    const { passed, failed } = await tree.runTests(files, withoutSlowTests)
+    expect(failed).toEqual({})
+    expect(new Set(passed.map((name) => name.split(':')[0]))).toEqual(new Set(files))
+  },
+)
