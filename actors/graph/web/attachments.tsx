@@ -22,14 +22,27 @@ export function attach(id: string, file: File): Promise<string> {
   return sent
 }
 
+/** Browsers call every copied picture `image.png`, so two offline devices would choose the same name for different ones. */
+export function namePasted(file: File): File {
+  if (!/^image\.\w+$/.test(file.name)) return file
+  const suffix = crypto.getRandomValues(new Uint32Array(1))[0]?.toString(36)
+  return new File([file], file.name.replace('.', ` ${suffix}.`))
+}
+
 async function freeName(id: string, wanted: string): Promise<string> {
   const { attachments, text } = await call<GraphNode>('graph get', { id })
   // The text may embed a file of a linked folder, which an attachment of the same name would hide.
   const taken = new Set(
     [...Object.keys(attachments), ...findLinks(text).map(({ target }) => target)].map(fold),
   )
+  // A linked folder has the attachments of all its notes side by side.
+  const isFile = async (typed: string): Promise<boolean> =>
+    (await call<{ id: string }[]>('graph link-targets', { id, typed })).some((other) =>
+      fold(`/${other.id}`).endsWith(fold(`/${typed}`)),
+    )
   let name = wanted
-  for (let number = 2; taken.has(fold(name)); number++) name = wanted.replace(/(\.[^.]*)?$/, ` ${number}$&`)
+  for (let number = 2; taken.has(fold(name)) || (await isFile(name)); number++)
+    name = wanted.replace(/(\.[^.]*)?$/, ` ${number}$&`)
   return name
 }
 

@@ -1,5 +1,6 @@
 // The notes that have conflicts, and the choice between the versions of each.
-import { Button, Notice, Row, Stack, call } from 'troupe/inspector'
+import { Button, Notice, Row, Stack, call, formatBytes } from 'troupe/inspector'
+import { isPicture } from './attachments.tsx'
 import { NoteLink, useLive } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
@@ -40,7 +41,7 @@ export function NoteConflicts({ note }: { note: NoteView }): ReactNode {
             >
               Keep version {position + 1}
             </Button>
-            <span className="note-plain">{describe(version)}</span>
+            <span className="note-plain">{describe(field, version)}</span>
           </Row>
         ))}
       </Stack>
@@ -48,7 +49,16 @@ export function NoteConflicts({ note }: { note: NoteView }): ReactNode {
   ))
 }
 
-function describe(version: unknown): string {
+function describe(field: string, version: unknown): ReactNode {
   if (version === null || version === '') return '(removed)'
+  if (field.startsWith('file:')) {
+    const { hash, size } = version as NoteView['attachments'][string]
+    const [name, url] = [field.slice('file:'.length), `/api/v1/attachments/${hash}`]
+    return (
+      <a className="note-pictures" href={url} download={name}>
+        {isPicture(name) ? <img src={url} alt={name} /> : `${name} (${formatBytes(size)})`}
+      </a>
+    )
+  }
   return typeof version === 'string' ? version : JSON.stringify(version)
 }

@@ -29,7 +29,8 @@ const retryMs = 2_000
 const drafts = new Map<string, Draft>()
 
 addEventListener('beforeunload', (event) => {
-  if (drafts.values().some((draft) => draft.isEdited && draft.state.isUnstored)) event.preventDefault()
+  if (drafts.values().some((draft) => draft.uploads > 0 || (draft.isEdited && draft.state.isUnstored)))
+    event.preventDefault()
 })
 
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
@@ -96,6 +97,8 @@ export class Drafts extends EventTarget {
 
 export class Draft extends EventTarget {
   state: DraftState
+  /** The files on their way to the graph. The browser does not store them. */
+  uploads = 0
   readonly #key: string
   #timer: number | undefined
   #dueAtMs = Infinity
@@ -122,6 +125,17 @@ export class Draft extends EventTarget {
   receive(note: GraphNode): void {
     if (note.id === this.state.id && note.version > this.state.base && !this.isEdited)
       this.#continueFrom(this.state.values, note)
+  }
+
+  async whileUploading<T>(upload: Promise<T>): Promise<T> {
+    this.uploads++
+    this.#set({})
+    try {
+      return await upload
+    } finally {
+      this.uploads--
+      this.#set({})
+    }
   }
 
   discard(): void {

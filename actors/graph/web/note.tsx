@@ -55,7 +55,14 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
       query.refresh()
       if (draft.state.id !== id) navigate('graph', { note: draft.state.id })
     }
-    return <NoteEditor draft={draft} note={query.data} onClose={close} />
+    return (
+      <NoteEditor
+        draft={draft}
+        note={query.data}
+        isMissing={isMissing && draft.state.id === id}
+        onClose={close}
+      />
+    )
   }
   return (
     <>

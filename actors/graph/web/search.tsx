@@ -1,23 +1,11 @@
 // Search results, or the most recent notes.
 import { useState } from 'react'
-import {
-  Button,
-  Card,
-  Dialog,
-  Field,
-  Form,
-  Loaded,
-  Row,
-  Table,
-  call,
-  navigate,
-  useUrlState,
-} from 'troupe/inspector'
+import { Button, Card, Field, Loaded, Row, Table, useUrlState } from 'troupe/inspector'
 import { ConflictList } from './conflicts.tsx'
+import { NewNote } from './new-note.tsx'
 import { NoteLink, Tags, useLive } from './parts.tsx'
 import { TodayButton } from './tree.tsx'
 import type { ReactNode } from 'react'
-import type { GraphNode } from '../model.ts'
 import type { Drafts } from './draft.ts'
 
 interface Result {
@@ -30,12 +18,6 @@ interface Result {
 const limit = 50
 
 export function Search({ drafts }: { drafts: Drafts }): ReactNode {
-  const create = async (values: { id: string }): Promise<void> => {
-    const id = values.id.trim()
-    await Promise.all([call('graph create', { id }), import('./text-editor.tsx')])
-    drafts.created = drafts.open(await call<GraphNode>('graph get', { id }))
-    navigate('graph', { note: id })
-  }
   const [words, setWords] = useUrlState('q')
   const [isCreating, setCreating] = useState(false)
   return (
@@ -62,13 +44,7 @@ export function Search({ drafts }: { drafts: Drafts }): ReactNode {
       >
         <Results key={words} words={words.trim()} />
       </Card>
-      {isCreating && (
-        <Dialog title="New note" onClose={() => setCreating(false)}>
-          <Form submit="Create" onSubmit={create}>
-            <Field label="Name" name="id" placeholder="projects/Garden" required />
-          </Form>
-        </Dialog>
-      )}
+      {isCreating && <NewNote drafts={drafts} onClose={() => setCreating(false)} />}
     </>
   )
 }

@@ -8,7 +8,7 @@ import { EditorView, minimalSetup } from 'codemirror'
 import { useEffect, useRef } from 'react'
 import { call, toast } from 'troupe/inspector'
 import { editsBetween } from '../merge/edits.ts'
-import { attach, isPicture } from './attachments.tsx'
+import { attach, isPicture, namePasted } from './attachments.tsx'
 import type { CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { ReactNode } from 'react'
 import type { Draft } from './draft.ts'
@@ -22,7 +22,7 @@ export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
       const place = { at }
       places.add(place)
       try {
-        const name = await attach(draft.state.id, file)
+        const name = await draft.whileUploading(attach(draft.state.id, file))
         const insert = `${isPicture(name) ? '!' : ''}[[${name}]]`
         const { text } = draft.state.values
         if (view.dom.isConnected) {
@@ -37,14 +37,15 @@ export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
         places.delete(place)
       }
     }
-    const insertFiles = (data: DataTransfer | null, at: number): boolean => {
-      const files = [...(data?.files ?? [])]
+    const insertFiles = (files: readonly File[], at: number): boolean => {
       for (const file of files) void insertFile(file, at)
       return files.length > 0
     }
     const view: EditorView = new EditorView({
       parent: element.current as HTMLElement,
       doc: draft.state.values.text,
+      // The writer of a new note continues after its first lines.
+      selection: { anchor: draft.state.original.text === '' ? draft.state.values.text.length : 0 },
       extensions: [
         minimalSetup,
         markdown({ base: markdownLanguage, completeHTMLTags: false }),
@@ -57,8 +58,10 @@ export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
         EditorView.contentAttributes.of({ 'aria-label': 'Text', spellcheck: 'true', autocapitalize: 'on' }),
         EditorView.domEventHandlers({
           paste: ({ clipboardData }) =>
-            !isCopiedText(clipboardData) && insertFiles(clipboardData, view.state.selection.main.to),
-          drop: (event) => insertFiles(event.dataTransfer, view.posAtCoords(event, false)),
+            !isCopiedText(clipboardData) &&
+            insertFiles(Array.from(clipboardData?.files ?? [], namePasted), view.state.selection.main.to),
+          drop: (event) =>
+            insertFiles([...(event.dataTransfer?.files ?? [])], view.posAtCoords(event, false)),
         }),
         EditorView.updateListener.of(({ docChanged, changes, state }) => {
           for (const place of places) place.at = changes.mapPos(place.at)

@@ -33,16 +33,24 @@ test.skipIf(!hasChromium)(
     const text = async (id = 'Сад') => (await service.call('graph get', { id })).text
     const page = await context.newPage()
     const click = (name: string, tab = page) => tab.getByRole('button', { name, exact: true }).click()
-    await page.goto(url)
+    await page.goto(`${url}/#/account`)
+    await page.getByRole('link', { name: 'Knowledge graph' }).click()
     await click('New note')
-    await page.keyboard.type('Сад\n')
+    await page.keyboard.type('Сад')
+    page.once('dialog', (question) => void question.dismiss())
+    await Promise.all([page.waitForEvent('dialog'), page.evaluate('history.back()')])
+    await page.keyboard.type('\nПла')
     await page.locator('.cm-focused').waitFor()
-    await page.keyboard.type('Планы\n\n')
+    await page.keyboard.type('ны\n\n')
     await page.evaluate(sendPicture("new ClipboardEvent('paste', { clipboardData: data })"))
-    await page.evaluate(
-      sendPicture("new DragEvent('drop', { dataTransfer: data, clientX: 900, clientY: 700 })"),
+    for (let drops = 0; drops < 2; drops++)
+      await page.evaluate(
+        sendPicture("new DragEvent('drop', { dataTransfer: data, clientX: 900, clientY: 700 })"),
+      )
+    await eventually(() => text()).toMatch(
+      /^Планы\n\n!\[\[image \w+\.png]]!\[\[image\.png]]!\[\[image 2\.png]]$/,
     )
-    await eventually(() => text()).toBe('Планы\n\n![[image.png]]![[image 2.png]]')
+    const whole = `Наши ${await text()}\n\nКрыжовник`
 
     const second = await context.newPage()
     await second.goto(page.url())
@@ -53,12 +61,11 @@ test.skipIf(!hasChromium)(
     await page.keyboard.type('\n\nКрыжовник')
     await second.close()
     service = cleanup.use(await serveInProcess(options))
-    const whole = 'Наши Планы\n\n![[image.png]]![[image 2.png]]\n\nКрыжовник'
     await eventually(() => text()).toBe(whole)
     await click('Done')
     await eventually(() =>
       page.evaluate('[...document.querySelectorAll(".note-text img")].map((image) => image.naturalWidth)'),
-    ).toEqual([120, 120])
+    ).toEqual([120, 120, 120])
     await page.getByRole('cell', { name: /\(\d+ edits\)/ }).waitFor()
     if (process.env['SCREENSHOTS'])
       await page.screenshot({ path: join(process.env['SCREENSHOTS'], 'writer.png'), fullPage: true })
