@@ -39,6 +39,12 @@ const statusTones = {
   expired: 'warn',
   withdrawn: 'neutral',
 } as const
+const outcomes = {
+  passed: 'The proposal was accepted.',
+  rejected: 'The proposal was turned down.',
+  expired: 'Too few members voted in time.',
+  withdrawn: 'The proposal was taken back.',
+}
 const choiceTones = { yes: 'good', no: 'bad', abstain: 'neutral' } as const
 
 export function StatusBadge({
@@ -99,11 +105,10 @@ function BallotCard({ proposal }: { proposal: Proposal }): ReactElement {
             </Link>
           )}
         </Stack>
-        {status === 'open' && (
-          <div>
-            <VoteForm proposal={proposal} />
-          </div>
-        )}
+        <Stack>
+          {status !== 'open' && <Notice tone={statusTones[status]}>{outcomes[status]}</Notice>}
+          <VoteForm proposal={proposal} />
+        </Stack>
       </Grid>
     </Card>
   )
@@ -148,11 +153,16 @@ function Overview({ proposal }: { proposal: Proposal }): ReactElement {
   )
 }
 
-function VoteForm({ proposal: { id, rule, electorate, ballots } }: { proposal: Proposal }): ReactElement {
+function VoteForm({
+  proposal: { id, rule, electorate, ballots, status },
+}: {
+  proposal: Proposal
+}): ReactElement | undefined {
   const ownName = voterNameIn(electorate, useSession().caller)
   const voter = useCommand<VoterInfo[]>('voter ls', {}).data?.find(({ name }) => name === ownName)
   const own = ballots.find((ballot) => ballot.voter === ownName)
   if (own !== undefined) return <Notice tone="good">You voted {own.choice}.</Notice>
+  if (status !== 'open') return undefined
   if (!electorate.includes(ownName))
     return <Notice tone="info">You are not in this proposal's electorate.</Notice>
   if (voter?.hasOwnKey === true) {

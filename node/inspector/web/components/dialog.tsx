@@ -2,6 +2,7 @@
 import { useId, useLayoutEffect, useRef } from 'react'
 import { hasTypedText, markTyped } from './typed-text.ts'
 import { t } from '../data/language.ts'
+import { historyGuards } from '../data/router.ts'
 import type { PropsWithChildren, ReactNode } from 'react'
 
 export function Dialog({
@@ -11,6 +12,8 @@ export function Dialog({
 }: PropsWithChildren<{ title: string; onClose: () => void }>): ReactNode {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
+  const mayDiscard = (): boolean =>
+    !hasTypedText(element.current) || confirm(t('Discard what you have typed?'))
   useLayoutEffect(() => {
     const dialog = element.current
     dialog?.showModal()
@@ -18,14 +21,16 @@ export function Dialog({
       if (hasTypedText(dialog)) event.preventDefault()
     }
     addEventListener('beforeunload', warn)
+    historyGuards.add(mayDiscard)
     return () => {
+      historyGuards.delete(mayDiscard)
       removeEventListener('beforeunload', warn)
       // Closing returns the focus to the element that opened the dialog.
       dialog?.close()
     }
   }, [])
   const close = (): void => {
-    if (!hasTypedText(element.current) || confirm(t('Discard what you have typed?'))) onClose()
+    if (mayDiscard()) onClose()
   }
   return (
     <dialog

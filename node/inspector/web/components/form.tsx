@@ -48,9 +48,18 @@ export function Form<V = Record<string, string>>({
           {submit}
         </button>
       </div>
-      <ErrorNotice error={error} />
+      {error !== undefined && (
+        <div ref={reveal}>
+          <ErrorNotice error={error} />
+        </div>
+      )}
     </form>
   )
+}
+
+/** On a phone, the button is often the last thing on the screen. */
+function reveal(notice: HTMLElement | null): void {
+  notice?.scrollIntoView({ block: 'nearest' })
 }
 
 function valueOf(field: HTMLInputElement): unknown {

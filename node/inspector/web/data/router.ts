@@ -4,7 +4,20 @@ import { Store, useStore } from './store.ts'
 export type Params = Readonly<Record<string, string | number | undefined>>
 
 const hash = new Store(location.hash)
-addEventListener('hashchange', () => hash.set(location.hash))
+/** The state of each history entry that has been shown. It tells Back and Forward from a link. */
+const visited = 'visited'
+
+/** Each is asked before Back or Forward takes effect, and returns false to stay on the page. */
+export const historyGuards: Set<() => boolean> = new Set()
+
+history.replaceState(visited, '')
+addEventListener('hashchange', ({ oldURL }) => {
+  const isTraversal = history.state === visited && location.hash !== hash.get()
+  if (isTraversal && ![...historyGuards].every((mayLeave) => mayLeave()))
+    history.pushState(visited, '', oldURL)
+  else history.replaceState(visited, '')
+  hash.set(location.hash)
+})
 
 function parse(fragment: string): { page: string; params: URLSearchParams } {
   const [, page = '', query = ''] = /^#\/([^?]*)\??(.*)$/.exec(fragment) ?? []
@@ -30,7 +43,7 @@ export function useUrlState(key: string, fallback: string = ''): [string, (value
   const set = (value: string): void => {
     const { page, params } = parse(location.hash)
     history.replaceState(
-      null,
+      visited,
       '',
       href(page, { ...Object.fromEntries(params), [key]: value === fallback ? undefined : value }),
     )

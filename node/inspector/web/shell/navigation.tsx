@@ -39,7 +39,14 @@ export function Navigation({
           const startsFolded = isCrowded || (hasHome && operatorGroups.has(group))
           return (
             <details key={group} open={!startsFolded || members.some(({ id }) => id === current)}>
-              <summary className="nav-group">{group}</summary>
+              <summary
+                className="nav-group"
+                onClick={({ currentTarget }) =>
+                  requestAnimationFrame(() => reveal(currentTarget.parentElement))
+                }
+              >
+                {group}
+              </summary>
               <div>{members.map(link)}</div>
             </details>
           )
@@ -50,10 +57,10 @@ export function Navigation({
 }
 
 /** The list scrolls when many apps run. `scrollIntoView` would also move the starting point of the Tab key. */
-function reveal(link: HTMLAnchorElement | null): void {
-  const list = link?.closest('nav')
-  if (!link || !list) return
-  const [inner, outer] = [link.getBoundingClientRect(), list.getBoundingClientRect()]
-  list.scrollLeft += Math.max(0, inner.right - outer.right) + Math.min(0, inner.left - outer.left)
-  list.scrollTop += Math.max(0, inner.bottom - outer.bottom) + Math.min(0, inner.top - outer.top)
+function reveal(item: HTMLElement | null): void {
+  const list = item?.closest('nav')
+  if (!item || !list) return
+  const [inner, outer] = [item.getBoundingClientRect(), list.getBoundingClientRect()]
+  list.scrollLeft += Math.min(Math.max(0, inner.right - outer.right), inner.left - outer.left)
+  list.scrollTop += Math.min(Math.max(0, inner.bottom - outer.bottom), inner.top - outer.top)
 }
