@@ -50,5 +50,19 @@ for (const [name, { route, prepare }] of Object.entries(images)) {
   await sleep(2_000)
   await browser.page.screenshot({ path: join(root, 'docs/images', `${name}.png`) })
 }
+// This picture comes last, because it kills a node.
+if (wanted.length === 0 || wanted.includes('map')) {
+  const map = browser.page.locator('.actor-map')
+  await browser.page.setViewportSize({ width: 1_366, height: 1_200 })
+  await browser.goto('tour')
+  await map.getByText('avatar courier').waitFor()
+  await browser.page.getByRole('button', { name: 'Kill n3' }).click()
+  await map
+    .filter({ hasText: 'lost' })
+    .filter({ hasText: 'taken over from n3' })
+    .filter({ hasText: 'avatar ' })
+    .waitFor()
+  await map.screenshot({ path: join(root, 'docs/images/map.png') })
+}
 // A family's mock servers may still be open.
 setTimeout(() => process.exit(), 10_000).unref()

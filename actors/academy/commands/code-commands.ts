@@ -188,7 +188,11 @@ export const codeOperations: readonly Operation[] = [
     parameters: { name: avatarName },
     async run({ name }, context) {
       const { world, user } = context
-      const avatar = ownAvatar(world, user, name)
+      // The inspector's map knows only the path of an avatar's actor.
+      const prefix = avatarPath('')
+      const atPath =
+        user.isAdmin && name.startsWith(prefix) ? world.avatars.get(name.slice(prefix.length)) : undefined
+      const avatar = atPath ?? ownAvatar(world, user, name)
       const { memory } = await read(avatar, undefined, context)
       const { id, capabilities, versions } = avatar
       return {

@@ -54,6 +54,14 @@ test('each class has its own course, even if two lessons have one name', async (
   }
 })
 
+test('only an administrator finds an avatar by the path of its actor', async () => {
+  const { pupil } = await openClass('paths')
+  const [{ name }] = await pupil.call('avatar list')
+  const { path } = await pupil.call('avatar show', { name })
+  expect(await academy.call('avatar show', { name: path })).toMatchObject({ name })
+  await expect(pupil.call('avatar show', { name: path })).rejects.toMatchObject({ code: 'avatar-unknown' })
+})
+
 test('a teacher manages their own pupils, and no staff', async () => {
   const [own, other] = [await openClass('c'), await openClass('d')]
   await academy.call('academy register', { name: 'head', password, code: own.code })

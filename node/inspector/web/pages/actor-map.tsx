@@ -1,6 +1,6 @@
 // The nodes with their threads and supervision trees. Choosing an actor offers its actions.
 import { useEffect, useRef, useState } from 'react'
-import { ActorLink, Badge, Button, Card, ErrorNotice, Link, Row, useCommand } from '../index.ts'
+import { ActorLink, Badge, Button, Card, ErrorNotice, Link, Row, useCommand, useSession } from '../index.ts'
 import { ActorActions } from './actor-actions.tsx'
 import { useSightings } from './actor-changes.ts'
 import { nodeState } from './status.tsx'
@@ -149,6 +149,7 @@ function Actor({
   drawing: Drawing
 }): ReactNode {
   const change = sightings.get(path)?.change
+  const name = useRootName(path, change !== undefined || chosen === path)
   // A root's move stands for its tree.
   const note = depth === 0 || change?.tone === 'bad' ? change?.text : undefined
   return (
@@ -158,9 +159,16 @@ function Actor({
       aria-pressed={chosen === path}
       onClick={() => choose(chosen === path ? undefined : path)}
     >
-      {depth === 0 ? path : path.slice(root.length + 1)} {note && <em>{note}</em>}
+      {depth === 0 ? name : path.slice(root.length + 1)} {note && <em>{note}</em>}
     </button>
   )
+}
+
+/** An avatar's path ends in a random ID. Its name costs a request, so the map asks only for those that it points out. */
+function useRootName(path: string, isPointedOut: boolean): string {
+  const isAsked = useSession().can('admin') && isPointedOut && path.startsWith('academy/avatars/')
+  const { data } = useCommand<{ name: string }>('avatar show', isAsked ? { name: path } : null)
+  return data === undefined ? path : `avatar ${data.name}`
 }
 
 /** Takes the focus, and returns it to the actor when closed. */
