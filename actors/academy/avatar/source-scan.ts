@@ -34,7 +34,7 @@ export function namesIn(source: string): string[] {
 export function findUnpaired(source: string): { line: number; advice: string } | undefined {
   const masked = maskText(source)
   const at = (index: number, advice: string) => ({ line: lineAt(source, index), advice })
-  const curly = /[“”‘’]/.exec(masked)
+  const curly = /[“”‘’«»„]/.exec(masked)
   if (curly !== null) return at(curly.index, `${curly[0]} is a curly quote. Type a straight one: ' or ".`)
   const quote = /['"`]/.exec(masked)
   if (quote !== null)

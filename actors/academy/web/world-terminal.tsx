@@ -1,10 +1,17 @@
 // An avatar's terminal: typed commands, and its feed of chat, console output and errors.
 import { useEffect, useRef, useState } from 'react'
 import { Terminal, call, plainText, t, translateMessage, useStream } from 'troupe/inspector'
+import { translateRow } from './world-text.ts'
 import type { ReactNode } from 'react'
 import type { FeedLine } from '../service/feed.ts'
 
 const colours: Record<FeedLine['kind'], number> = { world: 36, script: 32, log: 33, error: 31 }
+
+const translate = (row: string): string => translateRow(row, { text: t, message: translateMessage })
+
+function throwTranslated({ message, hint }: Error & { hint?: string }): never {
+  throw Object.assign(new Error(translateMessage(message)), { hint: hint && translateMessage(hint) })
+}
 
 /** Breaks a row at spaces. The terminal itself would break it inside words. */
 function wrap(row: string, columns: number): string {
@@ -20,7 +27,7 @@ export function WorldTerminal({ name }: { name: string }): ReactNode {
     if (screen === undefined) return
     for (const { cursor, kind, text } of records.filter((line) => line.cursor > shownCursor.current)) {
       screen.write(
-        `\u001B[${colours[kind]}m${plainText(kind === 'error' ? translateMessage(text) : text)}\u001B[0m`,
+        `\u001B[${colours[kind]}m${plainText(kind === 'log' ? text : kind === 'error' ? translateMessage(text) : translate(text))}\u001B[0m`,
       )
       shownCursor.current = cursor
     }
@@ -34,19 +41,11 @@ export function WorldTerminal({ name }: { name: string }): ReactNode {
       onReady={setScreen}
       complete={(line) => call('avatar complete', { name, line })}
       onLine={async (line, { write, columns }) => {
-        const { text } = await call<{ text: string }>('avatar do', { name, line })
+        const { text } = await call<{ text: string }>('avatar do', { name, line }).catch(throwTranslated)
         write(
           text
             .split('\n')
-            .map((row) =>
-              wrap(
-                row
-                  .split(/( {2,})/)
-                  .map(translateMessage)
-                  .join(''),
-                columns,
-              ),
-            )
+            .map((row) => wrap(translate(row), columns))
             .join('\n'),
         )
       }}

@@ -1,5 +1,5 @@
 // A user's own password, second factor and tokens.
-import { Card, Field, Form, Page, call, useSession } from 'troupe/inspector'
+import { Card, Field, Form, Page, call, t, useSession } from 'troupe/inspector'
 import { SecondFactor } from './second-factor.tsx'
 import { Tokens } from './tokens.tsx'
 import type { ReactNode } from 'react'
@@ -9,27 +9,30 @@ export default function AccountPage(): ReactNode {
   const isLocal = caller.kind === 'user' && !caller.id.startsWith('oidc:')
   return (
     <Page
-      title="Account"
-      description={`Signed in as ${caller.id}. Roles: ${caller.roles.join(', ') || 'none'}.`}
+      title={t('Account')}
+      description={t('Signed in as {name}. Roles: {roles}.', {
+        name: caller.id,
+        roles: caller.roles.join(', ') || t('none'),
+      })}
     >
       {isLocal && (
-        <Card title="Password">
+        <Card title={t('Password')}>
           <Form
             inline
             reset
-            submit="Change password"
-            success="Password changed and other tokens revoked"
+            submit={t('Change password')}
+            success={t('Password changed and other tokens revoked')}
             onSubmit={(values) => call('password change', values)}
           >
             <Field
-              label="Current password"
+              label={t('Current password')}
               name="current"
               type="password"
               autoComplete="current-password"
               required
             />
             <Field
-              label="New password"
+              label={t('New password')}
               name="password"
               type="password"
               autoComplete="new-password"

@@ -1,12 +1,7 @@
 // Enrols and removes the user's own TOTP second factor.
 import { useState } from 'react'
-import { Card, Dialog, Field, Form, Loaded, call, useCommand } from 'troupe/inspector'
+import { Card, Dialog, Field, Form, Loaded, call, t, useCommand } from 'troupe/inspector'
 import type { ReactNode } from 'react'
-
-const password = (
-  <Field label="Your password" name="password" type="password" autoComplete="current-password" required />
-)
-const code = <Field label="One-time code" name="code" autoComplete="one-time-code" required />
 
 export function SecondFactor(): ReactNode {
   const status = useCommand<{ isEnabled: boolean }>('totp status', {})
@@ -20,8 +15,18 @@ export function SecondFactor(): ReactNode {
     )
     setSecret(undefined)
   }
+  const password = (
+    <Field
+      label={t('Your password')}
+      name="password"
+      type="password"
+      autoComplete="current-password"
+      required
+    />
+  )
+  const code = <Field label={t('One-time code')} name="code" autoComplete="one-time-code" required />
   return (
-    <Card title="Second factor">
+    <Card title={t('Second factor')}>
       <Loaded query={status}>
         {({ isEnabled }) =>
           isEnabled ? (
@@ -29,25 +34,25 @@ export function SecondFactor(): ReactNode {
               key="remove"
               inline
               reset
-              submit="Remove second factor"
+              submit={t('Remove second factor')}
               onSubmit={(values) => call('totp disable', values)}
             >
               {password}
               {code}
             </Form>
           ) : (
-            <Form key="add" inline reset submit="Add authenticator app" onSubmit={enroll}>
+            <Form key="add" inline reset submit={t('Add authenticator app')} onSubmit={enroll}>
               {password}
             </Form>
           )
         }
       </Loaded>
       {secret !== undefined && (
-        <Dialog title="Add authenticator app" onClose={() => setSecret(undefined)}>
-          <Form submit="Confirm" onSubmit={confirm}>
+        <Dialog title={t('Add authenticator app')} onClose={() => setSecret(undefined)}>
+          <Form submit={t('Confirm')} onSubmit={confirm}>
             <Field
-              label="Setup key"
-              hint="Enter it in the app, then type the code that it shows."
+              label={t('Setup key')}
+              hint={t('Enter it in the app, then type the code that it shows.')}
               value={secret}
               readOnly
             />
@@ -56,10 +61,10 @@ export function SecondFactor(): ReactNode {
         </Dialog>
       )}
       {codes !== undefined && (
-        <Dialog title="Second factor added" onClose={() => setCodes(undefined)}>
+        <Dialog title={t('Second factor added')} onClose={() => setCodes(undefined)}>
           <Field
-            label="Recovery codes"
-            hint="Each works once instead of a one-time code. They are not shown again."
+            label={t('Recovery codes')}
+            hint={t('Each works once instead of a one-time code. They are not shown again.')}
             rows={10}
             value={codes.join('\n')}
             readOnly

@@ -10,6 +10,7 @@ import {
   Stack,
   Table,
   call,
+  t,
   useCommand,
   useSession,
 } from 'troupe/inspector'
@@ -17,19 +18,19 @@ import type { ReactNode } from 'react'
 import type { Column } from 'troupe/inspector'
 import type { TokenRow } from '../commands/login-commands.ts'
 
-const columns: Column<TokenRow>[] = [
-  { title: 'Name', cell: ({ name }) => name },
+const columns = (): Column<TokenRow>[] => [
+  { title: t('Name'), cell: ({ name }) => name },
   {
-    title: 'Owner',
+    title: t('Owner'),
     cell: ({ user, createdBy }) => user ?? `service token${createdBy ? `, created by ${createdBy}` : ''}`,
   },
-  { title: 'Roles', cell: ({ roles }) => roles?.join(', ') ?? 'same as the owner' },
-  { title: 'Expires', cell: ({ expiresAt }) => new Date(expiresAt).toLocaleString() },
+  { title: t('Roles'), cell: ({ roles }) => roles?.join(', ') ?? t('same as the owner') },
+  { title: t('Expires'), cell: ({ expiresAt }) => new Date(expiresAt).toLocaleString() },
   {
-    title: 'Action',
+    title: t('Action'),
     cell: ({ id, name }) => (
-      <Button danger confirm={`Revoke "${name}"?`} onClick={() => call('token revoke', { id })}>
-        Revoke
+      <Button danger confirm={t('Revoke "{name}"?', { name })} onClick={() => call('token revoke', { id })}>
+        {t('Revoke')}
       </Button>
     ),
   },
@@ -46,36 +47,36 @@ export function Tokens(): ReactNode {
   }
   return (
     <Stack>
-      <Card title="New API token">
-        <Form inline reset submit="Create token" onSubmit={create}>
-          <Field label="Name" name="name" autoComplete="off" required />
+      <Card title={t('New API token')}>
+        <Form inline reset submit={t('Create token')} onSubmit={create}>
+          <Field label={t('Name')} name="name" autoComplete="off" required />
           <Field
-            label="Role"
+            label={t('Role')}
             name="role"
             options={roles}
             defaultValue={roles.includes('view') ? 'view' : roles[1]}
           />
-          <Field label="Days valid" name="days" type="number" defaultValue="90" required />
+          <Field label={t('Days valid')} name="days" type="number" defaultValue="90" required />
         </Form>
       </Card>
       <Card flush>
         <Loaded query={tokens}>
           {(rows) => (
             <Table
-              label="Tokens"
+              label={t('Tokens')}
               rows={rows}
               rowKey={({ id }) => id}
-              columns={columns}
-              empty="No tokens yet"
+              columns={columns()}
+              empty={t('No tokens yet')}
             />
           )}
         </Loaded>
       </Card>
       {created && (
-        <Dialog title="Token created" onClose={() => setCreated(undefined)}>
+        <Dialog title={t('Token created')} onClose={() => setCreated(undefined)}>
           <Field
-            label="Your token"
-            hint="Copy it now. It is not shown again."
+            label={t('Your token')}
+            hint={t('Copy it now. It is not shown again.')}
             rows={5}
             value={created.token}
             readOnly

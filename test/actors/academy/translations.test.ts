@@ -6,6 +6,7 @@ import { builtInLessons } from '../../../actors/academy/course/built-in.ts'
 import { gradeLesson } from '../../../actors/academy/course/grading.ts'
 import { loadScene } from '../../../actors/academy/course/scene.ts'
 import { showLesson } from '../../../actors/academy/web/lesson-text.ts'
+import { translateRow, worldTexts } from '../../../actors/academy/web/world-text.ts'
 import { Catalogue } from '../../../node/inspector/web/data/catalogue.ts'
 
 const folder = 'actors/academy/web/locales'
@@ -14,7 +15,7 @@ const read = (language: string, name: string): Record<string, string> =>
 const open = (language: string) =>
   new Catalogue(
     language,
-    { ...read(language, 'pages'), ...read(language, 'lessons') },
+    { ...read(language, 'pages'), ...read(language, 'lessons'), ...read(language, 'world') },
     read(language, 'messages'),
   )
 const grade = (id: string, source: string) =>
@@ -28,11 +29,11 @@ describe.each(readdirSync(folder))('the language %s', (language) => {
   const translate = (text: string) => catalogue.text(text) ?? text
 
   test('has every text of the pages', () => {
-    const texts = globSync('{actors/academy,node/inspector}/web/**/*.{ts,tsx}').flatMap((file) =>
-      Array.from(readFileSync(file, 'utf8').matchAll(/\bt\(\s*'([^']+)'/g), ([, text]) => text!),
+    const texts = globSync('{actors/academy,actors/identity,node/inspector}/web/**/*.{ts,tsx}').flatMap(
+      (file) => Array.from(readFileSync(file, 'utf8').matchAll(/\bt\(\s*'([^']+)'/g), ([, text]) => text!),
     )
     expect(texts.length).toBeGreaterThan(200)
-    for (const text of [...texts, ...scriptApi.map(({ summary }) => summary)]) {
+    for (const text of [...texts, ...worldTexts, ...scriptApi.map(({ summary }) => summary)]) {
       const values = Array.from(text.matchAll(/\{(\w+)\}/g), ([, name]) => [name, 2])
       expect
         .soft(catalogue.text(text, values.length > 0 ? Object.fromEntries(values) : undefined), text)
@@ -78,6 +79,29 @@ describe('feedback in Russian', () => {
         expect.soft(prose, english).not.toMatch(/[a-z] [a-z]/i)
       }
     }
+  })
+
+  test.each([
+    ['Plums ripen here.', 'Здесь зреют сливы.'],
+    ['[x] Print a line', '[x] Выведите строку'],
+    ['scout says: Hi. You take: gem.  nothing', 'scout говорит: Hi. You take: gem.  nothing'],
+    ['You tell scout: Password', 'Вы пишете scout: Password'],
+    [
+      'scout offers gem for your ore. Type "accept scout" or "decline scout".',
+      'scout предлагает gem за ваш ore. Наберите "accept scout" или "decline scout".',
+    ],
+  ])("translates the terminal's row %s, apart from a player's words", (row, expected) => {
+    expect(
+      translateRow(row, {
+        text: (text) => catalogue.text(text) ?? text,
+        message: (text) => catalogue.message(text),
+      }),
+    ).toBe(expected)
+  })
+
+  test('explains Russian quotation marks', async () => {
+    const { feedback } = await grade('print', 'console.log(«Hello, world»)')
+    expect(catalogue.message(feedback)).toContain('« — типографская кавычка')
   })
 
   test("keeps the pupil's own output", async () => {

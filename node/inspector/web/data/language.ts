@@ -60,11 +60,12 @@ export function useLanguage(isTranslated: boolean): void {
 async function load(tag: string): Promise<Catalogue> {
   const read = async (name: string): Promise<Entries> =>
     (await Object.entries(files).find(([path]) => path.endsWith(`/${tag}/${name}.json`))?.[1]()) ?? {}
-  const [module, pages, lessons, messages] = await Promise.all([
+  const [module, pages, lessons, world, messages] = await Promise.all([
     import('./catalogue.ts'),
     read('pages'),
     read('lessons'),
+    read('world'),
     read('messages'),
   ])
-  return new module.Catalogue(tag, { ...pages, ...lessons }, messages)
+  return new module.Catalogue(tag, { ...pages, ...lessons, ...world }, messages)
 }

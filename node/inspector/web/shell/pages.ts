@@ -94,7 +94,10 @@ export function homeOf(pages: readonly PageEntry[], { caller, can }: Session): P
 
 /** Whether a pupil uses the page. */
 export function isTranslated({ id }: PageEntry, { pages }: Session): boolean {
-  return ['academy', 'academy-join', 'sign-in'].includes(id) && pages.some(({ app }) => app === 'academy')
+  return (
+    ['academy', 'academy-join', 'account', 'sign-in'].includes(id) &&
+    pages.some(({ app }) => app === 'academy')
+  )
 }
 
 function inGroup(page: Session['pages'][number]): PageEntry {

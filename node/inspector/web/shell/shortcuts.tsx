@@ -4,6 +4,7 @@ import { Dialog } from '../components/dialog.tsx'
 import { Facts } from '../components/display.tsx'
 import { Icon } from './icon.tsx'
 import { navigate } from '../data/router.ts'
+import { t } from '../data/language.ts'
 import type { PageEntry } from './pages.ts'
 import type { ReactNode } from 'react'
 
@@ -25,7 +26,7 @@ export function Shortcuts({ pages }: { pages: readonly PageEntry[] }): ReactNode
     addEventListener('keydown', onKeyDown)
     return () => removeEventListener('keydown', onKeyDown)
   }, [])
-  const items: Record<string, ReactNode> = { Search: <kbd>/</kbd> }
+  const items: Record<string, ReactNode> = { [t('Search')]: <kbd>/</kbd> }
   for (const { title, shortcut } of pages)
     items[title] = shortcut && (
       <>
@@ -36,14 +37,14 @@ export function Shortcuts({ pages }: { pages: readonly PageEntry[] }): ReactNode
     <>
       <button
         className="icon-button"
-        aria-label="Keyboard shortcuts"
-        title="Keyboard shortcuts"
+        aria-label={t('Keyboard shortcuts')}
+        title={t('Keyboard shortcuts')}
         onClick={() => setOpen(true)}
       >
         <Icon name="keyboard" />
       </button>
       {isOpen && (
-        <Dialog title="Keyboard shortcuts" onClose={() => setOpen(false)}>
+        <Dialog title={t('Keyboard shortcuts')} onClose={() => setOpen(false)}>
           <Facts items={items} />
         </Dialog>
       )}
