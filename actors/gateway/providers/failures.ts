@@ -16,6 +16,8 @@ const accountProblem =
   /^(your? |this )?(credit balance is too low|insufficient (quota|balance|credits|funds)|exceeded your current quota|have reached your specified.{0,20} usage limits|api key (not valid|expired)|organization has been disabled)/i
 const overlongContext =
   /context[_ ](length|window|size|limit)|prompt is too long|input is too long|maximum (prompt length|number of tokens)|request too large/i
+/** llama.cpp reports this lasting condition with status 500. */
+const toolsDisabled = /^(tools param requires --jinja|unsupported param: tools)/i
 const streamStatuses: Record<string, number> = {
   invalid_request_error: 400,
   invalid_prompt: 400,
@@ -30,7 +32,7 @@ function blameOf(status: number, { code, type, param, message, metadata }: Json,
   if (status === 401 || status === 402 || has(accountCode)) return 'account'
   if (status < 500 && (has(flaggedCode) || (isObject(metadata) && 'flagged_input' in metadata)))
     return 'request'
-  if (isOverlong) return 'unsuitable'
+  if (isOverlong || (status === 500 && toolsDisabled.test(String(message)))) return 'unsuitable'
   if (!param && accountProblem.test(String(message))) return 'account'
   if (status === 403 && /flagged|moderation/i.test(String(message))) return 'request'
   if (status === 400 || status === 422) return 'request'

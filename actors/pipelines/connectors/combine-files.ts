@@ -2,6 +2,7 @@
 // round numbers or rewrite values where the types differ, so the common type is chosen and checked here.
 import { familyOf, isInteger, quoteName, scaleOf, scan, toText } from '../data/columns.ts'
 import { DecimalSpelling } from '../data/decimal-spelling.ts'
+import { isBlank } from '../data/notations.ts'
 import { Workspace } from '../data/workspace.ts'
 import type { Column, Table } from '../data/columns.ts'
 
@@ -28,17 +29,18 @@ interface FileColumn extends Column {
 /** DuckDB matches names without case. */
 const keyOf = ({ name }: Column): string => name.toLowerCase()
 
-export async function combineFiles(workspace: Workspace, files: readonly FileTable[]): Promise<Table> {
+/** With `hasNullWords`, a file that has only words such as `N/A` in a column takes the type of the other files. */
+export async function combineFiles(workspace: Workspace, files: readonly FileTable[], { hasNullWords }: { hasNullWords: boolean }): Promise<Table> {
   const all = files.flatMap(({ table }) => table.columns.map((column) => ({ ...column, table })))
   const targets = new Map<string, string>()
   const styles = new Map<string, DecimalSpelling['style']>()
   for (const [key, columns] of Map.groupBy(all, keyOf)) {
     // Nested types are merged field by field.
     if (columns.every(({ type }) => familyOf(type) === 'json')) continue
-    if (typesOf(columns).length > 1) targets.set(key, await commonType(workspace, columns))
+    if (typesOf(columns).length > 1) targets.set(key, await commonType(workspace, columns, hasNullWords))
     if (scaleOf(targets.get(key) ?? columns[0]?.type ?? '') === 0) continue
     if (!targets.has(key) && columns.every(({ trimsZeros }) => trimsZeros !== true)) continue
-    const { ambiguous, style } = await spellingOf(workspace, columns)
+    const { ambiguous, style } = await spellingOf(workspace, columns.filter(({ type }) => type !== 'VARCHAR'))
     if (ambiguous === undefined) styles.set(key, style)
     else {
       targets.set(key, 'VARCHAR')
@@ -54,6 +56,8 @@ export async function combineFiles(workspace: Workspace, files: readonly FileTab
       const name = quoteName(column.name)
       const target = targets.get(keyOf(column)) ?? column.type
       if (target === column.type) return name
+      // Text gets another type only if it has no values.
+      if (column.type === 'VARCHAR') return `NULL::${target} AS ${name}`
       return `${target === 'VARCHAR' ? toText(column) : `${name}::${target}`} AS ${name}`
     })
     selects.push(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
@@ -80,23 +84,31 @@ function typesOf(columns: readonly Column[]): string[] {
 }
 
 /** The type that keeps every value, which is text if no other does. */
-async function commonType(workspace: Workspace, columns: readonly FileColumn[]): Promise<string> {
+async function commonType(workspace: Workspace, columns: readonly FileColumn[], hasNullWords: boolean): Promise<string> {
   async function hasRow({ table }: FileColumn, condition: string): Promise<boolean> {
     return (await workspace.value(`SELECT 1 FROM ${scan(table)} WHERE ${condition} LIMIT 1`)) !== null
   }
   const filled = []
+  let blank: FileColumn | undefined
   for (const column of columns) {
-    if (await hasRow(column, `${quoteName(column.name)} IS NOT NULL`)) filled.push(column)
+    const name = quoteName(column.name)
+    if (!(await hasRow(column, `${name} IS NOT NULL`))) continue
+    if (hasNullWords && column.type === 'VARCHAR' && !(await hasRow(column, `NOT ${isBlank(name)}`))) blank = column
+    else filled.push(column)
   }
   const types = typesOf(filled)
-  if (types.length <= 1) return types[0] ?? columns[0]?.type ?? 'VARCHAR'
-  let target = widerType(types)
+  if (types.length === 0) return (blank ?? columns[0])?.type ?? 'VARCHAR'
+  let target = types.length === 1 ? types[0] : widerType(types)
   for (const column of filled) {
     if (target === undefined || column.type === target) continue
     const name = quoteName(column.name)
     const restored = `TRY_CAST(TRY_CAST(${name} AS ${target}) AS ${column.type})`
     if (await hasRow(column, `${restored} IS DISTINCT FROM ${name}`)) target = undefined
   }
+  if (blank !== undefined && target !== undefined && target !== 'VARCHAR')
+    workspace.warn(
+      `In some files, ${quoteName(blank.name)} has only words such as "N/A", which are read as null; declare its type as VARCHAR to keep them`,
+    )
   if (target !== undefined) return target
   workspace.warn(
     `${quoteName(filled[0]?.name ?? '')} is read as text, because the files have it as ${types.join(' and ')}`,

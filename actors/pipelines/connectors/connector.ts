@@ -81,6 +81,8 @@ export interface ReadResult {
   readonly position?: unknown
   /** The table has every row, but only the columns that were asked for. */
   readonly isProjected?: boolean
+  /** When a reading that is no snapshot began. It may lack later changes, so a time cursor does not pass this time. */
+  readonly startedMs?: number | undefined
   /**
    * The source changed while it was read, so rows may have been skipped, and a cursor must not advance.
    * `outdatedRows` are the positions of the rows of which the table also has a later version.

@@ -187,7 +187,9 @@ async function readFiles(
   checkUsedColumns(tables, isSeries, context)
   context.onFiles?.(counted.map(({ name }) => name))
   const [first, second] = tables
-  const all = first && !second ? first.table : await combineFiles(workspace, tables)
+  // A query from before `fileColumn` may rely on the text. Strictness cannot decide, because previews do not know it.
+  const hasNullWords = fileColumn !== undefined && (formatName === 'csv' || formatName === 'xlsx')
+  const all = first && !second ? first.table : await combineFiles(workspace, tables, { hasNullWords })
   await refuseMixedTimes(workspace, all, typing)
   if (isPattern) await reportOddValues(workspace, all, tables, { nearlyTyped, findLine })
   const hidden = (options.hide ?? [])

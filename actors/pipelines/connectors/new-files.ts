@@ -19,7 +19,7 @@ const short = (text: string): string => hash('sha256', text, 'base64url').slice(
 /** The position has every listed file, so one that arrives late or with an old date is still read. */
 export function newFiles(
   listed: readonly Listed[],
-  { position, workspace }: ReadContext,
+  { position, workspace, isStrict }: ReadContext,
 ): { names: string[]; position: Record<string, string> } {
   if (listed.length > trackedFilesMax) {
     throw new Fault('option-invalid', `onlyNew tracks ${trackedFilesMax} files, but ${listed.length} match`, {
@@ -38,9 +38,12 @@ export function newFiles(
   )
   for (const { name, id } of unread)
     if (known[id] !== undefined) workspace.warn(`${name} has changed, so all of its rows are read again`)
+  const present = new Map(entries.map(({ id, version }) => [id, version]))
+  // A file that is gone may return. Those that have been gone longest are forgotten first.
+  const absent = isStrict === true ? Object.entries(known).filter(([id]) => !present.has(id)) : []
   return {
     names: unread.map(({ name }) => name),
-    position: Object.fromEntries(entries.map(({ id, version }) => [id, version])),
+    position: Object.fromEntries([...present, ...absent].slice(0, trackedFilesMax)),
   }
 }
 

@@ -122,7 +122,7 @@ export async function fetchCandidates(
 }
 
 export async function applyCursor(
-  { table: all, index, ids, shift }: Fetched,
+  { table: all, index, ids, shift, startedMs }: Fetched,
   options: CursorOptions,
   last: CursorState,
   context: CursorContext,
@@ -160,7 +160,7 @@ export async function applyCursor(
 
   const isComplete = isChecked(options)
   const whole = index ?? all
-  const start = await valueOf(whole, column, windowStart(column, options), context)
+  const start = await valueOf(whole, column, windowStart(column, options, startedMs), context)
   // Without the check, the rows before the window are forgotten, so it never moves back.
   // After a shift it stays, and the next run finds the skipped rows among the remembered ones.
   const cursor = isComplete
@@ -271,7 +271,7 @@ async function newRows(
 }
 
 /** An aggregate, which is null if there is no window yet. */
-function windowStart(column: Column, options: CursorOptions): string {
+function windowStart(column: Column, options: CursorOptions, startedMs = Date.now()): string {
   const { cursorLookBack } = options
   const name = quoteName(column.name)
   const family = familyOf(column.type)
@@ -283,9 +283,9 @@ function windowStart(column: Column, options: CursorOptions): string {
       { hint: 'Declare the type of the cursor under types.' },
     )
   }
-  // A row that is dated in the future says nothing about the rows that are still to come.
+  // A row that is dated after the start of the reading says nothing about the rows that are still to come.
   const highest = isDated(column)
-    ? `max(${name}) FILTER (${name} <= '${new Date().toISOString()}'::${column.type})`
+    ? `max(${name}) FILTER (${name} <= '${new Date(startedMs).toISOString()}'::${column.type})`
     : `max(${name})`
   const distance =
     family === 'time'

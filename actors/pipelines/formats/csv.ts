@@ -24,6 +24,8 @@ import type { Layout } from './layout.ts'
 
 interface Dialect extends Sniffed {
   readonly layout: Layout
+  /** The file is a copy without the comments of the original. */
+  readonly lacksComments?: boolean
 }
 
 /** Characters in a field of a CSV file with comments, escapes or another quote. */
@@ -56,16 +58,10 @@ export const csv: Format = {
         index: layout.names.findIndex((name) => name === column || options.rename?.[name] === column),
         value: value ?? '',
       }))
-      let line = 1
-      for await (const { cells, number } of parseRows(
-        file,
-        { ...sniffed, layout: { ...layout, start: 0 } },
-        encoding,
-      )) {
+      for await (const { cells, line } of parseRows(file, { ...sniffed, layout }, encoding)) {
         signal.throwIfAborted()
-        if (number > layout.start && expected.every(({ index, value }) => (cells[index] ?? '') === value))
+        if (expected.every(({ index, value }) => (cells[index] ?? '') === value))
           return line
-        line += cells.join().split(/\r\n?|\n/).length
       }
     } catch (error) {
       // A file with other quotes or escapes may not parse as it is.
@@ -118,7 +114,7 @@ async function readDialect(
       workspace,
       standard,
       'utf-8',
-      { ...dialect, ...marks },
+      { ...dialect, ...marks, lacksComments: dialect.comment !== '' },
       { ...options, encoding: 'utf-8', ...((dialect.escape || dialect.quote !== '"') && marks) },
     )
   }
@@ -278,9 +274,10 @@ async function parsedRelation(
     !dialect.sample
       .slice(dialect.layout.start)
       .some((row) => row.length >= fieldsMin && row[0]?.startsWith('#'))
+  const place = (line: number): string => `Line ${line}${dialect.lacksComments === true ? ', not counting comments,' : ''}`
   let comments = 0
   let firstStray: number | undefined
-  for await (const { cells, number, raw } of bodyRows(workspace, rows, dialect.layout, options)) {
+  for await (const { cells, line, raw } of bodyRows(workspace, rows, dialect.layout, options)) {
     const isStray = hasStrayQuote(cells, raw, dialect)
     if (
       mayHaveComments &&
@@ -291,15 +288,15 @@ async function parsedRelation(
       comments++
     else if (isStray && cells.some((cell) => /^".*[\r\n]/.test(cell ?? '')))
       workspace.reject(
-        `Row ${number} has a quote that is not closed, and so includes the following lines`,
+        `${place(line)} has a quote that is not closed, and so includes the following lines`,
         raw,
       )
     else if (cells.length >= fieldsMin && !cells.slice(names.length).some(isFilled)) {
       spool.add(cells)
-      if (isStray) firstStray ??= number
+      if (isStray) firstStray ??= line
     } else
       workspace.reject(
-        `Row ${number} has ${cells.length} fields instead of ${names.length}${raw.trimStart().startsWith('#') ? '; set comment to skip such lines' : ''}`,
+        `${place(line)} has ${cells.length} fields instead of ${names.length}${raw.trimStart().startsWith('#') ? '; set comment to skip such lines' : ''}`,
         JSON.stringify(cells),
       )
   }
@@ -309,7 +306,7 @@ async function parsedRelation(
     )
   if (firstStray !== undefined)
     workspace.warn(
-      `Row ${firstStray} has text after a closing quote, so its quotes are kept; set quote or escape if that is wrong`,
+      `${place(firstStray)} has text after a closing quote, so its quotes are kept; set quote or escape if that is wrong`,
     )
   return spool.relation(names.length)
 }
@@ -330,16 +327,19 @@ async function* parseRows(
   file: string,
   dialect: Dialect,
   encoding: string,
-): AsyncGenerator<{ cells: TextRow; number: number; raw: string }> {
+): AsyncGenerator<{ cells: TextRow; line: number; raw: string }> {
   const options = { ...parserOptions(dialect.delimiter), ltrim: dialect.isPadded }
   const parser = parse({ ...options, raw: true })
   const text = Readable.from(decodeFile(file, encoding)).on('error', (error) => parser.destroy(error))
   let number = 0
+  let nextLine = 1
   try {
     for await (const { record, raw } of text.pipe(parser) as AsyncIterable<{
       record: string[]
       raw: string
     }>) {
+      const line = nextLine
+      nextLine += raw.includes('"') ? record.join().split(/\r\n?|\n/).length : 1
       if (++number <= dialect.layout.start) continue
       // `cast` is slow, so only rows that may have a quoted empty field are parsed with it.
       const [exact] =
@@ -349,7 +349,7 @@ async function* parseRows(
               cast: (cell, { quoting }) => (cell === '' && !quoting ? null : cell),
             })
           : []
-      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), number, raw }
+      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), line, raw }
     }
   } catch (error) {
     if (!(error instanceof CsvError)) throw error

@@ -24,14 +24,14 @@ export const repairOf = ({ tasks }) => ({
   patch: { tasks: { query: { sql: tasks.query.sql.replace('штук', 'количество') } } },
 })
 
-/** The SQL expert gives the replies in order, and then repeats the last one. `refusalOf` may return an error for HTTP 400. */
-export async function startModel(refusalOf?) {
+/** The SQL expert gives the replies in order, and then repeats the last one. `refusalOf` may return an error to send with `status`. */
+export async function startModel(refusalOf?, status = 400) {
   let replies = []
   const seen = []
   const provider = await startScriptedProvider(async (body, response) => {
     seen.push(body)
     const message = refusalOf?.(body)
-    if (message) return void response.writeHead(400).end(JSON.stringify({ error: { message } }))
+    if (message) return void response.writeHead(status).end(JSON.stringify({ error: { message } }))
     if (senderOf(body) !== 'sql-expert') return '{"vote":"yes","reason":""}'
     const reply = await (replies.length > 1 ? replies.shift() : replies[0])
     return reply.tool ? reply : JSON.stringify(reply)

@@ -193,13 +193,14 @@ test('without a setting, a backup and its restore say what they leave out', asyn
 })
 
 test.for([
+  ['tools param requires --jinja flag', ({ tools }) => tools?.length > 0, 500],
   ['m does not support tools', ({ tools }) => tools?.length > 0],
   [
     'the request exceeds the available context size',
     (body) => JSON.stringify(body).includes('Column profiles'),
   ],
-])('generation goes on without exploring after "%s"', async ([message, isRefused]) => {
-  await using local = await startModel((body) => isRefused(body) && message)
+])('generation goes on without exploring after "%s"', async ([message, isRefused, status]) => {
+  await using local = await startModel((body) => isRefused(body) && message, status)
   await using own = await serveInProcess({ apps: ['agents'], config: local.config, compatibility: '0.6' })
   await upload('few.csv', 'id,n\n1,2\n', own)
   local.answers({ sql: 'SELECT n FROM few' })

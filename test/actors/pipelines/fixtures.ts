@@ -42,6 +42,8 @@ export function project(files: Record<string, string | Uint8Array> = {}) {
         drift?: any
         isUpserted?: boolean
         isAccumulated?: boolean
+        isStrict?: boolean
+        loadId?: string
       } = {},
     ) {
       const logs: string[] = []

@@ -12,7 +12,7 @@ import { ShiftDetector } from './shift-detector.ts'
 import type { Row } from '../../data/columns.ts'
 import type { Driver, ReadContext, ReadResult } from '../connector.ts'
 import type { ClientOptions, Reply } from './client.ts'
-import type { PagingOptions, Batch } from './listing.ts'
+import type { PagingOptions } from './listing.ts'
 import type { Repeats } from './shift-detector.ts'
 
 interface HttpOptions extends ClientOptions, PagingOptions {
@@ -20,11 +20,12 @@ interface HttpOptions extends ClientOptions, PagingOptions {
   readonly search?: Readonly<Record<string, string | string[]>>
   readonly cursor?: string
   readonly cursorKey?: readonly string[]
+  readonly cursorCheck?: boolean
   readonly cursorParam?: string
   readonly cursorFilter?: string
 }
 
-type List = (url: URL) => AsyncIterable<Batch>
+type List = () => Listing
 
 /** Before a longer wait, the pages are stored, so that a restart of the node does not spend the quota again. */
 const briefWaitMs = 2000
@@ -49,9 +50,9 @@ export const http: Driver<HttpOptions> = {
       send: (url: URL) => saved?.through(url, () => request(url)) ?? request(url),
       excerpt: client.excerpt.bind(client),
     }
-    const list: List = (url) => new Listing(pages, { ...options, isStrict }, workspace).read(url)
+    const list: List = () => new Listing(pages, { ...options, isStrict }, workspace)
     const writer = new RecordWriter(workspace)
-    if (context.parents === undefined) return await readListing(list, writer, options, context)
+    if (context.parents === undefined) return { ...(await readListing(list(), writer, options, context)), startedMs: saved?.startedMs }
     await addChildren(list, writer, options, context)
     return { table: await writer.finish(typing) }
   },
@@ -68,7 +69,7 @@ export const http: Driver<HttpOptions> = {
 }
 
 async function readListing(
-  list: List,
+  listing: Listing,
   writer: RecordWriter,
   options: HttpOptions,
   context: ReadContext,
@@ -84,14 +85,21 @@ async function readListing(
   const defersEqual =
     options.cursor !== undefined && (context.isStrict === true || options.cursorKey !== undefined)
   const detector = new ShiftDetector(options.cursorKey, context.position as Repeats | undefined, defersEqual)
-  for await (const { records, total } of list(url)) {
-    for (const record of detector.add(records, total)) writer.add(withNestedFields(record, nested))
+  let filledPages = 0
+  for await (const page of listing.read(url)) {
+    await detector.checkForMove(page, listing)
+    for (const record of detector.add(page)) writer.add(withNestedFields(record, nested))
+    if (page.records.length > 0) filledPages++
     if (writer.rows >= limit) break
   }
+  if (filledPages > 1 && detector.lacksIds && options.cursorParam !== undefined && options.cursorCheck !== true)
+    workspace.warn(
+      'The records have no id, so an edit between two pages can skip a record unnoticed; set cursorKey to the fields that identify a record',
+    )
   const result = { table: await writer.finish(typing), position: detector.repeats }
   if (detector.evidence === undefined) return result
   workspace.warn(
-    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again${defersEqual ? '' : '. This run may have read a record twice'}`,
+    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again${detector.defersEqual ? '' : '. This run may have read a record twice'}`,
   )
   // A rejected row changes the positions of the rows after it.
   return {
@@ -125,8 +133,8 @@ async function readChildren(
   for (let reading = 1; ; reading++) {
     const detector = new ShiftDetector(undefined, repeats)
     const children = []
-    for await (const { records, total } of list(url)) {
-      for (const record of detector.add(records, total)) children.push(record)
+    for await (const page of list().read(url)) {
+      for (const record of detector.add(page)) children.push(record)
       if (children.length >= limit) return children
     }
     if (detector.evidence === undefined) return children

@@ -36,7 +36,7 @@ interface Page extends Signals {
   readonly lacksList: boolean
 }
 
-export type Batch = Pick<Page, 'records' | 'total'>
+export type Batch = Pick<Page, 'url' | 'records' | 'total'>
 
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value))
 const identityOf = (record: unknown): string => digestOf((isRecord(record) ? record['id'] : null) ?? record)
@@ -112,6 +112,15 @@ export class Listing {
     if (checkTotal && isWhole && end !== undefined) this.#checkTotal(first, end)
   }
 
+  /** The records that an earlier page has now. Undefined if the API does not serve that page again. */
+  async reread(url: URL): Promise<readonly unknown[] | undefined> {
+    const { status, text } = await this.#client.send(url)
+    if (status !== 200) return undefined
+    const document = parseDataJson(text)
+    const list = this.#path === undefined ? document : valueAt(document, this.#path)
+    return Array.isArray(list) ? (list as unknown[]) : undefined
+  }
+
   #checkEnd(page: Page, previous: Page | undefined): void {
     const { url, document, lacksList, isLast, adjacent } = page
     const flag = previous?.adjacent.flag ?? previous?.flag
@@ -159,7 +168,7 @@ export class Listing {
       )
     this.#rows += records.length
     this.#total = total ?? this.#total
-    return { records, total: checkTotal ? total : undefined }
+    return { url: page.url, records, total: checkTotal ? total : undefined }
   }
 
   #checkErrors({ url, document }: Page): void {
@@ -224,7 +233,7 @@ export class Listing {
       url: reply.url,
       document,
       records,
-      lacksList: isEmpty && reply.status !== 204,
+      lacksList: isEmpty,
     }
   }
 

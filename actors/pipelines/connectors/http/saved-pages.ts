@@ -13,9 +13,13 @@ interface SavedPage {
   readonly status: number
   readonly headers: [string, string][]
   readonly text: string
+  /** Absent in the pages that 0.6.0 saved. */
+  readonly startedMs?: number
 }
 
 export class SavedPages implements AsyncDisposable {
+  /** When the first page was requested, which may have been in an earlier attempt. */
+  startedMs: number = Date.now()
   readonly #context: ReadContext
   readonly #folder: string
   readonly #file: string
@@ -50,6 +54,7 @@ export class SavedPages implements AsyncDisposable {
     const line = await this.#earlier?.next()
     const saved = line?.done === false ? (JSON.parse(line.value) as SavedPage) : undefined
     if (saved?.request !== request) this.#earlier = undefined
+    else this.startedMs = saved.startedMs ?? this.startedMs
     this.#isOutage = true
     const reply =
       saved?.request === request ? { ...saved, url, headers: new Headers(saved.headers) } : await send()
@@ -59,7 +64,7 @@ export class SavedPages implements AsyncDisposable {
     const headers = [...reply.headers].filter(([name]) => name !== 'set-cookie')
     await appendFile(
       this.#file,
-      `${JSON.stringify({ request, status: reply.status, headers, text: reply.text })}\n`,
+      `${JSON.stringify({ request, status: reply.status, headers, text: reply.text, startedMs: this.startedMs })}\n`,
     )
     this.#hasNewPages ||= saved?.request !== request
     return reply

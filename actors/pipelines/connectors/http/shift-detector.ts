@@ -2,8 +2,11 @@
 // a later one, another record moves the opposite way and is skipped.
 import { hash } from 'node:crypto'
 import { isRecord, valueAt } from '../../data/json.ts'
+import type { Batch, Listing } from './listing.ts'
 
 const idFields = ['id', 'Id', 'ID', '_id', 'uuid', 'node.id']
+/** Such as `OrderID`, `ticket_id` or `key`. */
+const idLikeName = /(^|[_-])(id|gid|sid|guid|uuid|key|number)$|(Id|ID|Guid|Key|Number)$/
 
 /** What a source remembers about repeated ids, because in some listings they are normal. */
 export interface Repeats {
@@ -15,17 +18,33 @@ export interface Repeats {
 interface Seen {
   readonly digest: string
   readonly row: number
+  readonly page: URL
 }
 
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value), 'base64')
+
+/** The first field that is named like an id and differs in all records. A wrong choice only causes a second reading. */
+function likelyIdField(records: readonly unknown[]): string | undefined {
+  const [first] = records
+  const isUnique = (name: string): boolean =>
+    new Set(records.map((record) => JSON.stringify(valueAt(record, name)))).size === records.length
+  return Object.keys(isRecord(first) ? first : {}).find((name) => idLikeName.test(name) && isUnique(name))
+}
+
+/** Whether two pages differ only in a number or offset. A token may be valid once, or advance with each request. */
+function differInPosition(earlier: URL, later: URL): boolean {
+  const changed = [...later.searchParams].filter(([name, value]) => !earlier.searchParams.has(name, value))
+  return changed.length > 0 && changed.every(([, value]) => /^\d+$/.test(value))
+}
 
 export class ShiftDetector {
   /** The positions, among the returned records, of those that came again. */
   readonly outdatedRows: number[] = []
   readonly #key: readonly string[] | undefined
   readonly #earlierPair: string | undefined
-  readonly #defersEqual: boolean
   readonly #seen = new Map<string, Seen>()
+  #defersEqual: boolean
+  #idFields: readonly string[] = idFields
   #firstPair: string | undefined
   #hasSharedIds: boolean
   #hasChangedTotal = false
@@ -58,8 +77,31 @@ export class ShiftDetector {
     return this.#firstPair === undefined ? undefined : { firstPair: this.#firstPair }
   }
 
+  get defersEqual(): boolean {
+    return this.#defersEqual
+  }
+
+  /** Without ids, an edit that keeps the total cannot be noticed. */
+  get lacksIds(): boolean {
+    return this.#seen.size === 0 && !this.#hasSharedIds
+  }
+
+  /** Call it before `add`. If a repeated record is no longer on its earlier page, it has moved and is no second record. */
+  async checkForMove({ url, records }: Batch, listing: Pick<Listing, 'reread'>): Promise<void> {
+    if (this.#defersEqual || this.#hasSharedIds) return
+    for (const record of records) {
+      const id = this.#idOf(record)
+      const before = id === undefined ? undefined : this.#seen.get(id)
+      if (before === undefined || before.digest !== digestOf(record)) continue
+      const current = differInPosition(before.page, url) ? await listing.reread(before.page) : undefined
+      this.#defersEqual = current?.every((other) => this.#idOf(other) !== id) ?? false
+      return
+    }
+  }
+
   /** Returns the page without the deferred records. */
-  add(records: readonly unknown[], total: number | undefined): unknown[] {
+  add({ url, records, total }: Batch): unknown[] {
+    if (this.#rows === 0) this.#idFields = idFields.concat(likelyIdField(records) ?? [])
     const ids = records.map((record) => this.#idOf(record))
     const known = ids.filter((id) => id !== undefined)
     this.#hasSharedIds ||= new Set(known).size < known.length
@@ -67,7 +109,7 @@ export class ShiftDetector {
     const kept = []
     for (const [index, record] of records.entries()) {
       const id = ids[index]
-      if (id !== undefined && !this.#hasSharedIds && !this.#remember(id, digestOf(record))) continue
+      if (id !== undefined && !this.#hasSharedIds && !this.#remember(id, digestOf(record), url)) continue
       kept.push(record)
       this.#rows++
     }
@@ -75,10 +117,10 @@ export class ShiftDetector {
   }
 
   /** Returns false for a record that is deferred. */
-  #remember(id: string, digest: string): boolean {
+  #remember(id: string, digest: string, page: URL): boolean {
     const before = this.#seen.get(id)
     if (before !== undefined) {
-      const pair = digestOf([before, digest])
+      const pair = digestOf([before.digest, before.row, digest])
       this.#firstPair ??= pair
       this.#hasSharedIds ||= pair === this.#earlierPair
       if (this.#defersEqual && !this.#hasSharedIds && before.digest === digest) {
@@ -87,7 +129,7 @@ export class ShiftDetector {
       }
       this.outdatedRows.push(before.row)
     }
-    this.#seen.set(id, { digest, row: this.#rows })
+    this.#seen.set(id, { digest, row: this.#rows, page })
     return true
   }
 
@@ -104,7 +146,7 @@ export class ShiftDetector {
   #idOf(record: unknown): string | undefined {
     if (!isRecord(record)) return undefined
     const at = (path: string): unknown => valueAt(record, path) ?? null
-    const values = this.#key?.map(at) ?? [at(idFields.find((path) => at(path) !== null) ?? 'id')]
+    const values = this.#key?.map(at) ?? [at(this.#idFields.find((path) => at(path) !== null) ?? 'id')]
     return values.includes(null) ? undefined : JSON.stringify(values)
   }
 }

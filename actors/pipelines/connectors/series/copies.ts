@@ -73,7 +73,7 @@ export async function compareFiles(
   }
   if (!isSeries) return { counted: files }
   const counted = contents.filter((file) => !copies.has(file))
-  refuseRivals(contents, copies)
+  refuseRivals(contents, copies, periodOf)
   const position = Object.fromEntries(counted.map((file) => [file.name, headId(file)]))
   alertOfLostFiles(known, contents, periodOf, workspace)
   alertOfOverlaps(counted, context.alertsOnce === true ? known : {}, periodOf, workspace)
@@ -152,7 +152,7 @@ async function digestOf(path: string): Promise<string> {
 }
 
 /** `sales_16 (1).csv` beside `sales_16.csv` may correct it or add to it, and only the user knows which. */
-function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Content>): void {
+function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Content>, periodOf: (name: string) => string): void {
   const byStem = new Map(files.map((file) => [stemOf(file.name), file]))
   const named = [...byStem]
   // Two downloads are rivals even if the first one is gone.
@@ -162,9 +162,10 @@ function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Co
     for (const { index } of stem.matchAll(/(?<=\d.*)\D/g)) {
       const rival = byStem.get(stem.slice(0, index))
       if (rival === undefined || originalOf(rival) === originalOf(file)) continue
+      const wasCompared = periodOf(file.name) === periodOf(rival.name)
       throw new Fault(
         'value-ambiguous',
-        `${file.name} may be another version of ${rival.name}, and has other rows`,
+        `${file.name} may be another version of ${rival.name}${wasCompared ? ', and has other rows' : ''}`,
         {
           hint: 'Delete the outdated file. If both count, give both a suffix, such as _part1 and _part2.',
         },

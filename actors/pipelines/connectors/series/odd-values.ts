@@ -47,7 +47,7 @@ export async function placeFirstRejected(
   findLine: FindLine,
 ): Promise<void> {
   if (firstRejected === undefined || firstRejected.place !== undefined) return
-  // A row that could not be split into its columns has its number in the reason.
+  // A row that could not be split into its columns has its line in the reason.
   const cells: unknown = await new Response(firstRejected.row).json().catch(() => undefined)
   firstRejected.place = (isRecord(cells) ? await placeOf([file], cells, findLine) : undefined) ?? file.name
 }

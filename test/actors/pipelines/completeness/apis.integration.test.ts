@@ -198,6 +198,7 @@ test.for([
 
 test.for([
   { strict: true, read: {} },
+  { strict: false, read: {} },
   { strict: false, read: { cursorKey: ['id'] } },
 ])('a record that an edit pushes to the next page is appended once: %o', async ({ strict, read }) => {
   const edits = []

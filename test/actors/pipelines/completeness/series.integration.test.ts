@@ -1,5 +1,5 @@
 // A series knows the file of each row, and says which files and values are missing or odd.
-import { rmSync } from 'node:fs'
+import { renameSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { seriesPattern } from '../../../../actors/pipelines/definition/file-names.ts'
 import { csv } from '../../../../actors/pipelines/formats/csv.ts'
@@ -80,4 +80,27 @@ test.for([
   expect((await run(report({ ...series, ...options }, 'SELECT day::DATE FROM a'))).fault.message).toMatch(
     expected,
   )
+})
+
+test('a malformed row is named by its line', async () => {
+  const { read } = project({ 's_1.csv': 'item,n\r\n"a\r\nb",1\r\n\r\nc,2,3\r\nd,4\r\n' })
+  expect((await read(series)).rejected).toMatchObject([{ reason: 'Line 5 has 3 fields instead of 2' }])
+})
+
+test.for([
+  [named, [1.25, null]],
+  [series, ['1.25', 'N/A']],
+])('a day with only words for null in %j', async ([source, expected]) => {
+  const { read } = project({ 's_1.csv': 'item,n\na,1.25\n', 's_2.csv': 'item,n\nb,N/A\n' })
+  expect((await read(source)).rows.map(({ n }) => n)).toEqual(expected)
+})
+
+test('a file that was gone for a run is not new', async () => {
+  const { read, path } = project(filesOf(2, (day) => `item,n\na,${day}\n`))
+  const next = (last) => read({ path: 's_*.csv', onlyNew: true }, { checkpoint: last?.checkpoint, isStrict: true })
+  const first = await next(undefined)
+  renameSync(path('s_10.csv'), path('away'))
+  const second = await next(first)
+  renameSync(path('away'), path('s_10.csv'))
+  expect((await next(second)).rows).toEqual([])
 })
