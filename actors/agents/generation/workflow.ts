@@ -22,7 +22,8 @@ function withLimitWarning(
 }
 
 /** Servers have no common codes for these refusals, so only their words show them. */
-const sizeOrTools = /HTTP 413|context|too (long|large)|prompt length|number of tokens|max_new_tokens|tool|function.call/i
+const sizeOrTools =
+  /HTTP 413|context|too (long|large)|prompt length|number of tokens|max_new_tokens|tool|function.call/i
 
 function refusesSizeOrTools({ code, message }: Fault): boolean {
   return code === 'model-request-rejected' && sizeOrTools.test(message)

@@ -30,7 +30,11 @@ interface FileColumn extends Column {
 const keyOf = ({ name }: Column): string => name.toLowerCase()
 
 /** With `hasNullWords`, a file that has only words such as `N/A` in a column takes the type of the other files. */
-export async function combineFiles(workspace: Workspace, files: readonly FileTable[], { hasNullWords }: { hasNullWords: boolean }): Promise<Table> {
+export async function combineFiles(
+  workspace: Workspace,
+  files: readonly FileTable[],
+  { hasNullWords }: { hasNullWords: boolean },
+): Promise<Table> {
   const all = files.flatMap(({ table }) => table.columns.map((column) => ({ ...column, table })))
   const targets = new Map<string, string>()
   const styles = new Map<string, DecimalSpelling['style']>()
@@ -40,7 +44,10 @@ export async function combineFiles(workspace: Workspace, files: readonly FileTab
     if (typesOf(columns).length > 1) targets.set(key, await commonType(workspace, columns, hasNullWords))
     if (scaleOf(targets.get(key) ?? columns[0]?.type ?? '') === 0) continue
     if (!targets.has(key) && columns.every(({ trimsZeros }) => trimsZeros !== true)) continue
-    const { ambiguous, style } = await spellingOf(workspace, columns.filter(({ type }) => type !== 'VARCHAR'))
+    const { ambiguous, style } = await spellingOf(
+      workspace,
+      columns.filter(({ type }) => type !== 'VARCHAR'),
+    )
     if (ambiguous === undefined) styles.set(key, style)
     else {
       targets.set(key, 'VARCHAR')
@@ -84,7 +91,11 @@ function typesOf(columns: readonly Column[]): string[] {
 }
 
 /** The type that keeps every value, which is text if no other does. */
-async function commonType(workspace: Workspace, columns: readonly FileColumn[], hasNullWords: boolean): Promise<string> {
+async function commonType(
+  workspace: Workspace,
+  columns: readonly FileColumn[],
+  hasNullWords: boolean,
+): Promise<string> {
   async function hasRow({ table }: FileColumn, condition: string): Promise<boolean> {
     return (await workspace.value(`SELECT 1 FROM ${scan(table)} WHERE ${condition} LIMIT 1`)) !== null
   }
@@ -93,7 +104,8 @@ async function commonType(workspace: Workspace, columns: readonly FileColumn[], 
   for (const column of columns) {
     const name = quoteName(column.name)
     if (!(await hasRow(column, `${name} IS NOT NULL`))) continue
-    if (hasNullWords && column.type === 'VARCHAR' && !(await hasRow(column, `NOT ${isBlank(name)}`))) blank = column
+    if (hasNullWords && column.type === 'VARCHAR' && !(await hasRow(column, `NOT ${isBlank(name)}`)))
+      blank = column
     else filled.push(column)
   }
   const types = typesOf(filled)

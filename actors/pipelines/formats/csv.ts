@@ -60,8 +60,7 @@ export const csv: Format = {
       }))
       for await (const { cells, line } of parseRows(file, { ...sniffed, layout }, encoding)) {
         signal.throwIfAborted()
-        if (expected.every(({ index, value }) => (cells[index] ?? '') === value))
-          return line
+        if (expected.every(({ index, value }) => (cells[index] ?? '') === value)) return line
       }
     } catch (error) {
       // A file with other quotes or escapes may not parse as it is.
@@ -274,7 +273,8 @@ async function parsedRelation(
     !dialect.sample
       .slice(dialect.layout.start)
       .some((row) => row.length >= fieldsMin && row[0]?.startsWith('#'))
-  const place = (line: number): string => `Line ${line}${dialect.lacksComments === true ? ', not counting comments,' : ''}`
+  const place = (line: number): string =>
+    `Line ${line}${dialect.lacksComments === true ? ', not counting comments,' : ''}`
   let comments = 0
   let firstStray: number | undefined
   for await (const { cells, line, raw } of bodyRows(workspace, rows, dialect.layout, options)) {

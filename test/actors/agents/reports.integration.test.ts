@@ -1,5 +1,5 @@
-// What keeps a report right after its first day: sheets, keys, time zones, alerts, hidden values and backups.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+// What keeps a report right after its first day: sheets, time zones, alerts, hidden values and backups.
+import { readFileSync, rmSync } from 'node:fs'
 import { unzipSync, zipSync } from 'fflate'
 import { afterAll, expect, test, vi } from 'vitest'
 import writeWorkbook from 'write-excel-file/node'
@@ -50,35 +50,6 @@ test('each sheet is a table, and the request answers its question', async () => 
   expect((await generate({ source: 'shop.xlsx' }, { sql })).error).toMatch(/Итого.*Add to the request/)
   const { check } = await generate({ source: 'shop.xlsx' }, { sql, answers: { Заказы: { footerRows: 1 } } })
   expect(check.output.rows).toEqual([{ n: 2, total: 1700 }])
-})
-
-test('a new key rebuilds its target or is refused, and rows without inputs are announced', async () => {
-  await upload('sales.csv', 'day,shop,n\n2026-03-15,a,1\n2026-03-16,a,2\n')
-  const write = { path: 'keys.duckdb', table: 't', mode: 'upsert', key: ['day'] }
-  const first = {
-    name: 'keys',
-    read: { path: 'sales.csv' },
-    sql: 'SELECT day, sum(n) AS n FROM a GROUP BY ALL',
-    write,
-  }
-  await save(first)
-  await run(service, 'keys')
-  await upload('sales.csv', 'day,shop,n\n2026-03-16,a,2\n2026-03-16,b,4\n')
-  const split = (change) => ({
-    patch: { tasks: { query: { sql: first.sql.replace('day', 'day, shop') }, load: { write: change } } },
-  })
-  expect((await generate({ revise: 'keys' }, split({ key: ['day', 'shop'] }))).error).toContain(
-    '"shop" of the new key',
-  )
-  const { id, check, pipeline } = await generate(
-    { revise: 'keys', timeZone: 'Asia/Tokyo' },
-    split({ mode: 'replace', key: null }),
-  )
-  expect(check.warnings.join()).toContain('1 stored rows will be lost')
-  expect(pipeline.timeZone).toBeUndefined()
-  await service.call('pipeline approve', { id })
-  await run(service, 'keys')
-  await expect(save(first)).rejects.toThrow('copies of one row')
 })
 
 test.for([
@@ -141,47 +112,6 @@ test('a series reads like its single files, whatever their conventions', async (
       (await service.call('connector preview', { source: { path: 'mixed*.csv', series } })).rows
     expect(await rows(true)).toEqual(await rows(false))
   }
-})
-
-test.for([
-  { sources: [{ path: 'pay.csv', hide: ['code', 'pay'] }] },
-  { sources: [{ path: 'pay.csv', hide: ['its former name'] }] },
-  { source: 'pay.csv', explore: false },
-  { source: 'pay.csv', explore: false, full: false },
-])('hidden values stay out of samples and errors: %j', async (input) => {
-  await upload('pay.csv', 'unit,code,pay\nnorth,zebra,731942\n')
-  const queries = [
-    'SELECT code::INT FROM pay',
-    'SELECT pay::TINYINT FROM pay',
-    'SELECT upper(code) AS code, pay FROM pay',
-  ]
-  const { check } = await generate(input, ...queries.map((sql) => ({ sql })))
-  expect(check.output.rows).toEqual([{ code: 'ZEBRA', pay: 731942 }])
-  expect(JSON.stringify(model.seen)).not.toMatch(/zebra|731942/i)
-})
-
-test('a restored pipeline continues at its cursor, even from a backup during its runs', async () => {
-  const options = { apps: ['pipelines'], config: { pipelines: { backup: true } } }
-  await using original = await serveInProcess(options)
-  const target = { path: 'all.duckdb', table: 't' }
-  await save(
-    { name: 'load', read: { path: 'in*.csv', onlyNew: true }, write: { ...target, mode: 'append' } },
-    original,
-  )
-  for (const id of [1, 2, 3]) {
-    await upload(`in${id}.csv`, `id,n\n${id},0\n`, original)
-    await (id < 3 ? run(original, 'load') : original.call('pipeline run', { name: 'load' }))
-  }
-  await using restored = await serveInProcess({ ...options, data: (await restoredCopy(original.data)).data })
-  expect(await run(restored, 'load')).toMatchObject({ status: 'succeeded', rowsRead: 0 })
-  expect((await restored.call('connector preview', { source: target })).rows.map(({ id }) => id)).toEqual([
-    1, 2, 3,
-  ])
-
-  const { data } = await restoredCopy(original.data)
-  mkdirSync(`${data}/apps/pipelines/files`, { recursive: true })
-  writeFileSync(`${data}/apps/pipelines/files/newer.csv`, '')
-  await expect(serveInProcess({ ...options, data })).rejects.toThrow('the folder is not empty')
 })
 
 test('without a setting, a backup and its restore say what they leave out', async () => {

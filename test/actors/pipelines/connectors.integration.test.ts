@@ -1,8 +1,9 @@
-// The connector contract on files and HTTP, and an exact round trip through each real server.
+// The connector contract on files and HTTP, and an exact round trip through PostgreSQL. The long tests run the whole
+// contract on every server.
 import { describe, expect, test } from 'vitest'
 import { connectorContract } from '../../contracts/connector.ts'
 import { api, project } from './fixtures.ts'
-import { serverContract, subjects } from './server-contract.ts'
+import { serverContract } from './server-contract.ts'
 
 describe.each(['csv', 'json', 'jsonl.gz', 'parquet', 'xlsx'])('%s', (extension) => {
   connectorContract({ kind: 'file', endpoint: (name) => ({ path: `it's [1]/${name}.${extension}` }) })
@@ -58,6 +59,6 @@ describe('http', () => {
   })
 })
 
-describe.each(Object.keys(subjects))('%s', (connector) => {
-  serverContract(connector, 'exact')
+describe('postgres', () => {
+  serverContract('postgres', 'exact')
 })

@@ -5,10 +5,7 @@ import { servers } from './servers.ts'
 import type { ConnectorSubject } from '../../contracts/connector.ts'
 import type { Server } from './servers.ts'
 
-export const subjects: Record<
-  string,
-  Omit<ConnectorSubject, 'endpoint'> & { dataset: (name: string) => object }
-> = {
+const subjects: Record<string, Omit<ConnectorSubject, 'endpoint'> & { dataset: (name: string) => object }> = {
   postgres: { kind: 'table', dataset: (table) => ({ table }) },
   clickhouse: { kind: 'table', dataset: (table) => ({ table }), isAtLeastOnce: true },
   s3: { kind: 'file', dataset: (name) => ({ path: `a & b/${name}.parquet` }) },

@@ -52,7 +52,8 @@ export const http: Driver<HttpOptions> = {
     }
     const list: List = () => new Listing(pages, { ...options, isStrict }, workspace)
     const writer = new RecordWriter(workspace)
-    if (context.parents === undefined) return { ...(await readListing(list(), writer, options, context)), startedMs: saved?.startedMs }
+    if (context.parents === undefined)
+      return { ...(await readListing(list(), writer, options, context)), startedMs: saved?.startedMs }
     await addChildren(list, writer, options, context)
     return { table: await writer.finish(typing) }
   },
@@ -92,7 +93,12 @@ async function readListing(
     if (page.records.length > 0) filledPages++
     if (writer.rows >= limit) break
   }
-  if (filledPages > 1 && detector.lacksIds && options.cursorParam !== undefined && options.cursorCheck !== true)
+  if (
+    filledPages > 1 &&
+    detector.lacksIds &&
+    options.cursorParam !== undefined &&
+    options.cursorCheck !== true
+  )
     workspace.warn(
       'The records have no id, so an edit between two pages can skip a record unnoticed; set cursorKey to the fields that identify a record',
     )

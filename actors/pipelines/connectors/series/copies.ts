@@ -152,7 +152,11 @@ async function digestOf(path: string): Promise<string> {
 }
 
 /** `sales_16 (1).csv` beside `sales_16.csv` may correct it or add to it, and only the user knows which. */
-function refuseRivals(files: readonly Content[], copies: ReadonlyMap<Content, Content>, periodOf: (name: string) => string): void {
+function refuseRivals(
+  files: readonly Content[],
+  copies: ReadonlyMap<Content, Content>,
+  periodOf: (name: string) => string,
+): void {
   const byStem = new Map(files.map((file) => [stemOf(file.name), file]))
   const named = [...byStem]
   // Two downloads are rivals even if the first one is gone.

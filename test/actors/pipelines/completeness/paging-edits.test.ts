@@ -20,7 +20,9 @@ async function sync(records, edit) {
 
 test.for(['OrderID', 'ticket_id'])('a skipped record arrives if its id is called %s', async (id) => {
   const records = recordsWith(id)
-  const { second } = await sync(records, () => records.push({ ...records.shift(), updated: '2021-01-01T00:00:00Z' }))
+  const { second } = await sync(records, () =>
+    records.push({ ...records.shift(), updated: '2021-01-01T00:00:00Z' }),
+  )
   expect(second.map((row) => row[id])).toEqual([3])
 })
 

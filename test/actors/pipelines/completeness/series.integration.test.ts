@@ -97,7 +97,8 @@ test.for([
 
 test('a file that was gone for a run is not new', async () => {
   const { read, path } = project(filesOf(2, (day) => `item,n\na,${day}\n`))
-  const next = (last) => read({ path: 's_*.csv', onlyNew: true }, { checkpoint: last?.checkpoint, isStrict: true })
+  const next = (last) =>
+    read({ path: 's_*.csv', onlyNew: true }, { checkpoint: last?.checkpoint, isStrict: true })
   const first = await next(undefined)
   renameSync(path('s_10.csv'), path('away'))
   const second = await next(first)

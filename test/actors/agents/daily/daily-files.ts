@@ -58,3 +58,6 @@ export class Expenses {
 }
 
 export const linesOf = (csv) => csv.trim().split('\n').slice(1).toSorted()
+
+export const request = 'Расходы по дням и статьям'
+export const draft = { name: 'report', title: 'Мои расходы', sql: totalsBy('Статья') }
