@@ -32,6 +32,9 @@ export function markUnready(cell: Cell): void {
 export function queueBehindUnready(cell: Cell): boolean {
   const { parent, host } = cell
   if (parent === undefined || (parent.flags & unready) === 0) return false
+  // A pool's workers do not depend on each other, unless its strategy says so.
+  const { pool, spec } = parent.definition
+  if (pool !== undefined && (spec.supervision?.strategy ?? 'one-for-one') === 'one-for-one') return false
   // The tree could move to a node of an earlier release, which would never start a queued cell.
   if (host.formatLevel() < formatLevels.queuedStarts) return false
   let earlier = cell.previous

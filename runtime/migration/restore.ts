@@ -249,8 +249,10 @@ export function populateCell(cell: Cell, plan: Plan, context: RestoreContext): R
   if (data.isAlive && plan.definition.resources.length > 0) cell.flags |= resourcesClosed
   if (data.durable !== undefined) cell.extras.durable = restoreDurable(cell, data.durable)
   for (const handled of data.handled) inboxOf(cell).keep(handled)
-  if (cell.hasName) host.registry.set(cell.path, cell)
-  else if (!host.refs.isEmpty) adoptRef(cell)
+  if (cell.hasName) {
+    host.registry.set(cell.path, cell)
+    host.givenUp.forget(cell.path)
+  } else if (!host.refs.isEmpty) adoptRef(cell)
   // Avoid reusing a generated name. Other threads' ranges cannot collide.
   if (typeof cell.key === 'number' && cell.key > 0 && cell.key < keysPerThread)
     host.totals.spawned = Math.max(host.totals.spawned, cell.key)

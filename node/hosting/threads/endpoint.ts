@@ -200,7 +200,7 @@ export class Endpoint {
 export function threadLost(thread: number, attempt: string): Fault {
   if (isNode(thread)) return nodeLost(-thread, attempt)
   return new Fault('thread-lost', `Cannot ${attempt}: thread ${thread} was lost, the outcome is unknown`, {
-    hint: 'Run "threads" for the reason; retry only if the operation is idempotent.',
+    hint: 'See the log for the reason; retry only if the operation is idempotent.',
     outcome: 'unknown',
   })
 }

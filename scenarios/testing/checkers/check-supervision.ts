@@ -36,6 +36,8 @@ interface Cause {
   /** No restart may follow. */
   readonly isLast?: boolean
   readonly isRefusedWrite?: boolean | undefined
+  /** A pool's worker has exhausted its budget, and waits for its replacement. */
+  readonly isReplaced?: boolean
 }
 
 interface Actor extends Spawned {
@@ -94,6 +96,8 @@ class SupervisionModel {
       case 'halted':
         return this.#goDown(actor, event)
       case 'backoff':
+        if (actor.down !== undefined && this.#isExhaustedWorker(actor, event.atMs))
+          actor.down = { ...actor.down, isReplaced: true }
         return retry(actor, event.attempt)
       case 'restarted':
         return this.#restart(actor)
@@ -180,6 +184,13 @@ class SupervisionModel {
     return `"${actor.path}" gives up after ${recent} ends within ${periodMs} ms, ${intensity} are allowed`
   }
 
+  #isExhaustedWorker(actor: Actor, nowMs: number): boolean {
+    if (actor.isPoolWorker !== true || this.#actors.get(actor.parent)?.supervision.budget !== 'each')
+      return false
+    const { intensity, periodMs } = this.#limitsOf(actor)
+    return this.#budgetOf(actor).endsAtMs.filter((atMs) => nowMs <= atMs + periodMs + 1).length > intensity
+  }
+
   #limitsOf(actor: Actor): { readonly intensity: number; readonly periodMs: number } {
     // The guardian allows each root three restarts in five seconds.
     return this.#actors.get(actor.parent)?.supervision ?? { intensity: 3, periodMs: 5_000 }
@@ -203,7 +214,7 @@ class SupervisionModel {
 }
 
 function backsOff({ child }: Actor, down: Cause | undefined): boolean {
-  return child.backoff !== undefined || down?.isRefusedWrite === true
+  return child.backoff !== undefined || down?.isRefusedWrite === true || down?.isReplaced === true
 }
 
 function start(actor: Actor): string | undefined {

@@ -44,9 +44,10 @@ class Tree {
         return this.#fail(
           actor,
           !event.isLast && (event.directive === 'restart' || event.directive === 'resume'),
+          event.unstarted,
         )
       case 'halted':
-        return event.by === 'itself' ? this.#fail(actor, true) : this.#halt(actor, event.by)
+        return event.by === 'itself' ? this.#fail(actor, true, event.unstarted) : this.#halt(actor, event.by)
       case 'restarted':
         return this.#begin(actor)
       case 'escalated':
@@ -83,7 +84,7 @@ class Tree {
   }
 
   /** The parent's strategy determines which siblings must halt too. */
-  #fail(actor: Actor, comesBack: boolean): string | undefined {
+  #fail(actor: Actor, comesBack: boolean, unstarted: readonly ActorId[] = []): string | undefined {
     actor.isAlive = false
     const parent = this.#parentOf(actor)
     if (parent === undefined) return undefined
@@ -94,7 +95,9 @@ class Tree {
     const { strategy } = parent.supervision
     const goesAlone = strategy === 'one-for-one' || actor.child.restart === 'temporary'
     if (goesAlone || !comesBack || !parent.isAlive) return undefined
-    const others = [...parent.children].filter((other) => other !== actor && other.isAlive)
+    const others = [...parent.children].filter(
+      (other) => other !== actor && other.isAlive && !unstarted.includes(other.id),
+    )
     const reach = strategy === 'one-for-all' ? others : others.filter((other) => other.index > actor.index)
     parent.mustHalt.set(actor, new Set(reach))
     return undefined

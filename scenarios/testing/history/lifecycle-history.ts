@@ -14,6 +14,8 @@ export interface Spawned {
   readonly path: string
   readonly child: ChildSpec
   readonly supervision: SupervisionSpec
+  /** A pool may replace a worker after a backoff, once the worker's own budget is exhausted. */
+  readonly isPoolWorker?: boolean
   readonly atMs: number
 }
 
@@ -28,6 +30,8 @@ export interface Failed {
   readonly isLast: boolean
   /** The journal refused a write behind an output gate, which restarts the actor with a backoff. */
   readonly isRefusedWrite?: boolean
+  /** Siblings that still wait for their first start, and so have nothing to halt. */
+  readonly unstarted?: readonly ActorId[]
 }
 
 export type LifecycleEntry =
@@ -39,6 +43,7 @@ export type LifecycleEntry =
       readonly id: ActorId
       readonly atMs: number
       readonly by: Halted['by']
+      readonly unstarted?: Failed['unstarted']
       readonly cause: ExitCause
     }
   | { readonly type: 'backoff'; readonly id: ActorId; readonly atMs: number; readonly attempt: number }

@@ -1,6 +1,6 @@
 // Records the actor lifecycle history of a runtime.
 import { Cell } from '../../../runtime/cell.ts'
-import { closed } from '../../../runtime/cell-flags.ts'
+import { closed, unready } from '../../../runtime/cell-flags.ts'
 import { STOPPED } from '../../../runtime/lifecycle/exit.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { directiveFor } from '../../../supervisors/directive.ts'
@@ -37,7 +37,9 @@ export class LifecycleRecorder {
     if (!this.#ids.has(isNew ? subject.parent : subject)) return
     // An entity that gets a message while it passivates starts again in the same cell.
     if (isNew) this.#ids.delete(subject)
-    const base = { id: this.#idOf(subject), atMs }
+    const goesDown = event.kind === 'failed' || event.kind === 'halted'
+    const unstarted = goesDown ? this.#unstartedChildren(subject.parent) : []
+    const base = { id: this.#idOf(subject), atMs, ...(unstarted.length > 0 && { unstarted }) }
     const line = lineOf(event, base) ?? this.#lineOf(event, subject, base)
     if (line === undefined) return
     this.#history.push(line)
@@ -53,7 +55,20 @@ export class LifecycleRecorder {
     if (cell.parent === undefined) return undefined
     const supervision = supervisionSpec(cell.definition.spec.supervision)
     const parent = this.#idOf(cell.parent)
-    return { type: 'spawned', ...base, parent, path: cell.path, child: cell.spec, supervision }
+    return {
+      type: 'spawned',
+      ...base,
+      parent,
+      path: cell.path,
+      child: cell.spec,
+      supervision,
+      ...(cell.parent.definition.pool !== undefined && { isPoolWorker: true }),
+    }
+  }
+
+  #unstartedChildren(parent: Cell): ActorId[] {
+    if ((parent.flags & unready) === 0) return []
+    return parent.children().flatMap((child) => (child.incarnation === 0 ? (this.#ids.get(child) ?? []) : []))
   }
 
   #idOf(cell: Cell): ActorId {

@@ -1,8 +1,11 @@
 // Trees and pools on one node outlast their database's outage.
 import { beforeEach, describe, expect, test } from 'vitest'
-import { definePool } from 'troupe'
+import { defineActor, definePool, defineSupervisor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { diagnose } from '../../../node/service/doctor/cluster-checks.ts'
+import { checkSupervision } from '../../../scenarios/testing/checkers/check-supervision.ts'
+import { checkTree } from '../../../scenarios/testing/checkers/check-tree.ts'
+import { LifecycleRecorder } from '../../../scenarios/testing/history/lifecycle-recorder.ts'
 import { ThreadedConsole } from '../../node/commands/threads/threaded-console.ts'
 import {
   backoff,
@@ -29,6 +32,43 @@ async function restartInOutage(node, definition) {
   await node.advance(60_000)
   return root
 }
+
+test('a restarted pool serves although its first worker cannot start', async () => {
+  await using node = await start({ threads: 0 })
+  const worker = defineActor('worker', {
+    started({ path }) {
+      if (database.isDown && path.endsWith('1')) throw new Error('connection refused')
+    },
+    on: { job: ({ path }) => path },
+  })
+  const pool = await node.spawn(definePool('pool', { worker, size: 2 }), 'pool')
+  database.isDown = true
+  pool.kill()
+  await node.advance(1_000)
+  expect(await pool.ask('job')).toBe('pool/worker-2')
+})
+
+test('the checkers accept a waiting tree and a pool that replaces its workers', async () => {
+  await using node = await start({ threads: 0 })
+  const { history } = new LifecycleRecorder(node.runtime)
+  const children = [
+    { name: 'link', actor: client, backoff },
+    { name: 'till', actor: client },
+  ]
+  const roots = [
+    await node.spawn(defineSupervisor('tree', { strategy: 'rest-for-one', children })),
+    await node.spawn(keyedPool),
+  ]
+  database.isDown = true
+  for (const root of roots) root.kill()
+  await node.advance(60_000)
+  database.isDown = false
+  await node.advance(10_000)
+  expect([checkTree(history), checkSupervision(history, true)]).toMatchObject([
+    { holds: true },
+    { holds: true },
+  ])
+})
 
 describe.each([shop, groupShop, placedShop, ownShop])('$name', (definition) => {
   test('rejects a first spawn', async () => {
