@@ -1,5 +1,6 @@
 // Tracks the current message, and the owner of the running code, across `await` with AsyncLocalStorage.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { hasLightFrames, inFrame, LightFrame } from './scheduling/light-frame.ts'
 import type { Clock } from './contracts/clock.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { Envelope } from './messaging/envelope.ts'
@@ -60,8 +61,8 @@ export function inContextOf<T>(
 }
 
 /**
- * Like `inContextOf`, but discards the caller's other stores. `AsyncLocalStorage.run` copies the context on entry and
- * again on exit, which takes four times as long.
+ * Like `inContextOf`, but keeps only the owner of the caller's stores. `AsyncLocalStorage.run` copies the context on
+ * entry and again on exit, which takes four times as long.
  */
 export function inNewContextOf<T>(
   envelope: Envelope,
@@ -69,7 +70,11 @@ export function inNewContextOf<T>(
   self: unknown,
 ): T {
   if (!scopeUndoesEnter) return inContextOf(envelope, run, self)
-  return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self)
+  const owner = owners.getStore()
+  if (owner === undefined) return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self)
+  if (!hasLightFrames) return asOwner(owner, () => enterAndRun(envelope, run, self))
+  const frame = new LightFrame(handled, envelope, new LightFrame(owners, owner))
+  return inFrame(frame, run, self as never, envelope.payload)
 }
 
 function enterAndRun<T>(envelope: Envelope, run: (self: never, payload: unknown) => T, self: unknown): T {
@@ -116,6 +121,16 @@ export function inheritedMetadata(cause: Envelope | undefined): Metadata | undef
   return errand?.metadata
 }
 
+/** Node.js reports an unhandled rejection in the context that rejects it. For a request that must be the caller's. */
+export function rejectAs<E>(
+  caller: Owner | undefined,
+  reject: ((error: E) => void) | undefined,
+  error: E,
+): void {
+  if (caller === undefined) outOfContext(() => reject?.(error))
+  else asOwner(caller, () => reject?.(error))
+}
+
 /** Runs something as if no message were being handled. */
 export function outOfContext<T>(run: () => T): T {
   return outside.runInAsyncScope(run)
@@ -147,11 +162,11 @@ function noticeStorage(this: AsyncLocalStorage<unknown>, store: unknown): void {
 }
 if (!Reflect.set(prototype, 'enterWith', noticeStorage)) hasOtherStorage = true
 
-let tracksTurn: (() => boolean) | undefined
+let tracksAllTurns = false
 
-/** While `isWanted`, synchronous handlers of this thread also have an owner. That costs a context for each turn. */
-export function trackTurns(isWanted: () => boolean = () => true): void {
-  tracksTurn = isWanted
+/** From now on, the synchronous handlers of this thread have an owner with every compatibility. */
+export function trackTurns(): void {
+  tracksAllTurns = true
 }
 
 /** Gives the rest of a tracked turn to the incarnation that a restart within the turn has started. */
@@ -163,9 +178,13 @@ export function replaceTurnOwner(owner: Owner): void {
 export function isolated<A, B, R>(
   run: (first: A, second: B) => R,
   ownerOf: (first: A) => Owner,
+  needsOwner: (first: A) => boolean,
 ): (first: A, second: B) => R {
   return (first, second) => {
-    if (tracksTurn?.() === true) return asOwner(ownerOf(first), () => run(first, second))
+    if (tracksAllTurns || needsOwner(first)) {
+      if (hasLightFrames) return inFrame(new LightFrame(owners, ownerOf(first)), run, first, second)
+      return asOwner(ownerOf(first), run.bind(undefined, first, second))
+    }
     return hasOtherStorage ? outside.runInAsyncScope(run, undefined, first, second) : run(first, second)
   }
 }

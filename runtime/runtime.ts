@@ -12,7 +12,7 @@ import { stopPermanently } from './lifecycle/termination.ts'
 import { HandlerLatencies } from './diagnostics/handler-latency.ts'
 import { EventLog } from './diagnostics/event-log.ts'
 import { STOPPED } from './lifecycle/exit.ts'
-import { afterActorCode } from './lifecycle/hook.ts'
+import { afterActorCode, ownsCallbacks } from './lifecycle/hook.ts'
 import { descendants, lookup } from './lookup.ts'
 import { findPayloadProblem } from './messaging/payload.ts'
 import { isRef, refOf } from './messaging/ref.ts'
@@ -64,7 +64,7 @@ export interface RuntimeDeps {
 /** Supervises the roots, each with its own restart budget. */
 const guardianDefinition = defineActor('guardian', { on: {}, supervision: { budget: 'each' } })
 
-const isolatedTurn = isolated(takeTurn, ownerOf)
+const isolatedTurn = isolated(takeTurn, ownerOf, ownsCallbacks)
 
 export class Runtime {
   readonly host: Host
@@ -136,6 +136,7 @@ export class Runtime {
       postpones: undefined,
       makeSelf: (cell) => new ActorSelf(cell),
     }
+    this.host.asks.blamesCaller = () => ownsCallbacks(this.guardian)
     this.host.asks.asDelivered = (fault) => (behaviourOf(this.host).deliversCopies ? copyFault(fault) : fault)
     this.guardian = guardianOf(this.host)
   }

@@ -4,8 +4,8 @@ import { outOfContext } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { publishIfBug, referenceNote } from '../faults/bug-reports.ts'
 import { capacityFault } from '../work/activities.ts'
-import { startTask } from '../work/tasks.ts'
-import { behaviourOf } from '../compatibility.ts'
+import { failBeforeNextMessage, startTask } from '../work/tasks.ts'
+import { ownsCallbacks } from './hook.ts'
 import { failStart } from './start.ts'
 import { describeThrown } from '../faults/thrown.ts'
 import { Bug } from '../invariant.ts'
@@ -41,8 +41,9 @@ class ActorOwner implements Owner {
 
   threw(error: unknown): boolean {
     const cell = this.#cell
-    const isAlive = (cell.flags & (ended | detached)) === 0
-    if (!isAlive || error instanceof Bug || !behaviourOf(cell.host).containsCallbackErrors) return false
+    // A detached actor lives on where it has moved.
+    const isAlive = (cell.flags & (ended | detached)) !== ended
+    if (!isAlive || error instanceof Bug || !ownsCallbacks(cell)) return false
     publishIfBug(error, 'handler-failed')
     const message = `Uncaught exception in a callback: ${describeThrown(error).message}${referenceNote(error)}`
     const stack = Error.isError(error) ? error.stack : undefined
@@ -73,7 +74,9 @@ function failAsTask(cell: Cell, error: unknown): void {
   const fail = (): never => {
     throw error
   }
-  if (capacityFault(cell) === undefined) startTask(cell, fail, {})
+  // A queued message might wait for ever on the socket that has just failed.
+  if (ownsCallbacks(cell)) failBeforeNextMessage(cell, error)
+  else if (capacityFault(cell) === undefined) startTask(cell, fail, {})
 }
 
 /** The log line for a rejection that nothing awaits. */

@@ -1,6 +1,7 @@
 // Runs lifecycle hooks, and defers termination while actor code is on the stack.
-import { contextMessage, outOfContext } from '../context.ts'
-import type { Host } from '../cell.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { contextMessage, outOfContext, withOwner } from '../context.ts'
+import type { Cell, Host } from '../cell.ts'
 
 /** Runs the synchronous part of a hook. */
 export function runHook<T>(host: Host, run: () => T): T {
@@ -10,6 +11,16 @@ export function runHook<T>(host: Host, run: () => T): T {
   } finally {
     host.hooks--
   }
+}
+
+/** Like `runHook`, for an actor's code that can run outside its turn. The actor owns the callbacks of that code. */
+export function runOwnedHook<T>(cell: Cell, run: () => T): T {
+  const { host } = cell
+  return runHook(host, ownsCallbacks(cell) ? () => withOwner(host.ownerOf(cell), run) : run)
+}
+
+export function ownsCallbacks({ host }: Cell): boolean {
+  return behaviourOf(host).containsCallbackErrors
 }
 
 /** Runs code that the current message does not await, so its asks are not mistaken for a cycle. */

@@ -1,7 +1,7 @@
 // Opens and disposes an incarnation's declared resources.
 import { Fault } from '../fault.ts'
 import { isThenable } from '../thenable.ts'
-import { runHook } from './hook.ts'
+import { runHook, runOwnedHook } from './hook.ts'
 import type { Cell } from '../cell.ts'
 
 /** The first of these methods that a resource has disposes it. */
@@ -26,7 +26,7 @@ export async function openResources(cell: Cell): Promise<void> {
 
 /** Replaces the resources of `reopensOnUndo`, which may hold changes of a message that was undone. */
 export async function reopenAfterUndo(cell: Cell): Promise<void> {
-  const { host, self, definition, extras } = cell
+  const { self, definition, extras } = cell
   const { resources } = extras
   for (const [name, open] of definition.resources) {
     if (
@@ -38,7 +38,7 @@ export async function reopenAfterUndo(cell: Cell): Promise<void> {
     const outdated = resources[name]
     resources[name] = undefined
     await dispose(cell, [[name, outdated]])
-    resources[name] = await runHook(host, () => open(self))
+    resources[name] = await runOwnedHook(cell, () => open(self))
     if (extras.resources !== resources) return await dispose(cell, [[name, resources[name]]])
   }
 }
@@ -55,7 +55,7 @@ async function dispose(cell: Cell, resources: readonly (readonly [string, unknow
     try {
       const methods = Object(resource) as Partial<Record<PropertyKey, () => unknown>>
       const method = disposers.find((key) => typeof methods[key] === 'function')
-      const result = method === undefined ? undefined : runHook(cell.host, () => methods[method]?.())
+      const result = method === undefined ? undefined : runOwnedHook(cell, () => methods[method]?.())
       if (isThenable(result)) await result
     } catch (error) {
       const fault = Fault.wrap(error, 'hook-failed', `Cannot dispose resource "${name}" of "${cell.path}"`)

@@ -1,6 +1,7 @@
 // Pending request/response state and its timeout.
 import { askExtensionMsMax, extendCallers, extendsBelowMs } from './ask-extension.ts'
 import { unsentReply } from './late-fault.ts'
+import { contextOwner, rejectAs } from '../context.ts'
 import { Fault } from '../fault.ts'
 import type { Operation } from '../diagnostics/operations.ts'
 import type { FaultRecord } from '../fault.ts'
@@ -27,6 +28,8 @@ export class AskCounters {
 
   /** Set by the runtime: a fault as the caller gets it. */
   asDelivered: (fault: Fault) => Fault = (fault) => fault
+  /** Set by the runtime: whether a failed ask that nothing awaits fails its caller. */
+  blamesCaller: () => boolean = () => false
 
   get waiting(): number {
     return this.opened - this.replied - this.faulted - this.expired
@@ -52,6 +55,7 @@ export class Ask implements Origin, TimerEntry {
   /** See `AskOptions.convertReply`. */
   convertReply: ((reply: unknown) => unknown) | undefined = undefined
   operation: Operation | undefined = undefined
+  readonly #caller = contextOwner()
   #timeoutMs = 0
   #extendedMs = 0
   #isOpen = true
@@ -148,7 +152,9 @@ export class Ask implements Origin, TimerEntry {
 
   #fail(fault: Fault): void {
     this.operation?.end(fault)
-    this.#reject?.(this.#counters.asDelivered(fault))
+    const delivered = this.#counters.asDelivered(fault)
+    if (this.#counters.blamesCaller()) rejectAs(this.#caller, this.#reject, delivered)
+    else this.#reject?.(delivered)
   }
 
   #close(): boolean {

@@ -1,6 +1,7 @@
 // Backpressure: offers wait for mailbox capacity.
 import { closed } from '../cell-flags.ts'
 import type { Envelope } from './envelope.ts'
+import { contextOwner, rejectAs } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { deadLetterFault, deliver } from './router.ts'
 import type { Cell, WaitingOffer } from '../cell.ts'
@@ -27,7 +28,8 @@ class Offer implements TimerEntry, WaitingOffer {
     this.#timeoutMs = timeoutMs
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
-      this.#reject = reject
+      const caller = contextOwner()
+      this.#reject = cell.host.asks.blamesCaller() ? (fault) => rejectAs(caller, reject, fault) : reject
     })
     cell.host.timers.add(this, cell.host.clock.now() + timeoutMs)
   }

@@ -2,7 +2,7 @@
 import { quiescePending, replying, working } from '../cell-flags.ts'
 import { contextMessage } from '../context.ts'
 import { Fault } from '../fault.ts'
-import { runHook } from '../lifecycle/hook.ts'
+import { runOwnedHook } from '../lifecycle/hook.ts'
 import { Envelope } from '../messaging/envelope.ts'
 import { Work } from './work.ts'
 import type { Cell } from '../cell.ts'
@@ -82,7 +82,7 @@ export function abortActivities(cell: Cell): void {
         outcome: 'unknown',
       },
     )
-    runHook(cell.host, () => {
+    runOwnedHook(cell, () => {
       for (const activity of activities.values()) activity.abort(fault)
       lifetime?.abort(fault)
     })
@@ -93,7 +93,7 @@ export function abortActivities(cell: Cell): void {
 export function handOverActivities(cell: Cell): void {
   const activities = [...(cell.extrasIfAny?.work?.activities.values() ?? [])]
   const messages = activities.flatMap((activity) =>
-    removeActivity(cell, activity) ? (runHook(cell.host, () => activity.handOver()) ?? []) : [],
+    removeActivity(cell, activity) ? (runOwnedHook(cell, () => activity.handOver()) ?? []) : [],
   )
   // Deferred replies go first, so that the handler of an interrupted task can answer them.
   messages.sort((a, b) => Number(b.origin !== undefined) - Number(a.origin !== undefined))

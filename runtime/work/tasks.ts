@@ -41,6 +41,17 @@ export function startTask(cell: Cell, body: TaskBody, options: TaskOptions): str
   return key
 }
 
+/** Fails the actor like a task without `failed`, but before its queued messages. Only the first error counts. */
+export function failBeforeNextMessage(cell: Cell, error: unknown): void {
+  const task = new Task(cell, { key: '$uncaught' })
+  if (findActivity(cell, task.key) !== undefined) return
+  task.outcome = { error }
+  addActivity(cell, task)
+  cell.accepted++
+  cell.mailbox.unshift(new Envelope(cell, taskName, task.key, cell, undefined))
+  cell.wake()
+}
+
 /** Reports a task whose function was left behind, as a move reports a running one. */
 export function reportInterrupted(cell: Cell, options: TaskOptions): void {
   const fault = taskInterrupted(cell, options)

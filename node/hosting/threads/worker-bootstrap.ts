@@ -1,6 +1,5 @@
 // Bootstraps a worker from its startup data.
 import { workerData } from 'node:worker_threads'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { trackTurns } from '../../../runtime/context.ts'
 import { Bug } from '../../../runtime/invariant.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
@@ -85,8 +84,6 @@ class WorkerContext implements ThreadInside {
 
   hosting(host: Host): void {
     this.#host = host
-    // A cluster's compatibility can change while the thread runs.
-    trackTurns(() => behaviourOf(host).containsCallbackErrors)
     onInterrupt('runningActor', () => {
       const culprit = runningCulprit(host)
       // The first two frames are those of the interrupt.

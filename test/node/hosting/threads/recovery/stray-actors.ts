@@ -1,5 +1,5 @@
 // Actors that leave rejections behind or end their thread, and a neighbour that must not notice.
-import { defineActor, defineWorkflow } from '../../../../../index.ts'
+import { defineActor, defineWorkflow, Fault } from '../../../../../index.ts'
 
 const fail = () => Promise.reject(new Error('stray'))
 
@@ -8,11 +8,18 @@ export const room = defineActor('room', {
   on: { join: (self) => ++self.state.count },
 })
 
+const starts = new Map<string, number>()
+
 export const careless = defineActor('careless', {
-  state: () => ({ count: 0 }),
+  state: () => ({ count: 0, restarts: 0 }),
+  started({ path, state }) {
+    state.restarts = starts.get(path) ?? 0
+    starts.set(path, state.restarts + 1)
+  },
   down: () => void setImmediate(() => JSON.parse('{')),
   on: {
     count: (self) => ++self.state.count,
+    restarts: (self) => self.state.restarts,
     rejectAsync: async () => void fail(),
     rejectSync: () => void fail(),
     throwLater: async () => {
@@ -22,6 +29,19 @@ export const careless = defineActor('careless', {
     },
     throwLaterSync: () => void setImmediate(() => JSON.parse('{')),
     crash: () => JSON.parse('{'),
+    async throwThrice() {
+      for (let index = 0; index < 3; index++) setImmediate(() => JSON.parse('{'))
+      await new Promise(() => {})
+    },
+    async rejectAndWait() {
+      void fail()
+      await new Promise(setImmediate)
+    },
+    askCarelessly: (_, other) => void other.ask('refuse'),
+    refuse() {
+      throw new Fault('sold-out', 'Sold out')
+    },
+    throwOnAbort: (self) => self.signal.addEventListener('abort', () => JSON.parse('{')),
     throwAfterRestart(self) {
       self.ref.tell('crash')
       self.ref.tell('throwLaterSync')

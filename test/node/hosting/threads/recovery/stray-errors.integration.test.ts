@@ -72,6 +72,7 @@ test.each([0, 1])('with 0.7 and %i threads, a throwing callback restarts only it
 })
 
 test.each([
+  ['throwLaterSync', 0],
   ['throwLaterSync', 1],
   ['throwAfterRestart', 1],
   ['throwAfterDown', 0],
@@ -83,6 +84,22 @@ test.each([
     while ((await actor.ask('count')) !== 1) await setTimeout(20)
     console.log(String(await join()))`
   expect(printedBy({ threads, compatibility: '0.7' }, body)).toBe('2\n')
+})
+
+test.each([0, 1])('with 0.7 and in thread %i, a stray error fails its own incarnation, at once', (thread) => {
+  const body = `
+    const spawn = () => node.spawn(careless, { place: { thread: ${thread} }, directives: [{ code: 'sold-out', directive: 'restart' }] })
+    const [queued, burst, caller, mover] = await Promise.all([spawn(), spawn(), spawn(), spawn()])
+    for (const message of ['count', 'rejectAndWait']) queued.tell(message)
+    const count = await queued.ask('count')
+    await burst.ask('throwThrice').catch(() => {})
+    await caller.ask('askCarelessly', await node.spawn(careless, { place: { near: caller } }))
+    await mover.ask('throwOnAbort')
+    await node.move(mover, { thread: ${1 - thread} })
+    await setTimeout(100)
+    const restarts = await Promise.all([burst, caller, mover].map((ref) => ref.ask('restarts')))
+    console.log(String([count, restarts, await join()]))`
+  expect(printedBy({ threads: 1, compatibility: '0.7' }, body)).toBe('1,1,1,0,2\n')
 })
 
 test("with 0.7, a stopped actor's callback and the host's own still end their threads", () => {
