@@ -53,8 +53,9 @@ export const generationWorkflow = defineWorkflow(
     try {
       await team.finish(withLimitWarning(await generate(team, input), input))
     } catch (error) {
-      const { message, hint } = Fault.wrap(error, 'generation-failed', 'Cannot generate the pipeline')
-      await team.finish({ status: 'failed', error: `${message}. ${hint}` })
+      const fault = Fault.wrap(error, 'generation-failed', 'Cannot generate the pipeline')
+      const advice = refusesSizeOrTools(fault) ? ' Generation needs a context of 32,768 tokens.' : ''
+      await team.finish({ status: 'failed', error: `${fault.message}. ${fault.hint}${advice}` })
     }
   },
   { version: 2 },

@@ -126,6 +126,11 @@ export class Listing {
     const flag = previous?.adjacent.flag ?? previous?.flag
     if (flag !== undefined && lacksList && !isLast && !adjacent.isLast)
       this.#reportMissing(pagingInvalid(`${flag} announced another page, but that page has no list`))
+    // Some APIs leave out an empty list, so a link alone does not prove that records are missing.
+    else if (previous?.next !== undefined && lacksList && !this.#saysEnd(page) && !adjacent.isLast)
+      this.#workspace.warn(
+        `${url.pathname} linked to another page, but that page has no list; records may be missing`,
+      )
     const isCounted = (this.#options.pageParam ?? this.#options.offsetParam) !== undefined
     if (isCounted && flag !== undefined && (adjacent.flag ?? page.flag) !== undefined && !this.#saysEnd(page))
       this.#reportMissing(pagingInvalid(`${flag} announces more records, but the page is empty`))

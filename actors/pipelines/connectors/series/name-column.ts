@@ -14,6 +14,8 @@ interface Span {
 }
 
 const passesAllColumns = /^\s*(select\s+(\w+\.)?\*\s*(,|from\b)|from\b(?!.*\bselect\b))/is
+/** `COLUMNS(…)`, or a whole row as a function's argument, can use the column without naming it. */
+const usesAnyColumn = /\bcolumns\s*\(|\(\s*(\w+)\s*\).*\b(from|join)\s+(\w+\s+(as\s+)?)?\1\b/is
 const exclusion = /\bexclude\s*(\([^)]*\)|\S+)/gi
 
 /** Whether a query or script names the column, or the column reaches a sink. A preview shows it. */
@@ -23,7 +25,7 @@ export function usesFileNames(name: string | undefined, { transforms }: ReadCont
   return transforms.some((steps) => {
     const codes = steps.filter((step) => typeof step === 'string')
     return (
-      codes.some((code) => mentions(code.replaceAll(exclusion, ''), { name })) ||
+      codes.some((code) => mentions(code.replaceAll(exclusion, ''), { name }) || usesAnyColumn.test(code)) ||
       codes.every((code) => passesAllColumns.test(code))
     )
   })
