@@ -28,6 +28,12 @@ export const explainedDifferences: readonly ExplainedDifference[] = [
     why: 'Wrong result: a watcher saw nothing until the mailbox was empty.',
   },
   {
+    of: /^listings: a fixed list/,
+    from: ['0.4.0', ...ofBothSettings, '0.6.0', "0.6.0 with '0.6'"],
+    instead: { text: '"1"' },
+    why: 'Wrong result: its records were repeated for each page of another list.',
+  },
+  {
     of: /^bursts: a batch/,
     from: ['0.5.0'],
     instead: '0.4.0',

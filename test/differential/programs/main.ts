@@ -6,13 +6,15 @@ import { access } from './access.ts'
 import { bursts } from './bursts.ts'
 import { faults } from './faults.ts'
 import { graph } from './graph.ts'
+import { listings } from './listings.ts'
 import { pipelines } from './pipelines.ts'
 import { queries } from './queries.ts'
 import { states } from './states.ts'
 
 const [seed, rounds, output] = process.argv.slice(2)
 const observed: Record<string, string> = {}
-for (const [area, program] of Object.entries({ states, access, queries, faults, graph, pipelines, bursts })) {
+const programs = { states, access, queries, faults, graph, pipelines, listings, bursts }
+for (const [area, program] of Object.entries(programs)) {
   let count = 0
   await program({
     random: seededRandom(Number(seed)),

@@ -29,6 +29,8 @@ export interface PagingOptions {
 interface Page extends Signals {
   /** Consulted where the other signals end the listing. They fail only a strict pipeline. */
   readonly adjacent: Signals
+  /** Includes the signals of other lists. Consulted if this list has none. */
+  readonly shared: Signals
   readonly url: URL
   readonly document: unknown
   readonly records: readonly unknown[]
@@ -80,6 +82,7 @@ export class Listing {
     }
     const seen = new Set<string>()
     let last: Page | undefined
+    let followsOtherList = false
     while (url !== undefined) {
       const reply = await this.#client.send(url)
       if (counter !== undefined && this.#isPastEnd(reply, last ?? zero)) break
@@ -91,6 +94,8 @@ export class Listing {
         if (records.length > 0 && records.every((record) => known.has(identityOf(record)))) zero = undefined
         else yield this.#accept(zero)
       }
+      // A list that stays the same is not paged together with the other list.
+      if (followsOtherList && seen.size === 1 && digestOf(records) === digestOf(last?.records)) break
       const digest = digestOf(counter === undefined ? [reply.headers.get('link'), reply.text] : records)
       if (records.length > 0 && seen.has(digest)) {
         // Some APIs answer every number past the end with their last page.
@@ -103,7 +108,9 @@ export class Listing {
         throw pagingInvalid(`${url.pathname} has more than ${httpPagesMax} pages`)
       if (zero === undefined || digest !== digestOf(zero.records)) yield this.#accept(page)
       if (paging === 'none') return
-      url = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
+      const own: URL | undefined = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
+      followsOtherList = own === undefined
+      url = own ?? this.#sharedUrl(url, page)
       if (url === undefined) this.#checkEnd(page, last)
       last = page
     }
@@ -235,6 +242,7 @@ export class Listing {
     return {
       ...signalsOf(reply, content),
       adjacent: adjacentSignalsOf(reply.url, content),
+      shared: signalsOf(reply, { ...content, listPath: undefined }),
       url: reply.url,
       document,
       records,
@@ -276,6 +284,19 @@ export class Listing {
       pagingInvalid(`${more} announces another page, but the way to request it is not known`),
     )
     return undefined
+  }
+
+  /** A list without signals, such as the authors beside a page of posts, may be paged together with another one. */
+  #sharedUrl(url: URL, page: Page): URL | undefined {
+    const { pageParam, offsetParam, next: path, tokenParam } = this.#options
+    const { shared, adjacent } = page
+    const hasSignals = [page, adjacent].some(({ more, isLast }) => more !== undefined || isLast)
+    if ((pageParam ?? offsetParam ?? path) !== undefined || hasSignals || this.#saysEnd(page))
+      return undefined
+    const next =
+      tokenParam !== undefined && shared.token ? withParam(url, tokenParam, shared.token) : shared.next
+    const isSameEndpoint = next?.origin === page.url.origin && next.pathname === page.url.pathname
+    return isSameEndpoint && next.href !== url.href ? next : undefined
   }
 
   #nextUrl(url: URL, page: Page): URL | undefined {
