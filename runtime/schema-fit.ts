@@ -10,15 +10,18 @@ export type Checked = '0.6' | '0.7'
 /** Those with which the same holds for a workflow's input, and a client may pass only JSON to a command or a read. */
 export type FullyChecked = Exclude<Checked, '0.6'>
 
-/** The types of a workflow's `start` schema, under a name that no message has, so that `'0.6'` ignores them. */
-export type RunSchemas<Given, Parsed> = unknown extends Parsed
-  ? unknown
-  : { readonly $start: [Given, Parsed] }
+/**
+ * A workflow has the types of its `start` schema under a name that no message has, so that `'0.6'` ignores them. They are
+ * in a union with `object`, so that workflows with different schemas can replace each other.
+ */
+type RunSchemas<P> = P extends { readonly $start: infer Types } ? KnownStart<Extract<Types, SchemaTypes>> : P
+
+type SchemaTypes = [input: unknown, output: unknown]
+
+type KnownStart<T extends SchemaTypes> = unknown extends T[1] ? unknown : { start: [T[0], T[1]] }
 
 /** A definition's schemas that count with the compatibility `V`. */
-export type SchemasOf<P, V> = [V, P] extends [FullyChecked, { readonly $start: infer Types }]
-  ? { start: Types }
-  : P
+export type SchemasOf<P, V> = [V] extends [FullyChecked] ? RunSchemas<P> : P
 
 type Misfits<D, V> =
   D extends Definition<never, infer _S, infer H, infer _B, infer _F, infer N, infer _V, infer _E, infer P>
@@ -26,9 +29,10 @@ type Misfits<D, V> =
     : never
 
 /** A function without an input fits any schema. */
-type RunMisfit<N extends string, H, P> = [H, P] extends [
+type RunMisfit<N extends string, H, P> = [H, P, RunSchemas<P>] extends [
   { start(self: never, ...input: infer I): unknown },
-  { readonly $start: [unknown, infer O] },
+  { readonly $start: unknown },
+  { start: [unknown, infer O] },
 ]
   ? [I[0]] extends [undefined]
     ? never

@@ -112,10 +112,10 @@ export interface RemoteEntity<
    * @throws {Fault} `events-deleted` `position-invalid`
    */
   events(options?: EventOptions): AsyncGenerator<EntityEvent<E>>
-  /** Makes this client present at the entity, and watches who is. An entity with `connections` learns of it. */
-  presence<D = undefined>(data?: D, options?: PresenceOptions): Seat<D, P>
   /** As the callback of `map`, which also passes an index. */
   presence<D = undefined>(data?: D): Seat<D, P>
+  /** Makes this client present at the entity, and watches who is. An entity with `connections` learns of it. */
+  presence<D = undefined>(data?: D, options?: PresenceOptions): Seat<D, P>
   /** For a workflow: waits for the run's end, through any outage. It needs access to `ended`. @throws {Fault} the run's */
   result(
     options?: Pick<RequestOptions, 'signal'>,

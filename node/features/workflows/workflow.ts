@@ -7,7 +7,6 @@ import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
 import { statusForUser } from './user-status.ts'
-import type { RunSchemas } from '../../../runtime/schema-fit.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ChildReport } from './child.ts'
 import type { Definition, Viewer } from '../../../runtime/actor.ts'
@@ -39,8 +38,7 @@ export function defineWorkflow<
   N extends string = string,
   F = unknown,
   V = unknown,
-  Given = unknown,
-  Parsed = unknown,
+  Start extends StandardSchemaV1 = StandardSchemaV1,
 >(
   name: N,
   body: (flow: Flow<S>, input: I) => Promise<R>,
@@ -53,7 +51,7 @@ export function defineWorkflow<
     ...options
   }: WorkflowOptions<NoInfer<I>, NoInfer<R>, F, V> & {
     readonly accepts?: {
-      readonly start?: StandardSchemaV1<Given, Parsed>
+      readonly start?: Start
       readonly signal?: unknown
       readonly cancel?: unknown
     }
@@ -67,7 +65,15 @@ export function defineWorkflow<
   N,
   V | null,
   unknown,
-  RunSchemas<Given, Parsed>
+  // Written out, because a user's declaration file cannot name an internal type. See `SchemasOf`.
+  {
+    readonly $start:
+      | [
+          NonNullable<Start['~standard']['types']>['input'],
+          NonNullable<Start['~standard']['types']>['output'],
+        ]
+      | object
+  }
 > {
   if (typeof body !== 'function') throw workflowInvalid(`"${name}" has no function`)
   const unknown = Object.keys(options).find((one) => !['queue', 'key', 'priority', 'retainMs'].includes(one))
