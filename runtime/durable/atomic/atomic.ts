@@ -544,8 +544,9 @@ export class Atomic implements AtomicContext, WriteMode {
     const before = this.open?.emptyState ?? this.#committed
     if (before === undefined) return undefined
     const bytes = this.#encode(state)
-    if (this.#cell.host.isStrict) warnOfLargeState(this.#cell, bytes.length)
-    return Buffer.compare(bytes, before) === 0 ? undefined : new Uint8Array(bytes)
+    const isChanged = Buffer.compare(bytes, before) !== 0
+    if (this.#cell.host.isStrict) warnOfLargeState(this.#cell, bytes.length, isChanged)
+    return isChanged ? new Uint8Array(bytes) : undefined
   }
 
   #encode(state = this.#stored.current()): Uint8Array {
