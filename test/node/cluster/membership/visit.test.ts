@@ -103,3 +103,14 @@ test('a visitor names a root that it cannot stop in time, and stops it after a f
   expect(await cluster.through(own.visit!.stopOwnRoots(node.runtime.host, 20))).toEqual(['own'])
   expect(await cluster.through(own.visit!.stopOwnRoots(node.runtime.host, 5_000))).toEqual([])
 })
+
+test("a visitor's compatibility applies only to itself, whereas a member's is stored", async () => {
+  await using cluster = new TestCluster()
+  const { node } = await cluster.start('a', { load })
+  const visitor = await cluster.start('v', { ...visiting, compatibility: '0.7' })
+  await cluster.advance(1_000)
+  expect([node.behaviour.guardsRooms, visitor.node.behaviour.guardsRooms]).toEqual([false, true])
+  await cluster.start('b', { load, compatibility: '0.7' })
+  await cluster.advance(1_000)
+  expect(node.behaviour.guardsRooms).toBe(true)
+})
