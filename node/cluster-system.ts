@@ -126,7 +126,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     runtime.host.events.emit(kind, { path: name }, detail)
   const writeFailed = (fault: unknown): void => emit('file-unkept', fault)
   const warn = (message: string): void => emit('log', { level: 'warn', message })
-  const storage = { disk: new SystemDurableDisk(), folder: join(folder, 'council') }
+  const storage = { disk: new SystemDurableDisk(), folder: join(folder, 'council'), marksEnd: true }
   const seeds = (options.seeds ?? []).map((address) => ({ addresses: [address] }))
   const book = new AddressBook(new SystemDisk(), join(folder, 'peers.json'), writeFailed, clock)
   resources.defer(() => book.close())

@@ -17,6 +17,7 @@ import type { CouncilStorage } from './council.ts'
 import type { DiskFile } from '../../contracts/disk.ts'
 import type { Stored } from './log-frame.ts'
 import type { Write } from '../raft/outbox.ts'
+import { createEndMark, readEndMark, writeEndMark } from './end-mark.ts'
 
 const temporaryName = 'council.new'
 const namePattern = /^council-(\d{1,15})\.log$/
@@ -37,6 +38,7 @@ export class CouncilStore {
   readonly #incarnation: number
   #generation: number
   #file: DiskFile | undefined
+  #endMark: DiskFile | undefined
   #offset = 0
   #broken: Error | undefined
   /** Whether a sync or rename is unfinished. If one fails, the contents of the disk are unknown. */
@@ -68,7 +70,13 @@ export class CouncilStore {
     const found = last === 0 ? nothing : await readGeneration(storage, last, self)
     const stored = { ...found, lives: lastIncarnation(found) + 1 }
     const store = new CouncilStore(storage, self, stored.lives, last)
-    await store.#startGeneration(stored)
+    if (storage.marksEnd === true) store.#endMark = await createEndMark(storage)
+    try {
+      await store.#startGeneration(stored)
+    } catch (error) {
+      await store.#endMark?.close()
+      throw error
+    }
     for (const generation of generations) await disk.remove(`${folder}/${fileName(generation)}`)
     return { store, stored }
   }
@@ -118,6 +126,7 @@ export class CouncilStore {
     this.#isUnsure = false
     this.syncs++
     this.#offset += bytes.length
+    if (this.#endMark !== undefined) await writeEndMark(this.#endMark, this.#generation, this.#offset)
   }
 
   /** Writes to a temporary file and renames it, so a generation file is always complete. */
@@ -148,6 +157,8 @@ export class CouncilStore {
   async close(): Promise<void> {
     await this.#file?.close()
     this.#file = undefined
+    if (this.#endMark !== undefined) await this.#endMark.close()
+    this.#endMark = undefined
   }
 }
 
@@ -189,24 +200,32 @@ async function readGeneration(
   self: number | undefined,
 ): Promise<Stored> {
   const name = fileName(generation)
+  const syncedBytes = storage.marksEnd === true ? await readEndMark(storage, generation) : 0
   const file = await storage.disk.open(`${storage.folder}/${name}`, 'read')
   try {
     const bytes = new Uint8Array(await file.size())
     await file.read(bytes, 0)
-    return readStored(bytes, name, generation, self)
+    return readStored(bytes, generation, self, syncedBytes)
   } finally {
     await file.close()
   }
 }
 
-function readStored(bytes: Uint8Array, name: string, generation: number, self: number | undefined): Stored {
+function readStored(
+  bytes: Uint8Array,
+  generation: number,
+  self: number | undefined,
+  syncedBytes: number,
+): Stored {
+  const name = fileName(generation)
   const first = framePayload(bytes, { generation, offset: 0 })
   const stored = first === undefined ? undefined : decodeStored(first)
   if (first === undefined || stored === undefined) throw damaged(name, 'has a corrupt first frame')
   if (self !== undefined && stored.self !== self)
     throw damaged(name, `belongs to member ${stored.self}, not to ${self}`)
   const replay = { ...stored, entries: [...stored.entries] }
-  for (let offset = frameHeadBytes + first.length; offset < bytes.length;) {
+  let offset = frameHeadBytes + first.length
+  while (offset < bytes.length) {
     const payload = framePayload(bytes, { generation, offset })
     // A torn last frame was never acknowledged. A bad frame followed by a valid one is corruption.
     if (payload === undefined && !hasFrameAfter(bytes, { generation, offset })) break
@@ -214,5 +233,6 @@ function readStored(bytes: Uint8Array, name: string, generation: number, self: n
       throw damaged(name, `is corrupt at byte ${offset}`)
     offset += frameHeadBytes + payload.length
   }
+  if (offset < syncedBytes) throw damaged(name, `ends at byte ${offset}, but ${syncedBytes} were synced`)
   return replay
 }

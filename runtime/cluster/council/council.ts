@@ -157,6 +157,8 @@ export interface CouncilStorage {
   readonly disk: DurableDisk
   /** Created if missing and used exclusively. The caller holds the lock. */
   readonly folder: string
+  /** Whether to detect a log that has lost synced entries, as a real disk's can. See `end-mark.ts`. */
+  readonly marksEnd?: boolean
 }
 
 export interface CouncilOptions {

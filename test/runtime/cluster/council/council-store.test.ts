@@ -117,3 +117,24 @@ test('stops writing after the first failed sync', async () => {
   })
   expect(disk.count()).toBe(count)
 })
+
+test('with an end mark, any truncation is damage, and no crash is', async () => {
+  const openMarked = (disk) => CouncilStore.open({ disk, folder: '/council', marksEnd: true }, 1, nothing)
+  const disk = new CrashDisk()
+  const { store } = await openMarked(disk)
+  const moments = []
+  disk.hook = () => void moments.push(disk.clone())
+  for (let i = 1; i <= 3; i++) await store.write([{ kind: 'entries', entries: [entry(i, 1)] }])
+  disk.hook = undefined
+  for (const moment of moments)
+    for (let seed = 0; seed < 10; seed++)
+      expect('1/1 2/1 3/1').toContain(
+        indexes((await openMarked(moment.clone().crash(seededRandom(seed)))).stored),
+      )
+  const name = disk.files().find((file) => file.endsWith('.log'))
+  for (let length = 0; length < disk.contents(name).length; length++) {
+    const other = disk.clone()
+    other.cut(name, length)
+    await expect(openMarked(other)).rejects.toMatchObject({ code: 'council-damaged' })
+  }
+})
