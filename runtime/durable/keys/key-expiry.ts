@@ -58,9 +58,10 @@ export function stageTimedExpiry(cell: Cell, deliveryState: Commit): void {
 /** The key stays for a while, against a delayed duplicate. One that is archived already stays for good. */
 export function releaseKey(cell: Cell, durable: DurableContext, payload: unknown): void {
   const once = parseOnce(payload)
-  const { ifMissing } = Object(once?.payload) as { readonly ifMissing?: true }
+  const { ifMissing, ifRefused } = Object(once?.payload) as Partial<Record<string, true>>
   if (ifMissing === true && durable.atomic?.isMissing !== true) return
   const row = once && durable.deliveryState.keys?.get(keyId(cell, once))
+  if (ifRefused === true && (row && entryOf(row))?.round === undefined) return
   const expiry = row && briefExpiry(cell, durable)
   if (row !== undefined && expiry !== undefined)
     durable.stage().replies = [...(durable.stage().replies ?? []), [row[0], { ...entryOf(row), ...expiry }]]

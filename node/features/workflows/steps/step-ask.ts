@@ -6,7 +6,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../../platform/app-clock.ts'
-import { sendRelease } from './key-releases.ts'
+import { releasesAllKeys, sendRelease } from './key-releases.ts'
 import type { Log, Ref } from '../../../../runtime/actor.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepRecord, WorkflowSelf } from '../history.ts'
@@ -24,8 +24,8 @@ export type AskStepOptions = Omit<StepOptions, 'compensate'> & {
 /** Told of each ask for which its receiver has stored a key. */
 interface StoredKeys {
   tookEffect(releaseKey: () => void): void
-  /** The receiver has refused and may not exist, so the key may be all that it stores. */
-  wasNotCreated(releaseKey: () => void): void
+  /** The key has only a refusal. If the receiver does not exist, that may be all that it stores. */
+  wasRefused(releaseKey: () => void): void
 }
 
 /** Repeats an idempotent request until it is answered. Rejects with the reason of `stopped` once that aborts. */
@@ -65,7 +65,7 @@ export function stepAsk(
     counts.set(call, (counts.get(call) ?? 0) + 1)
     const writes = isDurable && !readOnly.has(message)
     const idempotencyKey = writes ? digestOf(`${stepKey} ${counts.get(call)}`) : undefined
-    const release = (options?: { ifMissing: true }): void =>
+    const release = (options?: { ifMissing: true } | { ifRefused: true }): void =>
       sendRelease(ref, { key: idempotencyKey, name: message, payload: options })
     try {
       const reply = await persistently({ ref, log: self.log, stopped }, () =>
@@ -80,7 +80,8 @@ export function stepAsk(
         Fault.is(error) &&
         (error.code === 'entity-unknown' || creates.has(message))
       )
-        keys.wasNotCreated(() => release({ ifMissing: true }))
+        keys.wasRefused(() => release({ ifMissing: true }))
+      if (writes && releasesAllKeys(ref)) keys.wasRefused(() => release({ ifRefused: true }))
       throw error
     }
   }

@@ -53,7 +53,7 @@ interface Attempt extends AttemptEvidence {
   report?: (fault?: Fault) => void
   /** One for each ask that has stored a key. */
   releases?: (() => void)[]
-  /** The same for refusals of entities that may not exist. */
+  /** The same for refusals. */
   refusalReleases?: (() => void)[]
 }
 
@@ -358,7 +358,7 @@ export class StepRunner {
             attempt.hasEffect = true
             ;(attempt.releases ??= []).push(release)
           },
-          wasNotCreated: (release) => void (attempt.refusalReleases ??= []).push(release),
+          wasRefused: (release) => void (attempt.refusalReleases ??= []).push(release),
         }),
       }
       if (request.isChild !== true) attempt.report = beginAttempt(self, name)

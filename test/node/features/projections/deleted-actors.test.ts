@@ -1,7 +1,7 @@
 // What deleted entities leave in projections and in the journal, against counts that the test keeps.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { defineEntity, defineWorkflow } from '../../../../index.ts'
+import { defineEntity, defineWorkflow, Fault } from '../../../../index.ts'
 import { startTestNode } from '../../../../scenarios/testing/index.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { cart } from './cart.ts'
@@ -130,4 +130,22 @@ test('steps that end together release their keys in few writes, and the replies 
   expect((await node.runtime.host.durability.journal.head('till/one')).seq).toBeLessThan(12 + 4)
   await node.advance(1_500_000)
   expect(await storedText(node, 'till/')).not.toContain('receipt')
+})
+
+test('the refusal of a step expires too', async () => {
+  const bank = defineEntity('bank', {
+    state: () => ({}),
+    on: {
+      pay: () => {
+        throw new Fault('card-declined', 'private', { hint: 'Use another card.' })
+      },
+    },
+  })
+  const order = defineWorkflow('order', (flow) => flow.ask(bank, 'one', 'pay').catch(() => undefined))
+  await using node = await startTestNode({ compatibility: '0.7' })
+  await node.entity(order, 'a').ask('start')
+  await node.advance(1_000)
+  expect(await storedText(node, 'bank/')).toContain('private')
+  await node.advance(1_500_000)
+  expect(await storedText(node, 'bank/')).not.toContain('private')
 })
