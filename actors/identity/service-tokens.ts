@@ -4,6 +4,8 @@ import type { Change, Records, TokenRecord } from './records.ts'
 export const servicePrefix = 'token:'
 /** A token with a shorter life is meant to expire. */
 const longLifeMs = 28 * 86_400_000
+/** An expired token stays reported for this long, so that its alert does not end just as its client begins to fail. */
+const overdueMs = 14 * 86_400_000
 
 /** The generation of the newest valid service token of this name, or else of the next one. */
 export function serviceGeneration(records: Records, name: string, nowMs: number): number {
@@ -24,7 +26,7 @@ export function nextExpiry({ tokens }: Records, nowMs: number): TokenRecord | un
   return byExpiry.find(
     (token) =>
       latest.get(token.name) === token &&
-      token.expiresAt > nowMs &&
+      token.expiresAt > nowMs - overdueMs &&
       token.expiresAt - token.createdAt >= longLifeMs,
   )
 }

@@ -48,13 +48,8 @@ export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafCo
   return { ...proven, key, certificate, startsMs }
 }
 
-/** Issues a certificate for a node that holds the authority's key. */
-export function issueOwnLeaf(
-  authority: Authority,
-  identity: IdentityKey,
-  nowMs: number,
-  kind: NodeKind = 'initial',
-): Leaf {
+/** @throws {Fault} `certificate-expired` */
+export function checkAuthority(authority: Authority, nowMs: number): void {
   if (nowMs >= authority.endsMs) {
     const end = new Date(authority.endsMs).toISOString()
     throw new Fault(
@@ -65,6 +60,16 @@ export function issueOwnLeaf(
       },
     )
   }
+}
+
+/** Issues a certificate for a node that holds the authority's key. */
+export function issueOwnLeaf(
+  authority: Authority,
+  identity: IdentityKey,
+  nowMs: number,
+  kind: NodeKind = 'initial',
+): Leaf {
+  checkAuthority(authority, nowMs)
   const key = PrivateKey.make('ml-dsa-65')
   const { peer } = identity
   const certificate = authority.issue(

@@ -10,6 +10,8 @@ import type { LogIdentity } from './segment-header.ts'
 /** Bytes of the file. */
 const identityBytesMax = 65_536
 const name = 'identity.json'
+const copyHint =
+  'If only this file is affected, copy it from a restored backup of this node, which loses no writes.'
 const firstFormat = 1
 /** Formats 2 to 6 are the same files, with records of format levels 4 to 8. Earlier releases refuse them. */
 const newestFormat = 6
@@ -31,13 +33,16 @@ export async function checkIdentity(
       throw foreign(`${folder}/${name}`, own, found)
     return
   }
-  if (hasSegments)
-    throw damaged(
-      `${folder}/${name}`,
-      'is missing beside segments, as after an interrupted restore',
-      'Move the folder away, and restore the whole backup into an empty one.',
-    )
+  if (hasSegments) throw identityMissing(folder)
   await writeIdentity(disk, folder, own, { format: firstFormat, compatibility: 'current' })
+}
+
+export function identityMissing(folder: string): Fault {
+  return damaged(
+    `${folder}/${name}`,
+    'is missing beside segments, as after an interrupted restore',
+    `Move the folder away, and restore the whole backup into an empty one. ${copyHint}`,
+  )
 }
 
 /** Keeps earlier releases out of a journal that this process has open, and stores its compatibility. @throws {Fault} `disk-failed` */
@@ -95,7 +100,7 @@ export async function readIdentity(disk: DurableDisk, folder: string): Promise<L
     typeof cluster !== 'string' ||
     typeof node !== 'string'
   )
-    throw damaged(file, 'lacks the format, cluster or node')
+    throw damaged(file, 'lacks the format, cluster or node', copyHint)
   return { cluster, node }
 }
 
@@ -123,7 +128,7 @@ function parsed(file: string, text: string): Readonly<Record<string, unknown>> {
   } catch (error) {
     if (Fault.is(error)) throw error
   }
-  throw damaged(file, 'is not a JSON object')
+  throw damaged(file, 'is not a JSON object', copyHint)
 }
 
 /** Writes atomically through a temporary file. */

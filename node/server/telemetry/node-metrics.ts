@@ -37,8 +37,9 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
     ),
     metric(
       'stuck_items',
-      'Reliable messages, timers, runs and cron occurrences that wait for a fix of the app.',
-      node.entityManager.stuck.count,
+      'Reliable messages, timers, runs, cron occurrences and projections that wait for a fix of the app.',
+      node.entityManager.stuck.count +
+        node.projections.list.filter(({ status }) => status === 'failed').length,
     ),
     metric(
       'hung_items',

@@ -11,7 +11,7 @@ import { pause } from '../../../runtime/scheduling/pause.ts'
 import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { findMissingData } from '../../stores/backup/missing-data.ts'
-import { expiryFindings, nextExpiries } from './expiries.ts'
+import { expiryFindings, nextExpiries, tokenStoreFindings } from './expiries.ts'
 import { unpinned } from '../../platform/compatibility-option.ts'
 import { omittedFolders } from '../../stores/backup/app-folders.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -96,6 +96,7 @@ export const serviceCheck: AppCommand = defineCommand({
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
       ...copyFindings(node),
       ...expiryFindings(await nextExpiries(node, (app.state as { tlsCert?: string }).tlsCert)),
+      ...(await tokenStoreFindings(node)),
       ...lostWriteFindings(cluster?.facts),
     ]
   },

@@ -1,6 +1,7 @@
 // The credentials that an operator must replace before they expire, for `doctor` and for a gauge.
 import { X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { Fault } from '../../../runtime/fault.ts'
 import { within, expired } from '../../../runtime/scheduling/timeout.ts'
 import type { AppMetric } from '../../apps/app.ts'
 import type { Node } from '../../node.ts'
@@ -20,7 +21,7 @@ export interface Expiry {
 export async function nextExpiries(node: Node, tlsCert: string | undefined): Promise<Expiry[]> {
   const [authorityMs, token, certificateMs] = await Promise.all([
     node.cluster?.joinTokens?.authorityEndMs().catch(() => undefined),
-    tokenExpiry(node),
+    tokenExpiry(node).catch(() => undefined),
     tlsCert === undefined ? undefined : certificateEndMs(tlsCert).catch(() => undefined),
   ])
   const nowMs = node.runtime.host.clock.wall()
@@ -60,6 +61,15 @@ export function expiryFindings(expiries: readonly Expiry[]): Finding[] {
     }))
 }
 
+/** Without the identity key, only the administrator's token works, so `doctor`'s own request would not show it. */
+export async function tokenStoreFindings(node: Node): Promise<Finding[]> {
+  const error = await tokenExpiry(node).catch((thrown: unknown) => thrown)
+  if (!Fault.is(error) || !['key-unavailable', 'key-invalid'].includes(error.code)) return []
+  // A node that has just joined a cluster is still fetching the key.
+  const level = node.cluster === undefined ? 'problem' : 'warning'
+  return [{ check: 'identity', level, message: error.message, hint: error.hint }]
+}
+
 export function expiryMetric(expiries: readonly Expiry[]): AppMetric {
   return {
     name: 'troupe_next_expiry_seconds',
@@ -74,7 +84,7 @@ async function tokenExpiry({
   apps,
   runtime,
 }: Node): Promise<{ name: string; expiresAt: number } | undefined> {
-  const asked = apps.access.provider?.nextTokenExpiry?.().catch(() => undefined)
+  const asked = apps.access.provider?.nextTokenExpiry?.()
   const token = asked && (await within(runtime.host.clock, { ms: 500 }, asked))
   return token === expired ? undefined : token
 }

@@ -4,6 +4,9 @@ import { constants, existsSync } from 'node:fs'
 import { access, readFile, stat, statfs } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve, sep } from 'node:path'
+import { readAuthority } from '../../cluster/trust/trust.ts'
+import { checkAuthority } from '../../cluster/trust/leaf.ts'
+import { identityMissing, readIdentity } from '../../journal/log/identity-file.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { validateConfig } from '../../apps/app-config.ts'
 import { loadedApps } from '../../apps/app.ts'
@@ -95,12 +98,20 @@ async function checkFolder(data: string): Promise<Outcome> {
       message: `${existing} is not a writable folder`,
       hint: 'Fix its permissions, or choose another --data.',
     }
+  await checkJournalIdentity(join(data, 'journal'))
   const { bavail, bsize } = await statfs(existing)
   const freeGiB = (bavail * bsize) / 2 ** 30
   const message = `${data} has ${freeGiB.toFixed(1)} GiB free`
   return freeGiB >= 1
     ? message
     : { level: 'warning', message, hint: 'Free some space: writes fail on a full disk.' }
+}
+
+/** @throws {Fault} `journal-damaged` `journal-newer`, as a start would */
+async function checkJournalIdentity(folder: string): Promise<void> {
+  const disk = new SystemDurableDisk()
+  const files = await disk.names(join(folder, 'log')).catch(() => [])
+  if (files.length > 0 && (await readIdentity(disk, folder)) === undefined) throw identityMissing(folder)
 }
 
 /** Windows has no permission bits. Files inherit their folder's access list, which is private inside a user's profile. */
@@ -161,6 +172,12 @@ async function checkAddress(http: HttpOptions): Promise<Outcome> {
 async function checkKeys(cluster: ClusterOptions): Promise<Outcome> {
   const guard = new SystemPathGuard()
   const passphrase = await passphraseFrom(cluster, new SystemDisk(), guard)
-  await TrustFolder.open(join(cluster.folder, 'trust'), { disk: new SystemDurableDisk(), guard, passphrase })
+  const folder = await TrustFolder.open(join(cluster.folder, 'trust'), {
+    disk: new SystemDurableDisk(),
+    guard,
+    passphrase,
+  })
+  const authority = await readAuthority(folder)
+  if (authority !== undefined) checkAuthority(authority, Date.now())
   return `the passphrase opens ${cluster.folder}`
 }

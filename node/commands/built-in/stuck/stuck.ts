@@ -17,7 +17,7 @@ export interface StuckList {
   readonly total: number
   /** Handlers and steps that are still running after a long time, the oldest first. `total` does not count them. */
   readonly hung?: readonly HungLine[]
-  /** Entities that have lately failed, such as in their upgrade. Work for them waits too, but is not itemized. */
+  /** Failed projections, and entities that have lately failed, such as in their upgrade. Work for them waits too, but is not itemized. */
   readonly failing?: readonly { readonly path: string; readonly message: string }[]
 }
 
@@ -85,11 +85,16 @@ export const stuckLs: Command<Selection & { readonly limit: number }, StuckList>
           `${entity}/`.startsWith(`${input.path ?? entity}/`),
       )
       .map(([entity, { message }]) => ({ path: entity, message }))
+    const projections = node.projections.list.flatMap(({ name, status, fault }) =>
+      status === 'failed' && fault !== undefined && (input.id ?? input.path) === undefined
+        ? { path: `$projection/${name}`, message: fault.message }
+        : [],
+    )
     return {
       items,
       total: matching.length - lines.length + items.length,
       ...hungPart(matchingHung(node, input), input.limit),
-      ...failingPart([...failing], input.limit),
+      ...failingPart([...projections, ...failing], input.limit),
     }
   },
 })

@@ -56,6 +56,10 @@ describe.each(Object.keys(damages))('%s', (kind) => {
     for (const file of files) {
       const outcome = await whileDamaged(data, file, async () => {
         await using service = await serve(data)
+        if (file.endsWith('cluster.key'))
+          expect(await service.call('service check')).toContainEqual(
+            expect.objectContaining({ check: 'identity', level: 'problem' }),
+          )
         return await audit(service.node)
       })
       expect(outcome, file).toEqual(correct)
