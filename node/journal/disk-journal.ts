@@ -51,6 +51,7 @@ import type { RecordIndex } from './index/record-index.ts'
 import type { IndexRepair } from './maintenance/index-repair.ts'
 import type { CrashLoopGuard } from './crash-loop-guard.ts'
 import type { Tail, TailRecord } from './tail.ts'
+import type { TipMark } from './maintenance/tip-mark.ts'
 
 type Done = (fault: Fault | undefined) => void
 
@@ -60,6 +61,7 @@ export interface DiskJournalDeps {
   readonly folder: string
   readonly lock: DiskLock
   readonly crashLoopGuard: CrashLoopGuard
+  readonly tipMark?: TipMark | undefined
   readonly log: Log
   readonly index: RecordIndex
   readonly owners: Owners
@@ -366,6 +368,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
     // If the log has a hole, the index may hold the only copy of some records.
     const isDistrusted = repair.hasFailed || gate.hasFoundDamage
     if (isDistrusted && this.#log.findings.holes.length === 0) await discardIndex()
+    if (this.#deps.tipMark !== undefined) await this.#deps.tipMark.close().catch(() => {})
     await crashLoopGuard.end()
     await lock.release()
   }

@@ -17,6 +17,7 @@ import type { DiskLock, DurableDisk } from '../../runtime/contracts/disk.ts'
 import type { LogHole, StoredRecord } from './log/stored-record.ts'
 import type { LogIdentity } from './log/segment-header.ts'
 import type { Table } from './index/table.ts'
+import type { TipMark } from './maintenance/tip-mark.ts'
 
 const unreadable = 'could not be read'
 
@@ -27,6 +28,7 @@ export interface OpenJournalOptions {
   readonly folder: string
   readonly identity: LogIdentity
   readonly clock: Clock
+  readonly tipMark?: TipMark
   /** Bytes of a segment of the log before the next one is begun. Default and most: `segmentBytesMax`. */
   readonly segmentBytes?: number | undefined
   /** Tail size that triggers a checkpoint. Default `tailBytesMin`. */
@@ -125,7 +127,8 @@ class JournalOpener {
       checkpointBytes,
     }
     const checkpointing = new Checkpointer(shared, checkpoint)
-    const log = await this.#openLog(checkpointing)
+    const { tipMark } = this.#options
+    const log = await this.#openLog(checkpointing, tipMark === undefined ? 0 : await tipMark.read())
     this.#log = log
     this.#findings.addLog(log.findings, checkpoint.position)
     await this.#assessDamage(log, checkpoint, { damage, checkpointing })
@@ -138,7 +141,7 @@ class JournalOpener {
     const findings = this.#findings
     const discardIndex = (): Promise<void> => this.#removeIndex()
     const parts = { ...shared, ...this.#hold, log, checkpointing, findings, discardIndex, compactBytes }
-    return new DiskJournal({ ...parts, disk, folder })
+    return new DiskJournal({ ...parts, disk, folder, tipMark })
   }
 
   /** Throws the index away. */
@@ -172,12 +175,13 @@ class JournalOpener {
     return nothingIndexed
   }
 
-  #openLog(checkpointing: Checkpointer): Promise<Log> {
+  #openLog(checkpointing: Checkpointer, reached: number): Promise<Log> {
     const { disk, folder, identity, clock, progress, segmentBytes } = this.#options
     return Log.open(
       { disk, folder, identity, clock, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
       {
         after: checkpointing.position,
+        reached,
         replay: (records) => this.#replay(records, checkpointing),
         ...(progress === undefined ? {} : { progress }),
       },

@@ -8,6 +8,7 @@ import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DiskJournal } from './disk-journal.ts'
+import { TipMark } from './maintenance/tip-mark.ts'
 
 /** Cluster name stored by a standalone node. */
 export const noCluster = 'alone'
@@ -15,13 +16,16 @@ export const noCluster = 'alone'
 interface JournalOwner {
   readonly name: string
   readonly clock: Clock
+  readonly isAlone?: boolean
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
 /** @throws {Fault} `folder-occupied` and those of `openJournal` */
 export async function openSystemJournal(folder: string, node: JournalOwner): Promise<DiskJournal> {
   const disk = new SystemDurableDisk()
+  const tipMark = new TipMark({ disk, folder: resolve(folder), clock: node.clock })
   const journal = await openJournal({
+    tipMark,
     disk,
     table: openCheckedTable,
     folder: resolve(folder),
@@ -34,6 +38,7 @@ export async function openSystemJournal(folder: string, node: JournalOwner): Pro
     await journal.close()
     throw fault
   })
+  if (node.isAlone === true) journal.onTip(() => tipMark.reached(journal.tip - 1))
   return journal
 }
 

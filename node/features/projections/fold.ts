@@ -10,6 +10,8 @@ import type { Progress, CheckpointStore, CheckpointContext } from './checkpoint-
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 import type { CompiledFilter } from './event-filter.ts'
 
+const slowHandlerMs = 60_000
+
 export interface FoldOptions {
   readonly context: CheckpointContext
   readonly record: CheckpointStore
@@ -158,15 +160,21 @@ export class Fold {
     const now = upcasted(event, upcast)
     if (now === undefined || !Object.hasOwn(handlers, now.event)) return false
     const result = handlers[now.event]?.(this.#progress.state, now)
-    if (isThenable(result)) await this.#ended(result)
+    if (isThenable(result)) await this.#ended(result, event)
     return true
   }
 
-  #ended(result: PromiseLike<unknown>): Promise<void> {
-    return new Promise((resolve, reject) => {
+  #ended(result: PromiseLike<unknown>, { event, actor }: RecordedEvent): Promise<void> {
+    const { context, record } = this.#options
+    const warning = context.clock.alarm(context.clock.now() + slowHandlerMs, () =>
+      context.warn?.(
+        `The projection "${record.name}" has waited a minute for its handler of "${event}" of "${actor}".`,
+      ),
+    )
+    return new Promise<void>((resolve, reject) => {
       this.#abort = reject
       whenSettled(result, () => resolve(), reject)
-    })
+    }).finally(() => warning.cancel())
   }
 
   #passEvent({ position, index, actor, seq }: RecordedEvent): void {

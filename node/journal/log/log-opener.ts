@@ -15,6 +15,8 @@ import type { TailDeps } from './log-tail.ts'
 export interface LogOpenOptions {
   /** Replay the records after this position; 0 for all. */
   readonly after: number
+  /** A later position that the log is known to have reached. */
+  readonly reached?: number
   /** Called per frame, in order. Bodies are views; copy them to avoid retaining the buffer. */
   replay(records: readonly StoredRecord[]): void | Promise<void>
   progress?(bytesDone: number, bytesAll: number): void
@@ -59,9 +61,10 @@ export class LogOpener {
       segments.push(await this.#walk.take(one, found[index + 1]))
     }
     const { gaps: ledger } = this.#walk
-    this.#isShort = ledger.expected <= this.#options.after
+    const reached = Math.max(this.#options.after, this.#options.reached ?? 0)
+    this.#isShort = ledger.expected <= reached
     if (this.#isShort && found.length === 0) this.#addMissingBefore(2)
-    ledger.reach(this.#options.after + 1)
+    ledger.reach(reached + 1)
     for (const segment of segments) segment.isDamaged ||= ledger.isDamaged(segment.file)
     const last = found.at(-1)
     const goesOn = last?.header !== undefined && !isCompacted(last.header)

@@ -31,7 +31,7 @@ export class Findings {
       const positions = [fromPosition, toPosition] as const
       const spared = toPosition - 1 <= indexedUpTo && !isEnd ? ', the index has their contents' : ''
       const text = isEnd
-        ? `${file} ends too early, the index has records up to ${toPosition - 1}`
+        ? `${file} ends too early, ${toPosition - 1 > indexedUpTo ? 'it had' : 'the index has'} records up to ${toPosition - 1}`
         : `${bytes} bytes of ${file} at ${offset} are corrupt${spared}`
       this.add({ kind: 'hole', isDamage: true, file, offset, bytes, positions, text })
     }

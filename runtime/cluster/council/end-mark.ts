@@ -1,7 +1,7 @@
-// Notes in a second file how much of the council's log is synced. A log that has lost its end looks like a torn write,
-// and its voter could then elect a leader that lacks committed entries.
+// Notes in a second file how much of a log is synced, because a log that has lost its end looks like a torn write.
+// A voter could then elect a leader that lacks committed entries. A lone node's journal uses the same mark.
 //
-// The mark is written after each sync, and is not synced itself. So it may be outdated or torn, but is never too high.
+// The mark is written after a sync, and is not synced itself. So it may be outdated or torn, but is never too high.
 import type { DiskFile } from '../../contracts/disk.ts'
 import { frame, framePayload } from './log-frame.ts'
 import type { CouncilStorage } from './council.ts'
@@ -11,9 +11,13 @@ const markBytesMost = 64
 
 const pathIn = ({ folder }: CouncilStorage): string => `${folder}/synced`
 
-export async function createEndMark(storage: CouncilStorage): Promise<DiskFile> {
+export async function removeEndMark(storage: CouncilStorage): Promise<void> {
   if ((await storage.disk.names(storage.folder)).includes('synced'))
     await storage.disk.remove(pathIn(storage))
+}
+
+export async function createEndMark(storage: CouncilStorage): Promise<DiskFile> {
+  await removeEndMark(storage)
   return await storage.disk.open(pathIn(storage), 'create')
 }
 
