@@ -13,6 +13,10 @@ const apis = {
     users: records(page),
     posts: { data: records(9), next: linkAfter(page) },
   }),
+  'a list that is empty on the first pages of another': (page) => ({
+    users: page < 3 ? [] : records(page),
+    posts: { data: records(page), next: linkAfter(page) },
+  }),
   'a fixed list beside a paged one': (page) => ({
     users: records(1),
     posts: { data: records(page), next: linkAfter(page) },

@@ -94,8 +94,6 @@ export class Listing {
         if (records.length > 0 && records.every((record) => known.has(identityOf(record)))) zero = undefined
         else yield this.#accept(zero)
       }
-      // A list that stays the same is not paged together with the other list.
-      if (followsOtherList && seen.size === 1 && digestOf(records) === digestOf(last?.records)) break
       const digest = digestOf(counter === undefined ? [reply.headers.get('link'), reply.text] : records)
       if (records.length > 0 && seen.has(digest)) {
         // Some APIs answer every number past the end with their last page.
@@ -106,7 +104,9 @@ export class Listing {
       seen.add(digest)
       if (this.#pages > httpPagesMax)
         throw pagingInvalid(`${url.pathname} has more than ${httpPagesMax} pages`)
-      if (zero === undefined || digest !== digestOf(zero.records)) yield this.#accept(page)
+      // A fixed list comes again with each page of the other list.
+      const isRepeat = followsOtherList && digestOf(records) === digestOf(last?.records)
+      if (!isRepeat && (zero === undefined || digest !== digestOf(zero.records))) yield this.#accept(page)
       if (paging === 'none') return
       const own: URL | undefined = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
       followsOtherList = own === undefined
