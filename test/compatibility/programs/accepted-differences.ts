@@ -7,8 +7,8 @@ const formatNumber = "No wrong result: it expects its own release's format numbe
 /** Tests that describe the release itself, and not what a program can rely on. */
 const ofOwnRelease: readonly Difference[] = [
   [
-    'test/node/cluster/roots/claims.property.test.ts: claims are linearizable with seed 1',
-    'No wrong result: its model counts a repeated stop as a second release, which this seed now reaches.',
+    'test/node/cluster/roots/claims.property.test.ts: claims are linearizable with seed',
+    'No wrong result: its model counts a repeated stop as a second release, which its seeds now reach.',
   ],
   ['test/node/journal/log/log-damage.test.ts: identity a newer format is refused', formatNumber],
   ['test/node/backup/backup.test.ts: a backup with a newer format', formatNumber],
@@ -171,7 +171,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
   '0.6.0': [
     ...beforeSecondFaults,
     ...commandLists,
-    ...ofOwnRelease.filter(([name]) => !/^test\/(transports|hostile)\//.test(name)),
+    ...ofOwnRelease.filter(([name]) => !/^test\/(transports|hostile|node\/backup)\//.test(name)),
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
 }
