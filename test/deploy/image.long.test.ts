@@ -45,7 +45,7 @@ function build(folder: string) {
     } else if (instruction === 'WORKDIR')
       fs.mkdirSync((image['cwd'] = inside(words[0]!)), { recursive: true })
     else if (instruction === 'ENV')
-      Object.assign(image['env'], Object.fromEntries(words.map((pair) => inside(pair).split('='))))
+      Object.assign(image['env'], Object.fromEntries(words.map((pair) => inside(pair).split(/=(.*)/))))
     else if (instruction === 'RUN') {
       // The steps clean the cache, which must not be the user's.
       const env = { ...image['env'], npm_config_cache: join(folder, 'npm-cache') }
