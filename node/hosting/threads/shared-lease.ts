@@ -51,8 +51,8 @@ export class SharedLease {
   }
 
   get compatibility(): Compatibility {
-    // The word is 0 until the main thread has set it.
-    return compatibilities[Atomics.load(this.words, compatibility) - 1] ?? 'current'
+    // The word is 0 until the main thread has set it. Every turn reads it, and an atomic load would cost more.
+    return compatibilities[(this.words[compatibility] ?? 0) - 1] ?? 'current'
   }
 
   set compatibility(value: Compatibility) {
