@@ -28,7 +28,7 @@ export interface CarriedTransient {
 }
 
 export interface RoomContext extends Omit<RoomSelf, 'connection'> {
-  /** Its resources may hold the sessions of open sockets, so it must not passivate. */
+  /** Its memory may hold the sessions of open sockets, or their callers' attributes, so it must not passivate. */
   readonly holdsSessions: boolean
   /** Its views are computed in this thread. */
   readonly isWatched: boolean

@@ -1,10 +1,10 @@
-// The attributes of a room's callers where the room must not store them. They outlast a passivation and a restart in this
+// The attributes of a room's callers where the room must not store them. They outlast a restart in this
 // thread's memory, and a move of the running room takes them along.
 import type { Cell } from '../../../runtime/cell.ts'
 
 export type Attributes = Readonly<Record<string, unknown>>
 
-/** A room that is passivated here and goes on elsewhere leaves its entry behind, so the oldest are dropped. */
+/** A room that goes on elsewhere leaves its entry behind, so the oldest are dropped. */
 const roomsMost = 100_000
 const byHost = new WeakMap<Cell['host'], Map<string, Map<string, Attributes>>>()
 

@@ -111,7 +111,9 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   get holdsSessions(): boolean {
-    return this.#socketsWithSessions().length > 0
+    // Only a running room can take its callers' attributes along when it moves.
+    const hasLogins = this.#members.all().some(({ id }) => this.#logins.all.has(id))
+    return hasLogins || this.#socketsWithSessions().length > 0
   }
 
   start(): void {

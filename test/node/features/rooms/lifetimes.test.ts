@@ -110,3 +110,15 @@ describe.each(['embedded', 'database'])('on the %s store', (store) => {
     expect(users.map((user) => user.seat.isConnected)).toEqual([true, false])
   })
 })
+
+test.for(['embedded', 'database'])(
+  'attributes that are not stored move with an idle room (%s)',
+  async (store) => {
+    await using venue = await Venue.open(['a', 'b', 'c'], { store, app: 'lobby-app.ts' })
+    const [owner, edge] = venue.around('lobby/main')
+    await venue.join({ id: 'ada', attributes: { team: 7 } }, [edge], 'lobby')
+    await venue.advance(3_000)
+    await venue.through(venue.stop(owner))
+    expect(await venue.ask('attributes', undefined, 'lobby/main')).toEqual([{ team: 7 }])
+  },
+)
