@@ -1,5 +1,5 @@
 // The client API: commands, typed actor messages, streams, topic subscriptions and live data.
-import { timeoutMsMax } from '../../runtime/messaging/ask.ts'
+import { timeoutMsMax } from '../../runtime/messaging/ask-timeout.ts'
 import { retryKeySuffix, retryOn } from '../../runtime/messaging/retry.ts'
 import { entityPath } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'

@@ -7,11 +7,7 @@ import type { Operation } from '../diagnostics/operations.ts'
 import type { FaultRecord } from '../fault.ts'
 import type { Envelope, Origin, Addressable } from './envelope.ts'
 import type { TimerEntry, TimerQueue } from '../scheduling/timer-queue.ts'
-
-/** Default timeout of an ask or offer, in milliseconds. */
-export const timeoutMsDefault = 5_000
-/** Maximum timeout: 2^31 - 1 ms, about 24.8 days. */
-export const timeoutMsMax = 2_147_483_647
+import { timeoutMsDefault } from './ask-timeout.ts'
 
 /** Ask outcomes: `opened` = replied + faulted + expired + waiting. */
 export class AskCounters {
@@ -167,21 +163,4 @@ export class Ask implements Origin, TimerEntry {
     this.#timers.remove(this)
     return true
   }
-}
-
-/**
- * Returns the validated timeout or the default.
- * @throws {Fault} `timeout-invalid`
- */
-export function timeoutOf(options: { readonly timeoutMs?: number } | undefined): number {
-  const timeoutMs = options?.timeoutMs
-  if (timeoutMs === undefined) return timeoutMsDefault
-  if (Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= timeoutMsMax) return timeoutMs
-  throw new Fault(
-    'timeout-invalid',
-    `Cannot wait for ${String(timeoutMs)} ms: the timeout must be 1 to ${timeoutMsMax} ms`,
-    {
-      hint: 'Give timeoutMs in milliseconds, or leave it out for 5,000.',
-    },
-  )
 }

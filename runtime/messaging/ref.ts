@@ -1,5 +1,6 @@
 // Implements refs, caching the local cell or the remote route.
-import { Ask, timeoutOf } from './ask.ts'
+import { Ask } from './ask.ts'
+import { timeoutOf } from './ask-timeout.ts'
 import { tryActivate, activateAndDeliver, activateAndOffer } from './activation.ts'
 import { checkAskCycle } from './ask-chain.ts'
 import { Cell } from '../cell.ts'

@@ -2,7 +2,7 @@
 import { mayRetry } from './outage.ts'
 import { Fault } from '../fault.ts'
 import { pause } from '../scheduling/pause.ts'
-import { timeoutOf } from './ask.ts'
+import { timeoutOf } from './ask-timeout.ts'
 import type { RetryOptions } from '../actor.ts'
 import type { Timers } from '../contracts/clock.ts'
 

@@ -1,5 +1,6 @@
 // Writes routed messages to links as records, forwards or back, or fails them if they cannot be sent.
-import { Ask, timeoutMsMax } from '../../runtime/messaging/ask.ts'
+import { Ask } from '../../runtime/messaging/ask.ts'
+import { timeoutMsMax } from '../../runtime/messaging/ask-timeout.ts'
 import { chainOf, noChain, RemoteOrigin } from '../rpc/remote-origin.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { isNode } from '../link/id-translation.ts'

@@ -1,5 +1,6 @@
 // Routes replies to the local or remote caller that awaits them.
-import { Ask, timeoutMsDefault } from '../../runtime/messaging/ask.ts'
+import { Ask } from '../../runtime/messaging/ask.ts'
+import { timeoutMsDefault } from '../../runtime/messaging/ask-timeout.ts'
 import { ProxiedAsk } from './request-proxy.ts'
 import { RemoteOrigin } from './remote-origin.ts'
 import { unsentReply } from '../../runtime/messaging/late-fault.ts'

@@ -1,7 +1,7 @@
 // Decides whether an actor's running handler hangs, and ends it.
 import { Fault } from '../../../runtime/fault.ts'
 import { kill } from '../../../runtime/lifecycle/termination.ts'
-import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { StuckRequest } from '../../../runtime/contracts/stuck.ts'
 

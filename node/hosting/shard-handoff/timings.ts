@@ -1,6 +1,6 @@
 // The times of a shard handoff. All follow from the first two.
 import { invariant } from '../../../runtime/invariant.ts'
-import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
 import { windDownMs } from '../../../runtime/work/running-work.ts'
 
 /** How often a closing shard is checked for active entities. */

@@ -2,7 +2,7 @@
 import { decide } from '../../apps/access-decision.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { decodeKey, entityPath } from '../../../runtime/entity-key.ts'
-import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
 import { isPath } from '../../../runtime/path.ts'
 import { validateMessage } from '../../commands/built-in/actors/validate-message.ts'
 import { statusForUser } from '../../features/workflows/user-status.ts'

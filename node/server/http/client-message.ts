@@ -3,7 +3,7 @@ import { isKey, keyCharactersMax } from '../../../runtime/durable/system-message
 import { entityPath } from '../../../runtime/entity-key.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { isPath } from '../../../runtime/path.ts'
 import { traceMetadata } from '../../commands/admin/tracing/trace-context.ts'

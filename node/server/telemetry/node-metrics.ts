@@ -38,8 +38,7 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
     metric(
       'stuck_items',
       'Reliable messages, timers, runs, cron occurrences and projections that wait for a fix of the app.',
-      node.entityManager.stuck.count +
-        node.projections.list.filter(({ status }) => status === 'failed').length,
+      node.entityManager.stuck.count + node.projections.list.filter((one) => one.status === 'failed').length,
     ),
     metric(
       'hung_items',

@@ -1,5 +1,5 @@
 // Tracks which asks of a message's earlier attempts a retry has repeated, and finds out whether the rest had an effect.
-import { timeoutMsDefault } from '../../messaging/ask.ts'
+import { timeoutMsDefault } from '../../messaging/ask-timeout.ts'
 import { refAt } from '../../messaging/ref.ts'
 import { onceName } from '../system-messages.ts'
 import { askAt } from './stored-asks.ts'
