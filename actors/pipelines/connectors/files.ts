@@ -10,7 +10,7 @@ import { RecordWriter } from '../data/records.ts'
 import { formatOfPath, formats } from '../formats/formats.ts'
 import { publishFile } from '../storage/files.ts'
 import { combineFiles } from './combine-files.ts'
-import { newFiles } from './new-files.ts'
+import { newFiles, withoutCopies } from './new-files.ts'
 import { compareFiles } from './series/copies.ts'
 import { hasPlainLayout, readJoined } from './series/joined-csv.ts'
 import { checkUsedColumns, hideRenamed, newName, withNames } from './series/file-columns.ts'
@@ -34,6 +34,7 @@ interface FileOptions extends FormatOptions {
   readonly hide?: readonly string[]
   readonly onlyNew?: boolean
   readonly fileColumn?: string
+  readonly cursor?: string
 }
 
 export function fileDriver(format: FormatName): Driver<FileOptions> {
@@ -120,7 +121,8 @@ async function readListed(
       options,
       context,
     )
-  const { names, position } = newFiles(listed, context)
+  const { names: unread, position } = newFiles(listed, context)
+  const names = await withoutCopies(unread, listed, open, context)
   if (names.length > 0 || (listed.length === 0 && context.position === undefined))
     return { ...(await readFiles(names, open, options, context)), position }
   // An empty listing may be a folder that is not mounted, so it does not make the files new again.
@@ -177,7 +179,12 @@ async function readFiles(
   const isText = /^(csv|jsonl)$/.test(formatName) && !/\.gz$/i.test(options.path)
   const { fileColumn } = options
   const usesNames = usesFileNames(fileColumn, context)
-  const { counted, position } = await compareFiles(files, { isSeries, isText, usesNames, read }, context)
+  const keepsNames = fileColumn !== undefined && options.cursor !== undefined
+  const { counted, position, formerNames } = await compareFiles(
+    files,
+    { isSeries, isText, usesNames, keepsNames, read },
+    context,
+  )
   const tables: FileTable[] = []
   if (isSeries && isText && formatName === 'csv' && hasPlainLayout(options))
     tables.push(
@@ -196,7 +203,10 @@ async function readFiles(
     .filter((name) => name !== fileColumn)
     .map((name) => newName(name, options.rename))
   return {
-    table: await withFileNames(workspace, hideRenamed(all, tables, hidden), tables, fileColumn),
+    table: await withFileNames(workspace, hideRenamed(all, tables, hidden), tables, {
+      column: fileColumn,
+      formerNames,
+    }),
     position,
   }
 }

@@ -1,6 +1,8 @@
 // Chooses the files or objects that earlier runs have not read.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
+import { periodsAmong } from '../definition/file-names.ts'
+import { digestOf } from './series/copies.ts'
 import type { ReadContext } from './connector.ts'
 
 /** Files that the pattern of a source with `onlyNew` may match. */
@@ -45,6 +47,41 @@ export function newFiles(
     names: unread.map(({ name }) => name),
     position: Object.fromEntries([...present, ...absent].slice(0, trackedFilesMax)),
   }
+}
+
+/** A strict pipeline skips `x (1).csv` if it has the bytes of `x.csv`. Any other pipeline reads it, with a warning. */
+export async function withoutCopies(
+  unread: readonly string[],
+  listed: readonly Listed[],
+  open: (name: string) => Promise<string>,
+  { workspace, isStrict = false }: ReadContext,
+): Promise<readonly string[]> {
+  if (unread.length === 0) return unread
+  const fresh = new Set(unread)
+  const periodOf = periodsAmong(listed.map(({ name }) => name))
+  const copies = new Map<string, string>()
+  const groups = Map.groupBy(
+    listed,
+    ({ name, stats, version }) => `${stats?.size ?? version} ${periodOf(name)}`,
+  )
+  for (const group of groups.values()) {
+    const names = group.map(({ name }) => name).toSorted((a, b) => a.length - b.length)
+    const { read = [], arrived = [] } = Object.groupBy(names, (name) =>
+      fresh.has(name) ? 'arrived' : 'read',
+    )
+    if (names.length === 1 || arrived.length === 0) continue
+    const originals = new Map<string, string>()
+    for (const name of [...read, ...arrived]) {
+      const original = originals.getOrInsert(await digestOf(await open(name)), name)
+      // `compareFiles` warns of the copies that one run reads together.
+      if (original !== name && fresh.has(name) && (isStrict || !fresh.has(original)))
+        copies.set(name, original)
+    }
+  }
+  if (copies.size === 0) return unread
+  const pairs = Array.from(copies, ([copy, original]) => `${copy} of ${original}`)
+  workspace.warn(`A copy of a file is counted ${isStrict ? 'once' : 'twice'}: ${pairs.join(', ')}`)
+  return isStrict ? unread.filter((name) => !copies.has(name)) : unread
 }
 
 /** A restore can set the time of a file only to about a microsecond, and the position has a hash of the exact one. */

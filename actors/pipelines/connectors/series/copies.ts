@@ -22,17 +22,28 @@ interface Content extends LocalFile, Edges {
   readonly rowsPath: string
 }
 
+interface Comparison {
+  readonly isSeries: boolean
+  readonly isText: boolean
+  readonly usesNames: boolean
+  /** A cursor remembers each row with the name of its file, and would deliver it again under another name. */
+  readonly keepsNames: boolean
+  readonly read: ReadFile
+}
+
+interface ComparedFiles {
+  readonly counted: readonly LocalFile[]
+  readonly position?: SeriesPosition
+  /** By their current names, the names under which earlier runs have delivered files. */
+  readonly formerNames?: ReadonlyMap<string, string> | undefined
+}
+
 /** A series leaves out its copies. Any other pattern counts them, with a warning. Throws `value-ambiguous`. */
 export async function compareFiles(
   files: readonly LocalFile[],
-  {
-    isSeries,
-    isText,
-    usesNames,
-    read,
-  }: { isSeries: boolean; isText: boolean; usesNames: boolean; read: ReadFile },
+  { isSeries, isText, usesNames, keepsNames, read }: Comparison,
   context: ReadContext,
-): Promise<{ counted: readonly LocalFile[]; position?: Record<string, string> }> {
+): Promise<ComparedFiles> {
   const { workspace } = context
   if (!isSeries && files.length === 1) return { counted: files }
   if (isSeries && files.length > seriesFilesMax)
@@ -74,10 +85,34 @@ export async function compareFiles(
   if (!isSeries) return { counted: files }
   const counted = contents.filter((file) => !copies.has(file))
   refuseRivals(contents, copies, periodOf)
-  const position = Object.fromEntries(counted.map((file) => [file.name, headId(file)]))
+  const formerNames = keepsNames ? formerNamesOf(counted, known, periodOf) : undefined
+  const position = Object.fromEntries(
+    counted.map((file) => [formerNames?.get(file.name) ?? file.name, headId(file)]),
+  )
   alertOfLostFiles(known, contents, periodOf, workspace)
-  alertOfOverlaps(counted, context.alertsOnce === true ? known : {}, periodOf, workspace)
-  return { counted, position }
+  // `x_16_old` and `x_16_final` may be two versions, or two subjects like `x_16_north` and `x_16_south`.
+  const overlapGroupOf = (name: string): string => periodOf(name).replace(/(?<=\d)\D+$/, '')
+  alertOfOverlaps(counted, context.alertsOnce === true ? known : {}, overlapGroupOf, workspace)
+  return { counted, position, formerNames }
+}
+
+/** Finds the files that stand for an earlier one, such as a copy whose original is gone. */
+function formerNamesOf(
+  counted: readonly Content[],
+  known: SeriesPosition,
+  periodOf: (name: string) => string,
+): Map<string, string> {
+  const names = new Set(counted.map(({ name }) => name))
+  const replaced = Map.groupBy(
+    Object.keys(known).filter((name) => !names.has(name)),
+    (name) => `${known[name]} ${periodOf(name)}`,
+  )
+  const formerNames = new Map<string, string>()
+  for (const file of counted.filter(({ name }) => known[name] === undefined)) {
+    const former = replaced.get(`${headId(file)} ${periodOf(file.name)}`)?.shift()
+    if (former !== undefined) formerNames.set(file.name, former)
+  }
+  return formerNames
 }
 
 /** Without the header, unless the file is JSON. */
@@ -140,7 +175,7 @@ async function valuesOf(table: Table, scratch: Workspace): Promise<string> {
 }
 
 /** Text is compared without its byte order mark and the spelling of its line ends. */
-async function digestOf(path: string): Promise<string> {
+export async function digestOf(path: string): Promise<string> {
   const digest = createHash('sha256')
   let last = ''
   for await (const chunk of createReadStream(path, 'latin1') as AsyncIterable<string>) {

@@ -36,7 +36,10 @@ export async function withFileNames(
   workspace: Workspace,
   all: Table,
   parts: readonly FileTable[],
-  column: string | undefined,
+  {
+    column,
+    formerNames,
+  }: { column: string | undefined; formerNames: ReadonlyMap<string, string> | undefined },
 ): Promise<Table> {
   if (column === undefined || hasUnknownColumns(all)) return all
   if (has(all.columns, { name: column }))
@@ -48,7 +51,7 @@ export async function withFileNames(
   for (const { files, table } of parts) {
     const end = firstRow + table.rows
     for (const { name, rows = table.rows } of files) {
-      spans.push({ name, firstRow })
+      spans.push({ name: formerNames?.get(name) ?? name, firstRow })
       // A preview has only the first rows of joined files.
       firstRow = Math.min(end, firstRow + rows)
     }

@@ -105,3 +105,46 @@ test('a file that was gone for a run is not new', async () => {
   renameSync(path('away'), path('s_10.csv'))
   expect((await next(second)).rows).toEqual([])
 })
+
+test.for([
+  [true, ['s_11.csv'], 'once'],
+  [false, ['s_10 (1).csv', 's_11.csv'], 'twice'],
+])('onlyNew notices the copy of a file of an earlier run; strict: %s', async ([isStrict, files, times]) => {
+  const { read, put } = project({ 's_10.csv': 'item,n\na,1\n' })
+  const source = { path: 's_*.csv', onlyNew: true, fileColumn: 'file' }
+  const { checkpoint } = await read(source, { isStrict })
+  for (const name of ['s_10 (1).csv', 's_11.csv']) put(name, 'item,n\na,1\n')
+  const second = await read(source, { checkpoint, isStrict })
+  expect(second.rows.map(({ file }) => file)).toEqual(files)
+  expect(second.logs.join()).toContain(`counted ${times}: s_10 (1).csv of s_10.csv`)
+  expect((await read(source, { checkpoint: second.checkpoint, isStrict })).rows).toEqual([])
+})
+
+test.for([
+  ['s_10.csv', 's_10 - Copy.csv'],
+  ['s_10 (1).csv', 's_10.csv'],
+])('a cursor delivers %s once, although %s replaces it', async ([first, second]) => {
+  const text = 'item,n\na,1\n'
+  const { read, put, path } = project({})
+  const delivered = []
+  let last
+  for (const change of [
+    () => put(first, text),
+    () => put(second, text),
+    () => rmSync(path(first)),
+    () => put('s_11.csv', text),
+  ]) {
+    change()
+    last = await read({ ...named, cursor: 'file' }, { checkpoint: last?.checkpoint })
+    delivered.push(...last.rows.map(({ file }) => file))
+  }
+  expect(delivered).toEqual([first, 's_11.csv'])
+})
+
+test('equal files whose names differ only in a word after the period alert', async () => {
+  const names = ['s_1.csv', 's_2_old.csv', 's_2_final.csv']
+  const { run } = project(Object.fromEntries(names.map((name) => [name, 'item,n\na,1\nb,2\n'])))
+  expect((await run(report(named, 'FROM a'))).anomalies).toEqual([
+    expect.stringMatching(/s_2_old.csv begins with rows of s_2_final.csv.*outdated$/),
+  ])
+})
