@@ -23,7 +23,7 @@ import { entityUnknown, isMissing } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
 import { warnOfLargeState } from './size-warning.ts'
 import { storedCopy } from '../state/stored-copy.ts'
-import { stageTimedExpiry } from '../keys/key-expiry.ts'
+import { encryptKeptReplies, stageTimedExpiry } from '../keys/key-expiry.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -395,8 +395,11 @@ export class Atomic implements AtomicContext, WriteMode {
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const hasState = (events ?? saved) !== undefined || (!forgets && log.willHaveData !== false)
-    if (!hasState && behaviourOf(this.#cell.host).expiresKeysOfDeleted)
-      stageTimedExpiry(this.#cell, log.staging.deliveryStateAfter(log.staging.now) ?? {})
+    if ((forgets || !hasState) && behaviourOf(this.#cell.host).expiresKeysOfDeleted) {
+      const kept = (): Commit => log.staging.deliveryStateAfter(log.staging.now) ?? {}
+      if (isWhole && !this.#cell.definition.keepsState) encryptKeptReplies(this.#cell, kept())
+      if (!hasState) stageTimedExpiry(this.#cell, kept())
+    }
     const staged = log.owner.takeStaged()
     let cause = (events ?? saved) && this.#cause()
     if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged))) {

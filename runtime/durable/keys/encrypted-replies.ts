@@ -1,4 +1,4 @@
-// Makes the replies that an entity with events stores for `retry` deletable, although its records are kept for good.
+// Makes the replies that an entity with events stores for `retry`, or keeps past `forget`, deletable although its records stay.
 // Such a reply is encrypted with a random secret, which is stored in the stream of brief keys and expires with them.
 import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { digestOf } from './digest.ts'
@@ -10,8 +10,9 @@ import type { KeyEntry } from './recent-keys.ts'
 interface Secret {
   readonly id: string
   readonly bytes: Uint8Array
-  /** Later replies need a new secret, so that each expires before its secret does. */
-  readonly usedUntilMs: number
+  /** A reply that expires later needs a new secret. */
+  readonly expiresMs: number
+  readonly stored: Promise<void>
   /** Gives each reply a nonce of its own. Only the incarnation that has made a secret encrypts with it. */
   uses: number
 }
@@ -22,14 +23,24 @@ const [secretBytes, nonceBytes, tagBytes] = [32, 12, 16]
 const secrets = new WeakMap<DurableContext, Secret>()
 
 /** If this needs a new secret, the entity's next records wait until the secret is durable. */
-export function encryptReply(cell: Cell, durable: DurableContext, reply: unknown): KeyEntry {
+export function encryptReply(
+  cell: Cell,
+  durable: DurableContext,
+  reply: unknown,
+  expiresMs: number,
+): KeyEntry {
   const plain = Uint8Array.from(durable.durability.codec.encode({ replies: [['', reply]] }, 'store a reply'))
-  const secret = currentSecret(cell, durable)
+  const secret = currentSecret(cell, durable, expiresMs)
   const nonce = Buffer.alloc(nonceBytes)
   nonce.writeUInt32BE(secret.uses++)
   const cipher = process.getBuiltinModule('node:crypto').createCipheriv(algorithm, secret.bytes, nonce)
   const parts = [nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]
   return { reply: new Uint8Array(Buffer.concat(parts)), secretId: secret.id }
+}
+
+/** Deleting a reply takes an activation and a write, which a number or a boolean is not worth. */
+export function mayHaveText(reply: unknown): boolean {
+  return typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
 }
 
 export function isEncrypted({ secretId }: KeyEntry): boolean {
@@ -60,17 +71,20 @@ export function forgetSecret(durable: DurableContext): void {
   secrets.delete(durable)
 }
 
-function currentSecret({ host, path }: Cell, durable: DurableContext): Secret {
+function currentSecret({ host, path }: Cell, durable: DurableContext, neededUntilMs: number): Secret {
   const nowMs = host.clock.wall()
   const current = secrets.get(durable)
-  if (current !== undefined && nowMs < current.usedUntilMs) return current
+  if (current !== undefined && neededUntilMs < current.expiresMs) return current
   const { random } = host
   const bytes =
     random.secretBytes?.(secretBytes) ?? Uint8Array.from({ length: secretBytes }, () => random.integer(256))
   const id = digestOf(JSON.stringify([path, 'secret', ...bytes]))
-  const secret = { id, bytes, usedUntilMs: nowMs + briefKeyMsMax, uses: 0 }
+  const expiresMs = neededUntilMs + briefKeyMsMax
+  const store = (): Promise<void> =>
+    new KeyArchive(path, durable.durability).addSecret({ id, reply: bytes, expiresMs }, nowMs)
+  // The stream takes one writer at a time.
+  const secret = { id, bytes, expiresMs, stored: current?.stored.then(store) ?? store(), uses: 0 }
   secrets.set(durable, secret)
-  const entry = { id, reply: bytes, expiresMs: secret.usedUntilMs + briefKeyMsMax }
-  durable.atomic?.appendAfter(new KeyArchive(path, durable.durability).addSecret(entry, nowMs))
+  durable.atomic?.appendAfter(secret.stored)
   return secret
 }

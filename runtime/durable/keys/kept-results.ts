@@ -1,6 +1,6 @@
 // Adds an ask's result to an entity's record, which may be the record of a later ask; see `ClientPosition.unrecorded`.
 import { copyData } from '../state/copy-data.ts'
-import { encryptReply } from './encrypted-replies.ts'
+import { encryptReply, mayHaveText } from './encrypted-replies.ts'
 import { briefExpiry } from './key-expiry.ts'
 import { keepKeysMs, keyId } from './key-lookup.ts'
 import { entryOf } from './recent-keys.ts'
@@ -52,13 +52,11 @@ export function stageResult(cell: Cell, durable: DurableContext, [key, result]: 
   const isSmall = typeof reply !== 'object' && (typeof reply !== 'string' || reply.length < replyBytesMax)
   const isLarge =
     !isSmall && codec.encode({ replies: [['', reply]] }, 'store a reply').byteLength > replyBytesMax
-  // Deleting a reply takes an activation and a write, which a number or a boolean is not worth.
-  const hasText = typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
-  const expiry = hasText && key.isBrief ? briefExpiry(cell, durable) : undefined
+  const expiry = mayHaveText(reply) && key.isBrief ? briefExpiry(cell, durable) : undefined
   const stored =
     expiry === undefined || cell.definition.keepsState
       ? { reply: copyData(reply) }
-      : encryptReply(cell, durable, reply)
+      : encryptReply(cell, durable, reply, expiry.expiresMs)
   stageEntry(durable, key, { ...stored, ...(isLarge && { isLarge }), ...expiry })
 }
 

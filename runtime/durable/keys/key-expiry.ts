@@ -2,7 +2,7 @@
 import { formatLevels } from '../../format-level.ts'
 import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { parseOnce, parseReminder } from '../system-messages.ts'
-import { forgetSecret } from './encrypted-replies.ts'
+import { encryptReply, forgetSecret, isEncrypted, mayHaveText } from './encrypted-replies.ts'
 import { KeyArchive } from './key-archive.ts'
 import { keyId, keepKeysMs } from './key-lookup.ts'
 import { entryOf, archivedIn, timedExpiryOf } from './recent-keys.ts'
@@ -53,6 +53,27 @@ export function stageTimedExpiry(cell: Cell, deliveryState: Commit): void {
   const archivedUntilMs = archivedIn(replies)?.timed === true ? cell.host.clock.wall() + keepKeysMs(cell) : 0
   const dueMs = Math.max(archivedUntilMs, ...replies.map((row) => timedExpiryOf(row) ?? 0))
   ;(durable.stage().timers ??= []).push({ ...expiryTimerAt(dueMs), key: timedExpiryTimer })
+}
+
+/**
+ * For an entity with events that is being forgotten. If its key is used again, the record of the deletion begins the new
+ * history and stays for good. So its replies are encrypted, and the timer of the brief keys deletes their secret.
+ */
+export function encryptKeptReplies(cell: Cell, { replies = [] }: Commit): void {
+  const { durable } = cell.extras
+  const plain = replies.flatMap((row) => {
+    const entry = entryOf(row)
+    if (entry?.expiresMs === undefined || entry.expiresMs === Infinity || isEncrypted(entry)) return []
+    return 'reply' in entry && mayHaveText(entry.reply)
+      ? { key: row[0], entry, expiresMs: entry.expiresMs }
+      : []
+  })
+  if (durable === undefined || plain.length === 0 || briefExpiry(cell, durable) === undefined) return
+  const lastMs = Math.max(...plain.map(({ expiresMs }) => expiresMs))
+  for (const { key, entry } of plain) {
+    const encrypted = { ...entry, ...encryptReply(cell, durable, entry.reply, lastMs), isBrief: true }
+    ;(durable.stage().replies ??= []).push([key, encrypted])
+  }
 }
 
 /** The key stays for a while, against a delayed duplicate. One that is archived already stays for good. */

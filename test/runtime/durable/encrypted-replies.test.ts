@@ -11,6 +11,8 @@ const desk = defineEntity('desk', {
   snapshots: { every: 5 },
   on: {
     visit: (self) => (self.persist('visited'), { address: `Private Road ${self.state.visits}` }),
+    leave: (self) => (self.forget(), 'Private farewell'),
+    restart: (self) => void self.persist('visited'),
     count: ({ state }) => state.visits,
   },
 })
@@ -77,3 +79,41 @@ test('if the secret cannot be stored, neither is the change, and earlier changes
   journal.append = append
   expect([await visit(node, 'second'), await visit(node, 'second')]).toEqual([reply(2), reply(2)])
 })
+
+const deletions = {
+  'an ask': (node) => node.entity(desk, 'a').ask('leave'),
+  'an ask with retry': (node) => node.entity(desk, 'a').ask('leave', undefined, { retry: true }),
+  'an ask with a key': (node) => node.entity(desk, 'a').ask('leave', undefined, { idempotencyKey: 'leave' }),
+  'a transaction': (node) =>
+    node.transact([node.entity(desk, 'a'), node.entity(desk, 'b')], async (a, b) => {
+      await a.ask('leave')
+      await b.ask('restart')
+    }),
+}
+
+test.for(Object.keys(deletions).flatMap((name) => [1, 80].map((count) => [name, count])))(
+  'forgotten by %s and used again, it keeps its %i former replies for a day only',
+  async ([name, count]) => {
+    const keys = Array.from({ length: count }, (_, index) => index + 1)
+    const visitAll = (node) =>
+      Promise.all(
+        keys.map((key) => node.entity(desk, 'a').ask('visit', undefined, { idempotencyKey: `${key}` })),
+      )
+    const crashed = await startTestNode({ compatibility: '0.7' })
+    const journal = journalOf(crashed)
+    await visitAll(crashed)
+    await deletions[name](crashed)
+    await crashed.entity(desk, 'a').ask('restart')
+
+    await using node = await startTestNode({ compatibility: '0.7', journal, seed: 2 })
+    await node.entities(desk)
+    await node.advance(23 * 60 * minute)
+    expect(await visitAll(node)).toEqual(keys.map(reply))
+    await node.advance(2 * 60 * minute)
+    expect(await secretsOf(node)).toEqual([])
+    for (const id of ['desk/a', 'desk/a/keys$timed', 'desk/a/keys$brief'])
+      for (const { body } of await journal.read(id, 0, 1_000))
+        expect(Buffer.from(body).toString()).not.toContain('Private')
+    expect(await node.entity(desk, 'a').ask('count')).toBe(1)
+  },
+)
