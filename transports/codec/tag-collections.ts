@@ -40,7 +40,8 @@ class Tagger {
   #object(value: object, depth: number): unknown {
     const prototype: unknown = Object.getPrototypeOf(value)
     if (prototype === Object.prototype) return this.#record(value as Record<string, unknown>, depth)
-    if (prototype === Array.prototype && Array.isArray(value)) return this.#list(value, depth)
+    if (prototype === Array.prototype && Array.isArray(value))
+      return hasOnlyItems(value) ? this.#list(value, depth) : unusual
     if (ArrayBuffer.isView(value) || Reflect.ownKeys(value).length > 0) return unusual
     if (prototype === Date.prototype) return new Tagged(tags.date, (value as Date).getTime())
     if (prototype === Set.prototype) return this.#tagged(tags.set, [...(value as Set<unknown>)], depth)
@@ -68,6 +69,7 @@ class Tagger {
 
   #record(record: Record<string, unknown>, depth: number): unknown {
     const keys = Object.keys(record)
+    if (Object.getOwnPropertyNames(record).length > keys.length || hasSymbols(record)) return unusual
     if (keys.length > recordKeysMax) {
       const row: unknown[] = []
       for (const key of keys) row.push(key, record[key])
@@ -89,6 +91,15 @@ class Tagger {
     this.#plainKeys.add(key)
     return true
   }
+}
+
+/** The encoding would lose a named property, so the slow path must refuse it. */
+function hasOnlyItems(list: readonly unknown[]): boolean {
+  return Object.values(list).length === list.length && !hasSymbols(list)
+}
+
+function hasSymbols(record: object): boolean {
+  return Object.getOwnPropertySymbols(record).length > 0
 }
 
 function isPlainText(text: string): boolean {

@@ -51,3 +51,13 @@ test('refuses at the same depth', () => {
     for (let [depth, state] = [0, new Date(0)]; depth < 130; depth++, state = wrap(state))
       expect(outcome('admitState', state)).toBe(outcome('admit', state))
 })
+
+test.each([
+  ['a symbol key', { [Symbol('key')]: 1 }],
+  ['a non-enumerable property', Object.defineProperty({}, 'hidden', { value: 1 })],
+  ['a named property of a list', Object.assign([1], { total: 1 })],
+])('refuses %s instead of dropping it', (_, value) => {
+  const state = { at: new Date(0), value }
+  expect(outcome('admitState', state)).toMatch(/^Cannot/)
+  expect(outcome('admitState', state)).toBe(outcome('admit', state))
+})
