@@ -311,6 +311,9 @@ export class EntityIndex {
       for (const { id, seq, fields, data } of rows) {
         const old = stored.get(id)
         if (seq < (old?.seq ?? 0)) continue
+        // An entity's update may arrive after a query has replayed the same record.
+        const isRepeat = old?.seq === seq && old.dirty === 0 && options.replacesItems !== true
+        if (isRepeat && old.data !== null && data !== null && Buffer.compare(old.data, data) === 0) continue
         const before = old?.data ? decodeFields(this.#deps.durability.codec, old.data) : null
         if (before !== null || fields === null || data === null)
           results.changed(id, [(old?.dirty ?? 0) < 0 ? null : before, fields], compared)

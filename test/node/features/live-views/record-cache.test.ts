@@ -2,7 +2,7 @@
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { defineApp, defineEntity, defineRead, startNode } from 'troupe'
 
 test('sees each acknowledged write, also after reads during the write that changed their result', async () => {
@@ -29,6 +29,16 @@ test('sees each acknowledged write, also after reads during the write that chang
     await Promise.all([node.entity(note, 'a').ask('add'), read().then(read).then(read)])
     expect([await read(), await read(), await read()]).toEqual([round, round, round])
   }
+  using reads = vi.spyOn(node.runtime.host.durability.journal, 'read')
+  await node.entity(note, 'b').ask('add')
+  expect(await read()).toBe(50)
+  expect(reads, 'a write to another entity keeps the cached record').not.toHaveBeenCalled()
+  await node.admin.erase('note/a')
+  expect(await read()).toBeNull()
+  await node.entity(note, 'a').ask('add')
+  reads.mockClear()
+  expect(await read()).toBe(1)
+  expect(reads).toHaveBeenCalled()
   await node.entity(note, 'a').ask('remove')
   expect(await read()).toBeNull()
 })
