@@ -161,11 +161,15 @@ interface Span {
   readonly until?: Compatibility
 }
 
-const behaviours = Object.fromEntries(compatibilities.map((value) => [value, behaviourWith(value)]))
+const behaviours = new Map(compatibilities.map((value) => [value, behaviourWith(value)]))
+/** The scheduler asks for the behaviour whenever it starts, so a lookup by a string would slow every ask. */
+const last: { value?: Compatibility; behaviour?: Behaviour | undefined } = {}
 
 /** The value can change while a node runs, so call this at each use. Actor families read `self.node.behaviour`. */
 export function behaviourOf(host: { compatibility(): Compatibility }): Behaviour {
-  return behaviours[host.compatibility()] as Behaviour
+  const value = host.compatibility()
+  if (value !== last.value) Object.assign(last, { value, behaviour: behaviours.get(value) })
+  return last.behaviour as Behaviour
 }
 
 export function isCompatibility(value: unknown): value is Compatibility {

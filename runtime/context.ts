@@ -71,10 +71,12 @@ export function inNewContextOf<T>(
 ): T {
   if (!scopeUndoesEnter) return inContextOf(envelope, run, self)
   const owner = owners.getStore()
-  if (owner === undefined) return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self)
-  if (!hasLightFrames) return asOwner(owner, () => enterAndRun(envelope, run, self))
-  const frame = new LightFrame(handled, envelope, new LightFrame(owners, owner))
-  return inFrame(frame, run, self as never, envelope.payload)
+  if (hasLightFrames) {
+    const frame = new LightFrame(handled, envelope, owner && new LightFrame(owners, owner))
+    return inFrame(frame, run, self as never, envelope.payload)
+  }
+  if (owner !== undefined) return asOwner(owner, () => enterAndRun(envelope, run, self))
+  return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self)
 }
 
 function enterAndRun<T>(envelope: Envelope, run: (self: never, payload: unknown) => T, self: unknown): T {
@@ -138,7 +140,8 @@ export function outOfContext<T>(run: () => T): T {
 
 /** Queues a microtask without the caller's context, for which Node.js would allocate an `AsyncResource`. */
 export function queueOutOfContext(run: () => void): void {
-  outside.runInAsyncScope(queueMicrotask, undefined, run)
+  if (hasLightFrames) inFrame(undefined, queueMicrotask, run, undefined)
+  else outside.runInAsyncScope(queueMicrotask, undefined, run)
 }
 
 /** Wraps a shared callback, such as the scheduler pump, so it does not inherit the scheduling actor's context. */
@@ -178,10 +181,10 @@ export function replaceTurnOwner(owner: Owner): void {
 export function isolated<A, B, R>(
   run: (first: A, second: B) => R,
   ownerOf: (first: A) => Owner,
-  needsOwner: (first: A) => boolean,
+  turns: { readonly areOwned: boolean },
 ): (first: A, second: B) => R {
   return (first, second) => {
-    if (tracksAllTurns || needsOwner(first)) {
+    if (tracksAllTurns || turns.areOwned) {
       if (hasLightFrames) return inFrame(new LightFrame(owners, ownerOf(first)), run, first, second)
       return asOwner(ownerOf(first), run.bind(undefined, first, second))
     }

@@ -64,8 +64,6 @@ export interface RuntimeDeps {
 /** Supervises the roots, each with its own restart budget. */
 const guardianDefinition = defineActor('guardian', { on: {}, supervision: { budget: 'each' } })
 
-const isolatedTurn = isolated(takeTurn, ownerOf, ownsCallbacks)
-
 export class Runtime {
   readonly host: Host
   readonly guardian: Cell
@@ -78,10 +76,15 @@ export class Runtime {
     const startedMs = Math.floor(clock.now())
     const nowMs = (): number => scheduler.recordMs - startedMs
     const timers = new TimerQueue(clock)
+    // Reading the compatibility in each turn would slow a ping-pong by a tenth.
+    const turns = { areOwned: false }
     const scheduler = new Scheduler<Cell>(
       clock,
       {
-        turn: isolatedTurn,
+        turn: isolated(takeTurn, ownerOf, turns),
+        begins: () => {
+          turns.areOwned = ownsCallbacks(this.guardian)
+        },
         wants: (cell) => cell.wantsTurn,
         carry: (cell, microseconds) => {
           cell.extras.cpuMs += microseconds / 1_000

@@ -19,14 +19,16 @@ export function ownerOf(cell: Cell): Owner {
 }
 
 class ActorOwner implements Owner {
-  readonly clock: Clock
   readonly #cell: Cell
   readonly #incarnation: number
 
   constructor(cell: Cell) {
-    this.clock = cell.host.clock
     this.#cell = cell
     this.#incarnation = cell.incarnation
+  }
+
+  get clock(): Clock {
+    return this.#cell.host.clock
   }
 
   get path(): string {

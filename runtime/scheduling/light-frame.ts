@@ -8,8 +8,8 @@ import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
 type Frame = object | undefined
 
 interface Frames {
-  current(): Frame
-  set(frame: Frame): void
+  readonly current: () => Frame
+  readonly set: (frame: Frame) => void
 }
 
 type Storage = AsyncLocalStorage<unknown>
@@ -45,14 +45,20 @@ export class LightFrame {
 
 const frames = findFrames()
 export const hasLightFrames: boolean = frames !== undefined
+const [currentFrame, setFrame] = [frames?.current.bind(frames), frames?.set.bind(frames)]
 
-export function inFrame<A, B, R>(frame: LightFrame, run: (first: A, second: B) => R, first: A, second: B): R {
-  const previous = frames?.current()
-  frames?.set(frame)
+export function inFrame<A, B, R>(
+  frame: LightFrame | undefined,
+  run: (first: A, second: B) => R,
+  first: A,
+  second: B,
+): R {
+  const previous = currentFrame?.()
+  setFrame?.(frame)
   try {
     return run(first, second)
   } finally {
-    frames?.set(previous)
+    setFrame?.(previous)
   }
 }
 

@@ -51,7 +51,7 @@ export class SharedLease {
   }
 
   get compatibility(): Compatibility {
-    // The word is 0 until the main thread has set it. Every turn reads it, and an atomic load would cost more.
+    // The word is 0 until the main thread has set it. Every pump reads it, and an atomic load would cost more.
     return compatibilities[(this.words[compatibility] ?? 0) - 1] ?? 'current'
   }
 
