@@ -9,6 +9,8 @@ import type { ReplicaStatus } from './replication-protocol.ts'
 
 /** Records of one actor that are read from the disk at once. */
 export const copyPageRecordsMax = 256
+/** A page's bytes are known only after it is read, so each page sets the length of the next. */
+const pages = { firstRecords: 32, bytes: 4_194_304 }
 /** Retry delay after a rejection. */
 export const copyRetryMs = 100
 
@@ -84,6 +86,7 @@ export class ReplicaProgress {
   #isFirstPending = false
   #isCatchingUp = false
   #isOver = false
+  #pageRecords = pages.firstRecords
   readonly #waiting: Waiting[] = []
 
   constructor(id: string, deps: ReplicaProgressDeps) {
@@ -325,10 +328,11 @@ export class ReplicaProgress {
     const [oldest] = hasEarlier ? await this.#deps.journal.read(this.id, head.firstSeq, 1) : []
     // Past states that are kept begin with a whole record, and are copied too.
     const from = hasEarlier && oldest?.kind !== 'whole' ? head.snapshotSeq : head.firstSeq
-    const records = await this.#deps.journal.read(this.id, from, copyPageRecordsMax)
+    const records = await this.#deps.journal.read(this.id, from, this.#pageRecords)
     // Records read from disk lack the wake time, and the base may be the last one.
     const { wakeMs } = (await this.#deps.journal.head(this.id)) ?? head
-    if (this.#isOver) return
+    while (this.#deps.client.isFull) await this.#deps.client.room()
+    if (this.#isOver || this.#owner === 0) return
     const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'
     const base = records.find(isBase)
     if (base === undefined) throw this.#lost()
@@ -338,14 +342,18 @@ export class ReplicaProgress {
   }
 
   async #sendPage(): Promise<void> {
-    const { journal, client: post } = this.#deps
-    await post.room()
-    const page = await journal.read(this.id, this.#sent + 1, copyPageRecordsMax)
+    const { journal, client } = this.#deps
+    await client.room()
+    const page = this.#fitPage(await journal.read(this.id, this.#sent + 1, this.#pageRecords))
     const head = await journal.head(this.id)
+    while (client.isFull) await client.room()
     if (this.#owner === 0 || this.#isOver) return
     if (page[0]?.seq !== this.#sent + 1 && this.#sendFromMemory()) return
     if (page.length === 0) throw this.#lost()
     for (const record of page) {
+      // A batch must fit into one frame. Other actors fill it too, so the room is checked right before each record.
+      while (client.isFull) await client.room()
+      if (this.#owner === 0 || this.#isOver) return
       if (record.kind !== 'snapshot' && record.seq !== this.#sent + 1) throw this.#lost()
       // Records read from disk lack the wake time, so attach it to the last one.
       const wakeMs = record === page.at(-1) ? head?.wakeMs : undefined
@@ -353,11 +361,20 @@ export class ReplicaProgress {
     }
   }
 
+  /** Sets the length of the next page. A last commit is left to that page, because its snapshot may follow. */
+  #fitPage(page: readonly JournalRecord[]): readonly JournalRecord[] {
+    if (page.length < this.#pageRecords) return page
+    const bytes = page.reduce((sum, { body }) => sum + body.byteLength, 1)
+    const fitting = Math.floor((page.length * pages.bytes) / bytes)
+    this.#pageRecords = Math.max(2, Math.min(copyPageRecordsMax, fitting))
+    return page.at(-1)?.kind === 'commit' ? page.slice(0, -1) : page
+  }
+
   /** A busy entity replaces its records on disk before they can be read. @returns whether any was sent */
   #sendFromMemory(): boolean {
     const before = this.#sent
     for (const { seq, append } of this.#waiting)
-      if (append !== undefined && seq === this.#sent + 1) this.#send(append)
+      if (append !== undefined && seq === this.#sent + 1 && !this.#deps.client.isFull) this.#send(append)
     return this.#sent > before
   }
 

@@ -63,12 +63,12 @@ export class ReplicationClient<M> {
   }
 
   get isFull(): boolean {
-    return this.#group.recordBytes >= copiesWaitingBytesMax
+    return !this.#isClosed && this.#group.recordBytes >= copiesWaitingBytesMax
   }
 
   /** Resolves once there is room for more records. */
   room(): Promise<void> {
-    if (!this.isFull || this.#isClosed) return Promise.resolve()
+    if (!this.isFull) return Promise.resolve()
     return new Promise((resolve) => this.#whenRoom.push(resolve))
   }
 

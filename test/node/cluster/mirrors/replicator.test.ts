@@ -26,6 +26,7 @@ class Road {
   /** Ids of the open requests. */
   readonly openings: number[] = []
   readonly kept: string[] = []
+  readonly frameBytes: number[] = []
   owner: number | undefined = 7
   #last = 0
 
@@ -52,6 +53,7 @@ class Road {
     if (type === 'open') this.openings.push(number)
     if (type !== 'copy') return
     const frame = Buffer.from(question.frame)
+    this.frameBytes.push(frame.length)
     const records = readRecords(checkFrame(frameHeadAt(frame, 0, 0, 0)!, frame)!, 0)
     this.kept.push(...records.map(({ kind }) => kind))
     this.clock.soon(() => this.copier.take({ type: 'copied', number, refused: [] }))
@@ -138,4 +140,21 @@ test('a replica catches up although its actor replaces its state during every re
   await clock.advance(2 * copyRetryMs)
   expect(road.openings).toHaveLength(1)
   expect(acknowledged).toEqual(Array.from({ length: seq }, (_, index) => index + 1))
+})
+
+test('a history of large records is copied in small batches, with its snapshots', async () => {
+  const { journal, clock } = road
+  const record = { id: 'ada', epoch: 7, atMs: 1, tags: [], body: new Uint8Array(300_000) }
+  for (let seq = 4; seq < 84; seq++) {
+    journal.append({ ...record, seq, kind: 'commit' }, () => undefined)
+    if (seq % 2 === 1)
+      journal.append({ ...record, seq, kind: 'snapshot', body: Uint8Array.of(1) }, () => undefined)
+    await clock.advance(10)
+  }
+  const { end } = await bring()
+  await road.say({ isOpen: true, seq: 0, epoch: 0, fence: 0 })
+  await clock.advance(100)
+  expect(Math.max(...road.frameBytes)).toBeLessThan(1_500_000)
+  expect(await end).toBe('brought')
+  expect(road.kept).toEqual((await journal.read('ada', 1, 1_000)).map(({ kind }) => kind))
 })
