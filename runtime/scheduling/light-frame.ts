@@ -72,6 +72,9 @@ function findFrames(): Frames | undefined {
   storage.disable()
   const found = frame?.constructor as Frames | undefined
   try {
+    // Actors see the stores within which a program has loaded the runtime, and a light frame would lack them.
+    const atLoad = found?.current() as Map<Storage, unknown> | undefined
+    if (atLoad?.values().some((store) => store !== undefined) === true) return undefined
     return found !== undefined && resource.runInAsyncScope(acceptsLightFrames, undefined, found)
       ? found
       : undefined

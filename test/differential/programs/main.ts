@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { describeValue, seededRandom } from '../values.ts'
 import { access } from './access.ts'
 import { bursts } from './bursts.ts'
+import { contexts } from './contexts.ts'
 import { faults } from './faults.ts'
 import { graph } from './graph.ts'
 import { listings } from './listings.ts'
@@ -13,7 +14,7 @@ import { states } from './states.ts'
 
 const [seed, rounds, output] = process.argv.slice(2)
 const observed: Record<string, string> = {}
-const programs = { states, access, queries, faults, graph, pipelines, listings, bursts }
+const programs = { states, access, queries, faults, graph, pipelines, listings, contexts, bursts }
 for (const [area, program] of Object.entries(programs)) {
   let count = 0
   await program({
