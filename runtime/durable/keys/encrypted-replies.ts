@@ -1,10 +1,11 @@
 // Makes the replies that an entity with events stores for `retry`, or keeps past `forget`, deletable although its records stay.
-// Such a reply is encrypted with a random secret, which is stored in the stream of brief keys and expires with them.
+// Such a reply is encrypted with a random secret, which is stored in the stream of its kind of keys and expires with them.
 import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { digestOf } from './digest.ts'
 import { KeyArchive, lostReply } from './key-archive.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
+import type { ExpiringStream } from './key-archive.ts'
 import type { KeyEntry } from './recent-keys.ts'
 
 interface Secret {
@@ -20,17 +21,17 @@ interface Secret {
 const algorithm = 'aes-256-gcm'
 const [secretBytes, nonceBytes, tagBytes] = [32, 12, 16]
 
-const secrets = new WeakMap<DurableContext, Secret>()
+const secrets = { brief: new WeakMap<DurableContext, Secret>(), timed: new WeakMap<DurableContext, Secret>() }
 
 /** If this needs a new secret, the entity's next records wait until the secret is durable. */
 export function encryptReply(
   cell: Cell,
   durable: DurableContext,
   reply: unknown,
-  expiresMs: number,
+  { stream, expiresMs }: { stream: ExpiringStream; expiresMs: number },
 ): KeyEntry {
   const plain = Uint8Array.from(durable.durability.codec.encode({ replies: [['', reply]] }, 'store a reply'))
-  const secret = currentSecret(cell, durable, expiresMs)
+  const secret = currentSecret(cell, durable, stream, expiresMs)
   const nonce = Buffer.alloc(nonceBytes)
   nonce.writeUInt32BE(secret.uses++)
   const cipher = process.getBuiltinModule('node:crypto').createCipheriv(algorithm, secret.bytes, nonce)
@@ -67,24 +68,30 @@ export async function decryptReply(
 }
 
 /** Call before the stored secrets are deleted. */
-export function forgetSecret(durable: DurableContext): void {
-  secrets.delete(durable)
+export function forgetSecret(durable: DurableContext, stream: ExpiringStream): void {
+  secrets[stream].delete(durable)
 }
 
-function currentSecret({ host, path }: Cell, durable: DurableContext, neededUntilMs: number): Secret {
+function currentSecret(
+  { host, path }: Cell,
+  durable: DurableContext,
+  stream: ExpiringStream,
+  neededUntilMs: number,
+): Secret {
   const nowMs = host.clock.wall()
-  const current = secrets.get(durable)
-  if (current !== undefined && neededUntilMs < current.expiresMs) return current
+  const current = secrets[stream].get(durable)
+  if (current !== undefined && neededUntilMs <= current.expiresMs) return current
   const { random } = host
   const bytes =
     random.secretBytes?.(secretBytes) ?? Uint8Array.from({ length: secretBytes }, () => random.integer(256))
   const id = digestOf(JSON.stringify([path, 'secret', ...bytes]))
-  const expiresMs = neededUntilMs + briefKeyMsMax
+  // A brief secret also serves the replies of the next minutes.
+  const expiresMs = neededUntilMs + (stream === 'brief' ? briefKeyMsMax : 0)
   const store = (): Promise<void> =>
-    new KeyArchive(path, durable.durability).addSecret({ id, reply: bytes, expiresMs }, nowMs)
+    new KeyArchive(path, durable.durability).addSecret(stream, { id, reply: bytes, expiresMs }, nowMs)
   // The stream takes one writer at a time.
   const secret = { id, bytes, expiresMs, stored: current?.stored.then(store) ?? store(), uses: 0 }
-  secrets.set(durable, secret)
+  secrets[stream].set(durable, secret)
   durable.atomic?.appendAfter(secret.stored)
   return secret
 }

@@ -142,8 +142,7 @@ export async function checkKey(
 function renewKey(cell: Cell, durable: DurableContext, row: KeyRow): void {
   const entry = entryOf(row)
   const [nowMs, keepMs] = [cell.host.clock.wall(), keepKeysMs(cell)]
-  const isBrief = entry?.isBrief === true && row[0].endsWith(briefKeySuffix)
-  if (!isBrief && (entry?.expiresMs ?? Infinity) < nowMs + keepMs / 2)
+  if (entry?.isBrief !== true && (entry?.expiresMs ?? Infinity) < nowMs + keepMs / 2)
     durable.stage().replies = [[row[0], { ...entry, expiresMs: nowMs + keepMs }]]
 }
 

@@ -56,7 +56,7 @@ export function stageResult(cell: Cell, durable: DurableContext, [key, result]: 
   const stored =
     expiry === undefined || cell.definition.keepsState
       ? { reply: copyData(reply) }
-      : encryptReply(cell, durable, reply, expiry.expiresMs)
+      : encryptReply(cell, durable, reply, { stream: 'brief', expiresMs: expiry.expiresMs })
   stageEntry(durable, key, { ...stored, ...(isLarge && { isLarge }), ...expiry })
 }
 

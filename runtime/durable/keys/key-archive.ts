@@ -17,6 +17,7 @@ import type { Durability } from '../durable-context.ts'
 /** `timed` and `brief` expire from their start. `lasting` is never trimmed. */
 const streams = ['timed', 'brief', 'lasting'] as const
 type Stream = (typeof streams)[number]
+export type ExpiringStream = Exclude<Stream, 'lasting'>
 
 /**
  * A stream is a sequence of sections, each starting with a `whole` record. A claim reads only the last section, and
@@ -132,14 +133,14 @@ export class KeyArchive {
     return (entry as { readonly reply: Handled } | undefined)?.reply
   }
 
-  /** Stores a secret of encrypted replies, until it expires like a brief key. @throws {Fault} as `add` */
-  addSecret(entry: KeyEntry, nowMs: number): Promise<void> {
-    return this.#append('brief', [['secret', entry]], nowMs)
+  /** Stores a secret of encrypted replies, until it expires like a key. @throws {Fault} as `add` */
+  addSecret(stream: ExpiringStream, entry: KeyEntry, nowMs: number): Promise<void> {
+    return this.#append(stream, [['secret', entry]], nowMs)
   }
 
   /** @throws {Fault} as `find` */
   async findSecret(id: string): Promise<Uint8Array | undefined> {
-    const [entry] = await this.find(onlyBrief, id)
+    const [entry] = await this.find({ ...onlyBrief, timed: true }, id)
     return (entry as { readonly reply: Uint8Array } | undefined)?.reply
   }
 

@@ -57,7 +57,7 @@ export function stageTimedExpiry(cell: Cell, deliveryState: Commit): void {
 
 /**
  * For an entity with events that is being forgotten. If its key is used again, the record of the deletion begins the new
- * history and stays for good. So its replies are encrypted, and the timer of the brief keys deletes their secret.
+ * history and stays for good. So its replies are encrypted, with a secret that expires with their keys.
  */
 export function encryptKeptReplies(cell: Cell, { replies = [] }: Commit): void {
   const { durable } = cell.extras
@@ -68,11 +68,16 @@ export function encryptKeptReplies(cell: Cell, { replies = [] }: Commit): void {
       ? { key: row[0], entry, expiresMs: entry.expiresMs }
       : []
   })
-  if (durable === undefined || plain.length === 0 || briefExpiry(cell, durable) === undefined) return
-  const lastMs = Math.max(...plain.map(({ expiresMs }) => expiresMs))
-  for (const { key, entry } of plain) {
-    const encrypted = { ...entry, ...encryptReply(cell, durable, entry.reply, lastMs), isBrief: true }
-    ;(durable.stage().replies ??= []).push([key, encrypted])
+  if (durable === undefined || plain.length === 0 || cell.host.formatLevel() < formatLevels.briefKeys) return
+  // A step's released key is brief, and has its timer already.
+  const byStream = Map.groupBy(plain, ({ entry }) => (entry.isBrief === true ? 'brief' : 'timed'))
+  if (byStream.has('timed')) stageTimedExpiry(cell, { replies })
+  for (const [stream, rows] of byStream) {
+    const secret = { stream, expiresMs: Math.max(...rows.map(({ expiresMs }) => expiresMs)) } as const
+    for (const { key, entry } of rows) {
+      const encrypted = { ...entry, ...encryptReply(cell, durable, entry.reply, secret) }
+      ;(durable.stage().replies ??= []).push([key, encrypted])
+    }
   }
 }
 
@@ -95,15 +100,20 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     await durable.settle(false)
     const nowMs = cell.host.clock.wall()
     if (briefStreamEndMs(cell, durable) <= nowMs && cell.extras.durable === durable) {
-      forgetSecret(durable)
+      forgetSecret(durable, 'brief')
       await new KeyArchive(cell.path, durability).clearBrief(nowMs)
     }
+    const again: DurableTimer[] = []
     if (
       (deliveryState.timers.get(timedExpiryTimer)?.dueMs ?? Infinity) <= nowMs &&
       cell.extras.durable === durable
     ) {
+      forgetSecret(durable, 'timed')
       const isArchiveEmpty = await new KeyArchive(cell.path, durability).clearTimedIfExpired(nowMs)
       deliveryState.keys?.dropTimed(nowMs, isArchiveEmpty)
+      // The keys of a later life keep the stream, and with it the secret of the deletion.
+      if (!isArchiveEmpty && !cell.definition.keepsState)
+        again.push({ ...expiryTimerAt(nowMs + keepKeysMs(cell)), key: timedExpiryTimer })
     }
     if (cell.extras.durable !== durable) return () => 'taken'
     const nextMs = deliveryState.keys?.dropBrief(nowMs)
@@ -113,6 +123,7 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     )
     durable.stage().timers = [
       ...due.map(({ key }) => ({ key })),
+      ...again,
       nextMs === undefined ? { key: expiryTimer } : expiryTimerAt(nextMs),
     ]
     durable.atomic?.rewrite()

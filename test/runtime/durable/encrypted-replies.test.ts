@@ -21,9 +21,9 @@ const journalOf = (node) => node.runtime.host.durability.journal
 const visit = (node, key) => node.entity(desk, 'a').ask('visit', undefined, { retryKey: `${key}~` })
 const reply = (number) => ({ address: `Private Road ${number}` })
 
-async function secretsOf(node) {
+async function secretsOf(node, stream = 'brief') {
   const { codec } = node.runtime.host.durability
-  const records = await journalOf(node).read('desk/a/keys$brief', 0, 1_000)
+  const records = await journalOf(node).read(`desk/a/keys$${stream}`, 0, 1_000)
   return records.filter(({ body }) => codec.decode(body).replies?.[0]?.[0] === 'secret')
 }
 
@@ -111,9 +111,33 @@ test.for(Object.keys(deletions).flatMap((name) => [1, 80].map((count) => [name, 
     expect(await visitAll(node)).toEqual(keys.map(reply))
     await node.advance(2 * 60 * minute)
     expect(await secretsOf(node)).toEqual([])
+    expect(await secretsOf(node, 'timed')).toEqual([])
     for (const id of ['desk/a', 'desk/a/keys$timed', 'desk/a/keys$brief'])
       for (const { body } of await journal.read(id, 0, 1_000))
         expect(Buffer.from(body).toString()).not.toContain('Private')
     expect(await node.entity(desk, 'a').ask('count')).toBe(1)
   },
 )
+
+test('the replies that outlast a deletion do not prolong those of `retry`', async () => {
+  await using node = await startTestNode({ compatibility: '0.7' })
+  await visit(node, 'before')
+  await deletions['an ask with a key'](node)
+  await visit(node, 'after')
+  await node.advance(21 * minute)
+  expect(await secretsOf(node)).toEqual([])
+  expect(await deletions['an ask with a key'](node)).toBe('Private farewell')
+  expect(await node.entity(desk, 'a').ask('count')).toBe(1)
+})
+
+test('the secret of a deletion expires although the next life has archived keys beside it', async () => {
+  await using node = await startTestNode({ compatibility: '0.7' })
+  await deletions['an ask with a key'](node)
+  await node.advance(30 * minute)
+  for (let key = 0; key < 40; key++)
+    await node.entity(desk, 'a').ask('restart', undefined, { idempotencyKey: `${key}` })
+  expect(await deletions['an ask with a key'](node)).toBe('Private farewell')
+  expect(await secretsOf(node, 'timed')).toHaveLength(1)
+  await node.advance(49 * 60 * minute)
+  expect(await secretsOf(node, 'timed')).toEqual([])
+})
