@@ -3,6 +3,7 @@ import { openJournal } from './open-journal.ts'
 import { openCheckedTable } from './index/checked-table.ts'
 import { raiseFormat, readCompatibility } from './log/identity-file.ts'
 import { requireFinishedImport } from './import-export/unfinished-import.ts'
+import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
@@ -23,12 +24,15 @@ interface JournalOwner {
 /** @throws {Fault} `folder-occupied` and those of `openJournal` */
 export async function openSystemJournal(folder: string, node: JournalOwner): Promise<DiskJournal> {
   const disk = new SystemDurableDisk()
-  const tipMark = new TipMark({ disk, folder: resolve(folder), clock: node.clock })
+  const path = resolve(folder)
+  let id: number | undefined
+  const folderId = (): number => (id ??= Number(BigInt.asUintN(32, statSync(path, { bigint: true }).ino)))
+  const tipMark = new TipMark({ disk, folder: path, clock: node.clock, folderId })
   const journal = await openJournal({
     tipMark,
     disk,
     table: openCheckedTable,
-    folder: resolve(folder),
+    folder: path,
     identity: { cluster: noCluster, node: node.name },
     clock: node.clock,
     progress: node.progress,

@@ -9,14 +9,15 @@ import {
 } from '../../../runtime/cluster/council/end-mark.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 
-/** The mark stays this far behind, so that a copy of a running folder does not get a mark that is ahead of its log. */
+/** The mark is written this often, and stays this far behind. */
 const lagMs = 1_000
-const generation = 0
 
 interface Place {
   readonly disk: DurableDisk
   readonly folder: string
   readonly clock: Clock
+  /** Differs in a copy, which ignores the mark: copying a running folder may read the mark long after the log. */
+  folderId(): number
 }
 
 export class TipMark {
@@ -32,7 +33,7 @@ export class TipMark {
 
   /** The last position that the previous process is known to have synced, or 0. */
   read(): Promise<number> {
-    return readEndMark(this.#place, generation)
+    return readEndMark(this.#place, this.#place.folderId())
   }
 
   reached(position: number): void {
@@ -56,6 +57,6 @@ export class TipMark {
 
   async #write(position: number): Promise<void> {
     this.#file ??= await createEndMark(this.#place)
-    await writeEndMark(this.#file, generation, position)
+    await writeEndMark(this.#file, this.#place.folderId(), position)
   }
 }
