@@ -62,6 +62,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   if (request.lease !== undefined) {
     const lease = new SharedLease(request.lease)
     enforceLease(lease, runtime.host.scheduler, contracts.clock, inside.aheadMs)
+    runtime.host.isInCluster = true
     runtime.host.formatLevel = () => lease.formatLevel
     runtime.host.compatibility = () => lease.compatibility
   }

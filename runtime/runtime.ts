@@ -114,6 +114,7 @@ export class Runtime {
       traces: this.traces,
       isStrict: deps.isStrict ?? false,
       durability: deps.durability,
+      isInCluster: false,
       formatLevel: () => newestFormatLevel,
       compatibility: () => 'current',
       storedCompatibility: () => 'current',

@@ -26,6 +26,7 @@ export class ThreadBridge {
     coordinator.directory.clusterDirectory = guide
     coordinator.directory.homes.ended = (entry) => guide.released(entry)
     coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
+    runtime.host.isInCluster = true
     runtime.host.formatLevel = () => services.facts().formatLevel
     runtime.host.storedCompatibility = () => clusterCompatibility(services.facts())
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })

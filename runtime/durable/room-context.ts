@@ -28,8 +28,10 @@ export interface CarriedTransient {
 }
 
 export interface RoomContext extends Omit<RoomSelf, 'connection'> {
-  /** Its memory may hold the sessions of open sockets, or their callers' attributes, so it must not passivate. */
+  /** Its resources may hold the sessions of open sockets, so it must not passivate. */
   readonly holdsSessions: boolean
+  /** Its callers have attributes that are only in this thread's memory. Only a running room takes them along. */
+  readonly holdsAttributes: boolean
   /** Its views are computed in this thread. */
   readonly isWatched: boolean
   /** @throws {Fault} `access-denied` */

@@ -1,4 +1,4 @@
-// The attributes of a room's callers where the room must not store them. They outlast a restart in this
+// The attributes of a room's callers where the room must not store them. They outlast a passivation and a restart in this
 // thread's memory, and a move of the running room takes them along.
 import type { Cell } from '../../../runtime/cell.ts'
 

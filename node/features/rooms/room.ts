@@ -111,9 +111,11 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   get holdsSessions(): boolean {
-    // Only a running room can take its callers' attributes along when it moves.
-    const hasLogins = this.#members.all().some(({ id }) => this.#logins.all.has(id))
-    return hasLogins || this.#socketsWithSessions().length > 0
+    return this.#socketsWithSessions().length > 0
+  }
+
+  get holdsAttributes(): boolean {
+    return this.#members.all().some(({ id }) => this.#logins.all.has(id))
   }
 
   start(): void {

@@ -122,3 +122,12 @@ test.for(['embedded', 'database'])(
     expect(await venue.ask('attributes', undefined, 'lobby/main')).toEqual([{ team: 7 }])
   },
 )
+
+test('rooms with attributes make way for others, and keep those attributes', async () => {
+  await using venue = await Venue.open(['a'], { app: 'lobby-app.ts' })
+  const { client } = venue.user({ id: 'ada', attributes: { team: 7 } })
+  const keys = ['a', 'b', 'c', 'd']
+  for (const key of keys) await venue.through(client.entity('lobby', key).presence().caughtUp())
+  for (const key of keys)
+    expect(await venue.ask('attributes', undefined, `lobby/${key}`)).toEqual([{ team: 7 }])
+})

@@ -9,6 +9,6 @@ export const lobby = defineEntity('lobby', {
 
 export const app = defineApp({
   name: 'lobbies',
-  entities: [{ definition: lobby, idleMs: 1_000 }],
+  entities: [{ definition: lobby, idleMs: 1_000, residentMax: 2 }],
   access: { lobby: { role: 'user', presence: true } },
 })
