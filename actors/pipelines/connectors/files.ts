@@ -141,6 +141,9 @@ async function readFiles(
   const format = await formats[formatName]()
   if (names.length === 0) throw fileMissing(options.path)
   let { previous } = typing
+  const { fileColumn } = options
+  // Any other source may date from 0.6.0, and keeps that release's types and reasons.
+  const isNewSource = fileColumn !== undefined || context.isStrict === true
   const isPattern = options.path.includes('*') || options.series === true
   const nearlyTyped = new Set<string>()
   const onNearlyTyped = (column: string): void => void nearlyTyped.add(newName(column, options.rename))
@@ -148,7 +151,7 @@ async function readFiles(
     format.findLine?.(workspace, await gunzip(workspace, name, path), options, cells)
 
   async function read({ name, path }: LocalFile, target: Workspace): Promise<FileTable> {
-    const settings = { ...options, ...typing, previous, limit }
+    const settings = { ...options, ...typing, previous, limit, namesLines: isNewSource }
     try {
       const file = await gunzip(target, name, path)
       const namesPlaces = isPattern && target === workspace
@@ -177,8 +180,8 @@ async function readFiles(
   for (const name of names.toSorted()) files.push({ name, path: await open(name) })
   const isSeries = options.series === true
   const isText = /^(csv|jsonl)$/.test(formatName) && !/\.gz$/i.test(options.path)
-  const { fileColumn } = options
-  const usesNames = usesFileNames(fileColumn, context)
+  const isCursor = fileColumn !== undefined && fileColumn.toLowerCase() === options.cursor?.toLowerCase()
+  const usesNames = isCursor || usesFileNames(fileColumn, context)
   const keepsNames = fileColumn !== undefined && options.cursor !== undefined
   const { counted, position, formerNames } = await compareFiles(
     files,
@@ -188,7 +191,11 @@ async function readFiles(
   const tables: FileTable[] = []
   if (isSeries && isText && formatName === 'csv' && hasPlainLayout(options))
     tables.push(
-      ...(await readJoined(counted, read, workspace, { countsRows: fileColumn !== undefined, limit })),
+      ...(await readJoined(counted, read, workspace, {
+        countsRows: fileColumn !== undefined,
+        keepsPrecision: !isNewSource,
+        limit,
+      })),
     )
   else for (const file of counted) tables.push(await read(file, workspace))
   checkUsedColumns(tables, isSeries, context)

@@ -72,7 +72,14 @@ export async function withoutCopies(
     if (names.length === 1 || arrived.length === 0) continue
     const originals = new Map<string, string>()
     for (const name of [...read, ...arrived]) {
-      const original = originals.getOrInsert(await digestOf(await open(name)), name)
+      // An earlier file may have been archived since, and a warning is not worth a failed run.
+      const digest = await open(name)
+        .then(digestOf)
+        .catch((error: unknown) => {
+          if (isStrict) throw error
+        })
+      if (digest === undefined) continue
+      const original = originals.getOrInsert(digest, name)
       // `compareFiles` warns of the copies that one run reads together.
       if (original !== name && fresh.has(name) && (isStrict || !fresh.has(original)))
         copies.set(name, original)

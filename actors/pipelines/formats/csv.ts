@@ -217,7 +217,7 @@ async function mayHaveFooter(file: string, options: FormatOptions): Promise<bool
 
 export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'series'>): boolean {
   // A total may have no label.
-  if (series === true && /\n[,;\t|].*\s*$/.test(tail) && !endsInRecord(tail)) return true
+  if (series === true && endsWithoutLabel(tail) && !endsInRecord(tail)) return true
   return tail
     .split(/[\r\n]/)
     .map((line) => line.split(/[,;\t|"]/))
@@ -225,6 +225,10 @@ export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'se
     .slice(-totalRowsFromEndMax)
     .map((cells) => [cells.find(isFilled) ?? null])
     .some((label) => totalLabel(label) !== undefined || isNoteRow(label, Infinity))
+}
+
+export function endsWithoutLabel(tail: string): boolean {
+  return /\n[,;\t|].*\s*$/.test(tail)
 }
 
 /** Where the first column is empty, a last row is a record if it has words and the same cells filled as the row above. */
@@ -273,11 +277,13 @@ async function parsedRelation(
     !dialect.sample
       .slice(dialect.layout.start)
       .some((row) => row.length >= fieldsMin && row[0]?.startsWith('#'))
-  const place = (line: number): string =>
-    `Line ${line}${dialect.lacksComments === true ? ', not counting comments,' : ''}`
+  const place = (line: number, number: number): string =>
+    options.namesLines === true
+      ? `Line ${line}${dialect.lacksComments === true ? ', not counting comments,' : ''}`
+      : `Row ${number}`
   let comments = 0
-  let firstStray: number | undefined
-  for await (const { cells, line, raw } of bodyRows(workspace, rows, dialect.layout, options)) {
+  let firstStray: string | undefined
+  for await (const { cells, line, number, raw } of bodyRows(workspace, rows, dialect.layout, options)) {
     const isStray = hasStrayQuote(cells, raw, dialect)
     if (
       mayHaveComments &&
@@ -288,15 +294,15 @@ async function parsedRelation(
       comments++
     else if (isStray && cells.some((cell) => /^".*[\r\n]/.test(cell ?? '')))
       workspace.reject(
-        `${place(line)} has a quote that is not closed, and so includes the following lines`,
+        `${place(line, number)} has a quote that is not closed, and so includes the following lines`,
         raw,
       )
     else if (cells.length >= fieldsMin && !cells.slice(names.length).some(isFilled)) {
       spool.add(cells)
-      if (isStray) firstStray ??= line
+      if (isStray) firstStray ??= place(line, number)
     } else
       workspace.reject(
-        `${place(line)} has ${cells.length} fields instead of ${names.length}${raw.trimStart().startsWith('#') ? '; set comment to skip such lines' : ''}`,
+        `${place(line, number)} has ${cells.length} fields instead of ${names.length}${raw.trimStart().startsWith('#') ? '; set comment to skip such lines' : ''}`,
         JSON.stringify(cells),
       )
   }
@@ -306,7 +312,7 @@ async function parsedRelation(
     )
   if (firstStray !== undefined)
     workspace.warn(
-      `${place(firstStray)} has text after a closing quote, so its quotes are kept; set quote or escape if that is wrong`,
+      `${firstStray} has text after a closing quote, so its quotes are kept; set quote or escape if that is wrong`,
     )
   return spool.relation(names.length)
 }
@@ -327,7 +333,7 @@ async function* parseRows(
   file: string,
   dialect: Dialect,
   encoding: string,
-): AsyncGenerator<{ cells: TextRow; line: number; raw: string }> {
+): AsyncGenerator<{ cells: TextRow; line: number; number: number; raw: string }> {
   const options = { ...parserOptions(dialect.delimiter), ltrim: dialect.isPadded }
   const parser = parse({ ...options, raw: true })
   const text = Readable.from(decodeFile(file, encoding)).on('error', (error) => parser.destroy(error))
@@ -349,7 +355,7 @@ async function* parseRows(
               cast: (cell, { quoting }) => (cell === '' && !quoting ? null : cell),
             })
           : []
-      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), line, raw }
+      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), line, number, raw }
     }
   } catch (error) {
     if (!(error instanceof CsvError)) throw error

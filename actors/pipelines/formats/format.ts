@@ -14,6 +14,8 @@ export interface FormatOptions extends TypingOptions {
   readonly header?: boolean
   readonly skipRows?: number
   readonly footerRows?: number
+  /** The reason of a malformed row has its line in the file, instead of its number among the rows. */
+  readonly namesLines?: boolean
   readonly sheet?: string
   readonly records?: string
   readonly escapeFormulas?: boolean

@@ -136,7 +136,7 @@ test('rejects rows of the wrong width or type, with reasons', async () => {
     { id: 5, n: 7 },
   ])
   expect(rejected).toEqual([
-    { reason: 'Line 3 has 3 fields instead of 2', row: '["2","2","2"]' },
+    { reason: 'Row 3 has 3 fields instead of 2', row: '["2","2","2"]' },
     { reason: '"n" is not a valid INTEGER', row: '{"id":"3","n":"1.5"}' },
     { reason: '"n" is not a valid INTEGER', row: '{"id":"4","n":"many"}' },
   ])

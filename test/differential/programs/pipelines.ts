@@ -15,6 +15,9 @@ tasks:
 const tableIn = (source) => outcomeOf(previewSource(source).then(({ columns, rows }) => ({ columns, rows })))
 
 export async function pipelines({ random, rounds, observe }: Run) {
+  const malformed = join(newFolder(), 'malformed.csv')
+  writeFileSync(malformed, 'item,n\n"a\nb",1\nc,2,3\nd,4\n')
+  observe('the reason of a malformed row', (await previewSource({ path: malformed })).rejected)
   for (let round = 0; round < rounds; round++) {
     const [folder, tables] = [newFolder(), generateTables(random)]
     const [path, file, target] = ['table.csv', 'load.yaml', 'out.sqlite'].map((name) => join(folder, name))

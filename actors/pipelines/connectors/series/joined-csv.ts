@@ -5,13 +5,20 @@ import { appendFile, readFile, rename, stat } from 'node:fs/promises'
 import { Fault } from 'troupe'
 import { familyOf, quoteName, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
-import { mayEndInFooter } from '../../formats/csv.ts'
+import { endsWithoutLabel, mayEndInFooter } from '../../formats/csv.ts'
 import type { FormatOptions } from '../../formats/format.ts'
 import type { FileTable, LocalFile, ReadFile } from '../combine-files.ts'
 import type { Table } from '../../data/columns.ts'
 
 /** A larger file gains nothing. */
 const joinedFileBytes = 16 * 2 ** 20
+
+interface JoinOptions {
+  readonly countsRows: boolean
+  /** Files with empty columns are combined one by one, where joining them could turn DECIMAL(38) into DECIMAL(18). */
+  readonly keepsPrecision: boolean
+  readonly limit?: number | undefined
+}
 
 interface Group {
   readonly header: string | undefined
@@ -32,11 +39,12 @@ export async function readJoined(
   files: readonly LocalFile[],
   read: ReadFile,
   workspace: Workspace,
-  { countsRows, limit = Infinity }: { countsRows: boolean; limit?: number | undefined },
+  { countsRows, keepsPrecision, limit = Infinity }: JoinOptions,
 ): Promise<FileTable[]> {
   const tables: FileTable[] = []
-  for (const group of await joinFiles(files, workspace)) {
-    const joined = group.files.length > 1 ? await readGroup(group, read, workspace) : undefined
+  for (const group of await joinFiles(files, workspace, keepsPrecision)) {
+    const joined =
+      group.files.length > 1 ? await readGroup(group, read, workspace, keepsPrecision) : undefined
     const table = joined !== undefined && countsRows ? await withRowCounts(joined, limit) : joined
     if (table !== undefined) tables.push(table)
     else for (const file of group.files) tables.push(await read(file, workspace))
@@ -44,12 +52,16 @@ export async function readJoined(
   return tables
 }
 
-async function joinFiles(files: readonly LocalFile[], workspace: Workspace): Promise<Group[]> {
+async function joinFiles(
+  files: readonly LocalFile[],
+  workspace: Workspace,
+  keepsPrecision: boolean,
+): Promise<Group[]> {
   const groups: Group[] = []
   for (const file of files) {
     workspace.signal.throwIfAborted()
     const bytes = (await stat(file.path)).size > joinedFileBytes ? Buffer.alloc(0) : await readFile(file.path)
-    const header = headerOf(bytes)
+    const header = headerOf(bytes, keepsPrecision)
     let group = groups.at(-1)
     if (header !== undefined && group?.header === header) group.files.push(file)
     else {
@@ -64,12 +76,12 @@ async function joinFiles(files: readonly LocalFile[], workspace: Workspace): Pro
 }
 
 /** The bytes of the first line. Undefined unless the rest of the file can follow the rows of another. */
-function headerOf(bytes: Buffer): string | undefined {
+function headerOf(bytes: Buffer, keepsPrecision: boolean): string | undefined {
+  const tail = bytes.subarray(-1024).toString()
+  if (keepsPrecision && endsWithoutLabel(tail)) return undefined
   const line = bytes.toString('latin1', 0, bytes.indexOf('\n') + 1)
   const isWhole = /[,;\t|]/.test(line) && !/\0|^\W*sep=|#/.test(line) && line.split('"').length % 2 === 1
-  return isWhole && isUtf8(bytes) && !mayEndInFooter(bytes.subarray(-1024).toString(), { series: true })
-    ? line
-    : undefined
+  return isWhole && isUtf8(bytes) && !mayEndInFooter(tail, { series: true }) ? line : undefined
 }
 
 /** Undefined unless the files read together as the first one reads alone: without remarks, and with the same types. */
@@ -77,6 +89,7 @@ async function readGroup(
   { files, path }: Group,
   read: ReadFile,
   workspace: Workspace,
+  keepsPrecision: boolean,
 ): Promise<FileTable | undefined> {
   await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
   const [first] = files
@@ -84,7 +97,8 @@ async function readGroup(
     const alone = await read(first, scratch)
     const joined = await read({ name: first.name, path }, scratch)
     const isRegular = scratch.warnings.length === 0 && (await scratch.rejectedRows()) === undefined
-    if (!isRegular || !(await keepsTypes(alone.table, joined.table, scratch))) return undefined
+    if (!isRegular || !(await keepsTypes(alone.table, joined.table, scratch, keepsPrecision)))
+      return undefined
     const file = workspace.file('parquet')
     await rename(joined.table.file, file)
     return { ...joined, files, table: { ...joined.table, file } }
@@ -96,12 +110,18 @@ async function readGroup(
 }
 
 /** A column that is empty in the first file has no type to keep. */
-async function keepsTypes(alone: Table, joined: Table, scratch: Workspace): Promise<boolean> {
+async function keepsTypes(
+  alone: Table,
+  joined: Table,
+  scratch: Workspace,
+  keepsPrecision: boolean,
+): Promise<boolean> {
   if (alone.columns.length !== joined.columns.length) return false
   for (const [index, { name, type }] of alone.columns.entries()) {
     const other = joined.columns[index]
     if (other?.name !== name) return false
     if (familyOf(other.type) === familyOf(type)) continue
+    if (keepsPrecision && joined.columns.some((column) => column.type.startsWith('DECIMAL(18'))) return false
     if ((await scratch.value(`SELECT count(${quoteName(name)}) FROM ${scan(alone)}`)) !== '0') return false
   }
   return true

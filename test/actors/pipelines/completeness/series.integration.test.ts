@@ -1,6 +1,8 @@
 // A series knows the file of each row, and says which files and values are missing or odd.
 import { renameSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { withoutCopies } from '../../../../actors/pipelines/connectors/new-files.ts'
+import { Workspace } from '../../../../actors/pipelines/data/workspace.ts'
 import { seriesPattern } from '../../../../actors/pipelines/definition/file-names.ts'
 import { csv } from '../../../../actors/pipelines/formats/csv.ts'
 import { project } from '../fixtures.ts'
@@ -84,7 +86,16 @@ test.for([
 
 test('a malformed row is named by its line', async () => {
   const { read } = project({ 's_1.csv': 'item,n\r\n"a\r\nb",1\r\n\r\nc,2,3\r\nd,4\r\n' })
-  expect((await read(series)).rejected).toMatchObject([{ reason: 'Line 5 has 3 fields instead of 2' }])
+  for (const { rejected } of [await read(named), await read(series, { isStrict: true })])
+    expect(rejected).toMatchObject([{ reason: 'Line 5 has 3 fields instead of 2' }])
+})
+
+test.for([
+  ['a,', 'b,3', 'c,2.55'],
+  ['a,1\n,1\n,1', 'b,3\n,3\n,3', 'c,2.55\n,2\n,2'],
+])('a series of 0.6.0 keeps its precision: %j', async (bodies) => {
+  const { read } = project(filesOf(3, (day) => `item,n,note\n${bodies[day - 10].replaceAll(/$/gm, ',x')}\n`))
+  expect((await read(series)).types[1]).toBe('DECIMAL(38,2)')
 })
 
 test.for([
@@ -147,4 +158,23 @@ test('equal files whose names differ only in a word after the period alert', asy
   expect((await run(report(named, 'FROM a'))).anomalies).toEqual([
     expect.stringMatching(/s_2_old.csv begins with rows of s_2_final.csv.*outdated$/),
   ])
+})
+
+test('a cursor on the names delivers a new day that equals a removed one, although no query names them', async () => {
+  const { run, put, path, sql } = project({ 's_10.csv': 'item,n\na,1\n', 's_11.csv': 'item,n\na,2\n' })
+  const pipeline = report({ ...named, cursor: 'file' }, 'SELECT n FROM a')
+  pipeline.tasks.load.write.mode = 'append'
+  await run(pipeline)
+  rmSync(path('s_10.csv'))
+  put('s_12.csv', 'item,n\na,1\n')
+  await run(pipeline)
+  expect(sql('out.sqlite', 'SELECT n FROM t').map(({ n }) => n)).toEqual([1, 2, 1])
+})
+
+test('onlyNew does not need the files of earlier runs to be readable', async () => {
+  const { path } = project({ 's_1 (1).csv': 'item,n\na,1\n' })
+  const listed = ['s_1.csv', 's_1 (1).csv'].map((name) => ({ name, version: 'same' }))
+  await using workspace = new Workspace()
+  const open = (name) => Promise.resolve(path(name))
+  expect(await withoutCopies(['s_1 (1).csv'], listed, open, { workspace })).toEqual(['s_1 (1).csv'])
 })
