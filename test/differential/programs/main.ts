@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { describeValue, seededRandom } from '../values.ts'
 import { access } from './access.ts'
 import { bursts } from './bursts.ts'
+import { cachedReads } from './cached-reads.ts'
 import { contexts } from './contexts.ts'
 import { faults } from './faults.ts'
 import { graph } from './graph.ts'
@@ -11,10 +12,23 @@ import { listings } from './listings.ts'
 import { pipelines } from './pipelines.ts'
 import { queries } from './queries.ts'
 import { states } from './states.ts'
+import { stores } from './stores.ts'
 
 const [seed, rounds, output] = process.argv.slice(2)
 const observed: Record<string, string> = {}
-const programs = { states, access, queries, faults, graph, pipelines, listings, contexts, bursts }
+const programs = {
+  states,
+  access,
+  queries,
+  faults,
+  graph,
+  pipelines,
+  listings,
+  contexts,
+  stores,
+  cachedReads,
+  bursts,
+}
 for (const [area, program] of Object.entries(programs)) {
   let count = 0
   await program({
