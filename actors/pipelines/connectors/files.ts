@@ -193,7 +193,7 @@ async function readFiles(
     tables.push(
       ...(await readJoined(counted, read, workspace, {
         countsRows: fileColumn !== undefined,
-        keepsPrecision: !isNewSource,
+        joinsEmptyColumns: isNewSource,
         limit,
       })),
     )

@@ -1,7 +1,7 @@
 // Chooses the files or objects that earlier runs have not read.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
-import { periodsAmong } from '../definition/file-names.ts'
+import { isNamedAsCopy, periodsAmong } from '../definition/file-names.ts'
 import { digestOf } from './series/copies.ts'
 import type { ReadContext } from './connector.ts'
 
@@ -49,7 +49,10 @@ export function newFiles(
   }
 }
 
-/** A strict pipeline skips `x (1).csv` if it has the bytes of `x.csv`. Any other pipeline reads it, with a warning. */
+/**
+ * A strict pipeline skips `x (1).csv` if it has the bytes of `x.csv`. Any other pipeline reads it, with a warning, and
+ * every pipeline reads an equal `x_north.csv`.
+ */
 export async function withoutCopies(
   unread: readonly string[],
   listed: readonly Listed[],
@@ -85,10 +88,16 @@ export async function withoutCopies(
         copies.set(name, original)
     }
   }
-  if (copies.size === 0) return unread
-  const pairs = Array.from(copies, ([copy, original]) => `${copy} of ${original}`)
-  workspace.warn(`A copy of a file is counted ${isStrict ? 'once' : 'twice'}: ${pairs.join(', ')}`)
-  return isStrict ? unread.filter((name) => !copies.has(name)) : unread
+  const { once = [], twice = [] } = Object.groupBy(copies, (pair) =>
+    isStrict && pair.some(isNamedAsCopy) ? 'once' : 'twice',
+  )
+  for (const [times, pairs] of Object.entries({ once, twice }))
+    if (pairs.length > 0)
+      workspace.warn(
+        `A copy of a file is counted ${times}: ${pairs.map((pair) => pair.join(' of ')).join(', ')}`,
+      )
+  const skipped = new Set(once.map(([copy]) => copy))
+  return unread.filter((name) => !skipped.has(name))
 }
 
 /** A restore can set the time of a file only to about a microsecond, and the position has a hash of the exact one. */

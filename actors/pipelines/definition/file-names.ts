@@ -48,6 +48,10 @@ function wordsOf(name: string): string[] {
   return words.map((word) => word.replace(/^0+(?=\d)/, ''))
 }
 
+/** As a browser names a second download, and a file manager a copy. */
+export const isNamedAsCopy = (name: string): boolean =>
+  /(\(\d{1,3}\)|\P{L}(copy|copie|c[oó]pia|kopie|kopia|копия)\P{L}*)$/iu.test(stemOf(name))
+
 /** Gives `x_16`, `x_16 (1)` and `x_16 - Copy` one period, and `x_17` another. */
 export function periodsAmong(names: readonly string[]): (name: string) => string {
   const all = new Set(names.map((name) => wordsOf(name).join(' ')))

@@ -1,4 +1,5 @@
 // Reads and writes delimited text. DuckDB reads large, regular files; a tolerant parser reads all others.
+import { createReadStream } from 'node:fs'
 import { open, stat, writeFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { CsvError, parse } from 'csv-parse'
@@ -14,6 +15,7 @@ import { isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
 import { tolerantOptions } from '../../shared/text/csv.ts'
 import { sniffCsv } from './csv-dialect.ts'
 import { isStandard, Standardizer } from './csv-standardizer.ts'
+import { endsWithoutLabel, mayEndInUnlabelledTotal } from './unlabelled-total.ts'
 import { Workspace } from '../data/workspace.ts'
 import type { Sniffed } from './csv-dialect.ts'
 import type { Marks } from './csv-standardizer.ts'
@@ -128,7 +130,7 @@ async function readDialect(
   const isLarge = !dialect.isPadded && (options.footerRows ?? 0) === 0 && (await stat(file)).size > headBytes
   // DuckDB would expand wildcards in the path.
   async function readNatively(path: string, name: 'utf-8' | 'latin-1'): Promise<Table | undefined> {
-    if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path, options))) return undefined
+    if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path, dialect, options))) return undefined
     return convert(nativeRelation(path, name, dialect, options.limit)).catch((error: unknown) => {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
       return undefined
@@ -209,15 +211,19 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
   return { ...sniffed, layout: { ...layout, isDoubleSpaced: head.includes('\r\r\n') } }
 }
 
-async function mayHaveFooter(file: string, options: FormatOptions): Promise<boolean> {
+async function mayHaveFooter(file: string, { layout }: Dialect, options: FormatOptions): Promise<boolean> {
   await using handle = await open(file)
   const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
-  return mayEndInFooter(buffer.toString(), options)
+  const tail = buffer.toString()
+  if (mayEndInFooter(tail)) return true
+  if (options.series !== true) return false
+  // A preview does not read the whole file.
+  if (options.limit !== undefined) return endsWithoutLabel(tail)
+  return await mayEndInUnlabelledTotal(tail, () => createReadStream(file, 'utf8'), layout.start)
 }
 
-export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'series'>): boolean {
-  // A total may have no label.
-  if (series === true && endsWithoutLabel(tail) && !endsInRecord(tail)) return true
+/** Whether one of the last rows begins like a total or a note. */
+export function mayEndInFooter(tail: string): boolean {
   return tail
     .split(/[\r\n]/)
     .map((line) => line.split(/[,;\t|"]/))
@@ -225,18 +231,6 @@ export function mayEndInFooter(tail: string, { series }: Pick<FormatOptions, 'se
     .slice(-totalRowsFromEndMax)
     .map((cells) => [cells.find(isFilled) ?? null])
     .some((label) => totalLabel(label) !== undefined || isNoteRow(label, Infinity))
-}
-
-export function endsWithoutLabel(tail: string): boolean {
-  return /\n[,;\t|].*\s*$/.test(tail)
-}
-
-/** Where the first column is empty, a last row is a record if it has words and the same cells filled as the row above. */
-function endsInRecord(tail: string): boolean {
-  const [above = '', last = ''] = tail.trimEnd().split(/\r?\n/).slice(-2)
-  const [aboveShape, lastShape] = [above, last].map((line) => line.replaceAll(/"[^"]*"|[^,;\t|]+/g, 'x'))
-  const isTotal = last.split(/[,;\t|"]/).some((cell) => totalLabel([cell]) !== undefined)
-  return aboveShape === lastShape && /\p{L}/u.test(last) && !isTotal
 }
 
 function parserOptions(delimiter: string): Options {

@@ -68,13 +68,15 @@ export class SeriesFooter {
   #matches(): boolean[] {
     return this.#last.flatMap((cell, column) => {
       const amount = amountOf(cell)
-      return amount === undefined ? [] : Math.abs(amount - (this.#sums[column] ?? 0)) < 0.011
+      return amount === undefined ? [] : isSameAmount(amount, this.#sums[column] ?? 0)
     })
   }
 }
 
+export const isSameAmount = (a: number, b: number): boolean => Math.abs(a - b) < 0.011
+
 /** The notation of the column is not known yet, so a mark before exactly three digits counts as grouping. */
-function amountOf(cell: string | null): number | undefined {
+export function amountOf(cell: string | null): number | undefined {
   const bare = cell?.replaceAll(/[\s\p{Sc}']|[.,](?=\d{3}(?!\d))/gu, '').replace(',', '.') ?? ''
   return /^-?\d+(\.\d+)?$/.test(bare) ? Number(bare) : undefined
 }

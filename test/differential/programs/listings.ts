@@ -21,6 +21,14 @@ const apis = {
     users: records(1),
     posts: { data: records(page), next: linkAfter(page) },
   }),
+  'equal pages of a list that is paged with another': (page) => ({
+    users: records(Math.max(page, 2)),
+    posts: { data: records(page), next: linkAfter(page) },
+  }),
+  'equal last pages of a list that is paged with another': (page) => ({
+    users: records(Math.min(page, 2)),
+    posts: { data: records(page), next: linkAfter(page) },
+  }),
   'equal records on several pages': (page) => ({ users: records(page, page + 1), next: linkAfter(page) }),
   'records beside errors': () => ({ users: records(1), errors: ['deprecated'] }),
 }

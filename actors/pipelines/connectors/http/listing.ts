@@ -83,6 +83,8 @@ export class Listing {
     const seen = new Set<string>()
     let last: Page | undefined
     let followsOtherList = false
+    /** Pages of another list that have this list's first records again. Undefined once its records have changed. */
+    let repeats: URL[] | undefined = []
     while (url !== undefined) {
       const reply = await this.#client.send(url)
       if (counter !== undefined && this.#isPastEnd(reply, last ?? zero)) break
@@ -104,9 +106,18 @@ export class Listing {
       seen.add(digest)
       if (this.#pages > httpPagesMax)
         throw pagingInvalid(`${url.pathname} has more than ${httpPagesMax} pages`)
-      // A fixed list comes again with each page of the other list.
-      const isRepeat = followsOtherList && digestOf(records) === digestOf(last?.records)
-      if (!isRepeat && (zero === undefined || digest !== digestOf(zero.records))) yield this.#accept(page)
+      const isRepeat = followsOtherList && records.length > 0 && digestOf(records) === digestOf(last?.records)
+      if (isRepeat && repeats !== undefined) {
+        this.#checkErrors(page)
+        repeats.push(page.url)
+      } else {
+        if (last !== undefined) {
+          // The list is not fixed, so its equal pages count too.
+          for (const repeat of repeats ?? []) yield this.#accept({ ...last, url: repeat })
+          repeats = undefined
+        }
+        if (zero === undefined || digest !== digestOf(zero.records)) yield this.#accept(page)
+      }
       if (paging === 'none') return
       const own: URL | undefined = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
       followsOtherList = own === undefined
@@ -114,6 +125,8 @@ export class Listing {
       if (url === undefined) this.#checkEnd(page, last)
       last = page
     }
+    if (repeats !== undefined && repeats.length > 0)
+      this.#workspace.warn(`"${this.#path}" is the same on every page of another list, so it is read once`)
     if (last === undefined && zero !== undefined) yield this.#accept(zero)
     const end = last ?? zero
     if (checkTotal && isWhole && end !== undefined) this.#checkTotal(first, end)

@@ -5,7 +5,8 @@ import { appendFile, readFile, rename, stat } from 'node:fs/promises'
 import { Fault } from 'troupe'
 import { familyOf, quoteName, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
-import { endsWithoutLabel, mayEndInFooter } from '../../formats/csv.ts'
+import { mayEndInFooter } from '../../formats/csv.ts'
+import { endsWithoutLabel, mayEndInUnlabelledTotal } from '../../formats/unlabelled-total.ts'
 import type { FormatOptions } from '../../formats/format.ts'
 import type { FileTable, LocalFile, ReadFile } from '../combine-files.ts'
 import type { Table } from '../../data/columns.ts'
@@ -15,8 +16,8 @@ const joinedFileBytes = 16 * 2 ** 20
 
 interface JoinOptions {
   readonly countsRows: boolean
-  /** Files with empty columns are combined one by one, where joining them could turn DECIMAL(38) into DECIMAL(18). */
-  readonly keepsPrecision: boolean
+  /** Otherwise such files are read one by one, because joining them can change a precision or settle a day order. */
+  readonly joinsEmptyColumns: boolean
   readonly limit?: number | undefined
 }
 
@@ -39,12 +40,12 @@ export async function readJoined(
   files: readonly LocalFile[],
   read: ReadFile,
   workspace: Workspace,
-  { countsRows, keepsPrecision, limit = Infinity }: JoinOptions,
+  { countsRows, joinsEmptyColumns, limit = Infinity }: JoinOptions,
 ): Promise<FileTable[]> {
   const tables: FileTable[] = []
-  for (const group of await joinFiles(files, workspace, keepsPrecision)) {
+  for (const group of await joinFiles(files, workspace, joinsEmptyColumns)) {
     const joined =
-      group.files.length > 1 ? await readGroup(group, read, workspace, keepsPrecision) : undefined
+      group.files.length > 1 ? await readGroup(group, read, workspace, joinsEmptyColumns) : undefined
     const table = joined !== undefined && countsRows ? await withRowCounts(joined, limit) : joined
     if (table !== undefined) tables.push(table)
     else for (const file of group.files) tables.push(await read(file, workspace))
@@ -55,13 +56,13 @@ export async function readJoined(
 async function joinFiles(
   files: readonly LocalFile[],
   workspace: Workspace,
-  keepsPrecision: boolean,
+  joinsEmptyColumns: boolean,
 ): Promise<Group[]> {
   const groups: Group[] = []
   for (const file of files) {
     workspace.signal.throwIfAborted()
     const bytes = (await stat(file.path)).size > joinedFileBytes ? Buffer.alloc(0) : await readFile(file.path)
-    const header = headerOf(bytes, keepsPrecision)
+    const header = await headerOf(bytes, joinsEmptyColumns)
     let group = groups.at(-1)
     if (header !== undefined && group?.header === header) group.files.push(file)
     else {
@@ -76,12 +77,13 @@ async function joinFiles(
 }
 
 /** The bytes of the first line. Undefined unless the rest of the file can follow the rows of another. */
-function headerOf(bytes: Buffer, keepsPrecision: boolean): string | undefined {
+async function headerOf(bytes: Buffer, joinsEmptyColumns: boolean): Promise<string | undefined> {
   const tail = bytes.subarray(-1024).toString()
-  if (keepsPrecision && endsWithoutLabel(tail)) return undefined
+  if (!joinsEmptyColumns && endsWithoutLabel(tail)) return undefined
   const line = bytes.toString('latin1', 0, bytes.indexOf('\n') + 1)
   const isWhole = /[,;\t|]/.test(line) && !/\0|^\W*sep=|#/.test(line) && line.split('"').length % 2 === 1
-  return isWhole && isUtf8(bytes) && !mayEndInFooter(tail, { series: true }) ? line : undefined
+  if (!isWhole || !isUtf8(bytes) || mayEndInFooter(tail)) return undefined
+  return (await mayEndInUnlabelledTotal(tail, () => [bytes.toString()], 1)) ? undefined : line
 }
 
 /** Undefined unless the files read together as the first one reads alone: without remarks, and with the same types. */
@@ -89,7 +91,7 @@ async function readGroup(
   { files, path }: Group,
   read: ReadFile,
   workspace: Workspace,
-  keepsPrecision: boolean,
+  joinsEmptyColumns: boolean,
 ): Promise<FileTable | undefined> {
   await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
   const [first] = files
@@ -97,7 +99,7 @@ async function readGroup(
     const alone = await read(first, scratch)
     const joined = await read({ name: first.name, path }, scratch)
     const isRegular = scratch.warnings.length === 0 && (await scratch.rejectedRows()) === undefined
-    if (!isRegular || !(await keepsTypes(alone.table, joined.table, scratch, keepsPrecision)))
+    if (!isRegular || !(await keepsTypes(alone.table, joined.table, scratch, joinsEmptyColumns)))
       return undefined
     const file = workspace.file('parquet')
     await rename(joined.table.file, file)
@@ -114,14 +116,14 @@ async function keepsTypes(
   alone: Table,
   joined: Table,
   scratch: Workspace,
-  keepsPrecision: boolean,
+  joinsEmptyColumns: boolean,
 ): Promise<boolean> {
   if (alone.columns.length !== joined.columns.length) return false
   for (const [index, { name, type }] of alone.columns.entries()) {
     const other = joined.columns[index]
     if (other?.name !== name) return false
     if (familyOf(other.type) === familyOf(type)) continue
-    if (keepsPrecision && joined.columns.some((column) => column.type.startsWith('DECIMAL(18'))) return false
+    if (!joinsEmptyColumns) return false
     if ((await scratch.value(`SELECT count(${quoteName(name)}) FROM ${scan(alone)}`)) !== '0') return false
   }
   return true

@@ -143,6 +143,16 @@ test.for([
   expect([status, warnings.join()]).toEqual(['succeeded', expect.stringMatching(expected)])
 })
 
+test.for([[[]], [[{ id: 1 }]]])('errors count on a page that repeats the list %j', async (payments) => {
+  const url = await api(({ url: { search } }) => ({
+    payments,
+    posts: { data: [{ id: search }], next: search ? null : '?page=2' },
+    ...(search && { errors: [{ message: 'timeout', path: ['payments'] }] }),
+  }))
+  const { run } = await sync(url, { records: 'payments' }, { strict: true, mode: 'replace' })
+  expect((await run()).fault.message).toContain('partial data')
+})
+
 test('follows the endCursor of GraphQL', async () => {
   const url = await api(({ body }) =>
     graph(

@@ -178,3 +178,25 @@ test('onlyNew does not need the files of earlier runs to be readable', async () 
   const open = (name) => Promise.resolve(path(name))
   expect(await withoutCopies(['s_1 (1).csv'], listed, open, { workspace })).toEqual(['s_1 (1).csv'])
 })
+
+test.for([
+  ['s_10 - Copy.csv', 0],
+  ['s_10 — копия.csv', 0],
+  ['s_10_north.csv', 1],
+])('a strict onlyNew reads %s, which equals s_10.csv, %i times', async ([name, times]) => {
+  const { read, put } = project({ 's_10.csv': 'item,n\na,1\n' })
+  const source = { path: 's_*.csv', onlyNew: true }
+  const { checkpoint } = await read(source, { isStrict: true })
+  put(name, 'item,n\na,1\n')
+  expect((await read(source, { checkpoint, isStrict: true })).rows).toHaveLength(times)
+})
+
+test.for([3, 30_000])('a total without a label is noticed below %i rows without one', async (count) => {
+  const amounts = Array.from({ length: count }, (_, row) => (row % 3 === 0 ? -row : 100_000 + row))
+  const textOf = (day, total) =>
+    `region,item,cents\r\nnorth,day${day},0\r\n${amounts.map((cents) => `,"a, b",${cents}\r\n`).join('')}${total}`
+  const { read, put } = project(filesOf(3, (day) => textOf(day, '')))
+  expect((await read(named)).rows).toHaveLength(3 * (count + 1))
+  put('s_11.csv', textOf(11, `,all,${amounts.reduce((sum, cents) => sum + cents)}`))
+  for (const source of [series, named]) await expect(read(source)).rejects.toThrow('may be a total')
+})
