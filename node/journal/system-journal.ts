@@ -21,12 +21,18 @@ interface JournalOwner {
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
+/** A file system gives the inode of a deleted folder to the next one, so the time of creation counts too. */
+export function folderIdOf(path: string): number {
+  const { ino, birthtimeNs } = statSync(path, { bigint: true })
+  return Number(BigInt.asUintN(32, ino ^ birthtimeNs))
+}
+
 /** @throws {Fault} `folder-occupied` and those of `openJournal` */
 export async function openSystemJournal(folder: string, node: JournalOwner): Promise<DiskJournal> {
   const disk = new SystemDurableDisk()
   const path = resolve(folder)
   let id: number | undefined
-  const folderId = (): number => (id ??= Number(BigInt.asUintN(32, statSync(path, { bigint: true }).ino)))
+  const folderId = (): number => (id ??= folderIdOf(path))
   const tipMark = new TipMark({ disk, folder: path, clock: node.clock, folderId })
   const journal = await openJournal({
     tipMark,

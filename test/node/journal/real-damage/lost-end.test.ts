@@ -2,6 +2,7 @@
 import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { folderIdOf } from '../../../../node/journal/system-journal.ts'
 import { SystemDurableDisk } from '../../../../node/platform/system/system-durable-disk.ts'
 import { readEndMark } from '../../../../runtime/cluster/council/end-mark.ts'
 import { temporaryFolder } from '../../../actors/ledger/support.ts'
@@ -12,7 +13,7 @@ const copy = (from, to) => cpSync(from, to, { recursive: true, filter: (path) =>
 
 test('the entities give a fault instead of an earlier state, except in a slow copy of the folder', async () => {
   const [folder, crashed, slowCopy] = [temporaryFolder(), temporaryFolder(), temporaryFolder()]
-  const folderId = Number(BigInt.asUintN(32, statSync(folder, { bigint: true }).ino))
+  const folderId = folderIdOf(folder)
   {
     await using node = await open(folder)
     for (let edit = 1; edit <= 10; edit++) {
@@ -36,6 +37,9 @@ test('the entities give a fault instead of an earlier state, except in a slow co
   expect(await editAfter(() => {})).toBe(11)
   for (const damage of [rmSync, (file) => truncateSync(file, statSync(file).size >> 1)])
     await expect(editAfter(damage)).rejects.toThrow(/damaged|corrupt/)
-  await using copied = await open(slowCopy)
+  // The new folder may get the inode of the deleted one.
+  rmSync(folder, { recursive: true })
+  copy(slowCopy, folder)
+  await using copied = await open(folder)
   expect(await copied.entity(page, 'a').ask('edit', 1)).toBe(6)
 })
