@@ -3,6 +3,7 @@ import { eventsOf, upcasted } from './recorded-event.ts'
 import { isThenable, whenSettled } from '../../../runtime/thenable.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { isRewrite } from '../../../runtime/durable/state/replay.ts'
+import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
@@ -164,17 +165,37 @@ export class Fold {
     return true
   }
 
-  #ended(result: PromiseLike<unknown>, { event, actor }: RecordedEvent): Promise<void> {
+  #ended(result: PromiseLike<unknown>, event: RecordedEvent): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    let [isOver, warning]: [boolean, Alarm | undefined] = [false, undefined]
+    const end = (): void => {
+      isOver = true
+      warning?.cancel()
+    }
+    const fail = (error: unknown): void => {
+      end()
+      reject(error)
+    }
+    const succeed = (): void => {
+      end()
+      resolve()
+    }
+    this.#abort = fail
+    whenSettled(result, succeed, fail)
+    // Most async handlers wait for nothing, and an alarm would cost more than they do.
+    queueMicrotask(() => {
+      if (!isOver) warning = this.#warnLater(event)
+    })
+    return promise
+  }
+
+  #warnLater({ event, actor }: RecordedEvent): Alarm {
     const { context, record } = this.#options
-    const warning = context.clock.alarm(context.clock.now() + slowHandlerMs, () =>
+    return context.clock.alarm(context.clock.now() + slowHandlerMs, () =>
       context.warn?.(
         `The projection "${record.name}" has waited a minute for its handler of "${event}" of "${actor}".`,
       ),
     )
-    return new Promise<void>((resolve, reject) => {
-      this.#abort = reject
-      whenSettled(result, () => resolve(), reject)
-    }).finally(() => warning.cancel())
   }
 
   #passEvent({ position, index, actor, seq }: RecordedEvent): void {

@@ -4,7 +4,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { positionWaitsMax } from '../../../../node/features/projections/position-waits.ts'
 import { projectionReadAheadMax } from '../../../../node/cluster/commit-feed/journal-reader.ts'
 import { passedMax, stopMsMax, turnEventsMax } from '../../../../node/features/projections/projection.ts'
-import { projectionsMax } from '../../../../node/features/projections/projections.ts'
+import { Projections, projectionsMax } from '../../../../node/features/projections/projections.ts'
 import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
 import { counted, JournalFixture, sums } from './journal-fixture.ts'
 import type { RecordedEvent } from '../../../../node/features/projections/recorded-event.ts'
@@ -427,6 +427,30 @@ test('rejects position waiters on stop and beyond the limit', async () => {
   const [outcomes] = await Promise.all([Promise.allSettled(waits), totals.stop()])
   expect(outcomes.every((one) => one.status === 'rejected')).toBe(true)
   await expect(totals.reached(7)).rejects.toMatchObject({ code: 'projection-stopped' })
+})
+
+test('warns of a handler that has waited a minute, and of no other', async () => {
+  const fixture = new JournalFixture()
+  const { clock, journal, codec } = fixture
+  await fixture.deposits(0, 59_000, 61_000)
+  const warnings: string[] = []
+  const projections = new Projections({
+    clock,
+    durability: () => ({ journal, codec }),
+    warn: (message) => warnings.push(message),
+  })
+  const totals = await projections.project({
+    name: 'totals',
+    ...sums,
+    on: {
+      async deposited(_, { payload }: RecordedEvent<number>) {
+        if (payload > 0) await new Promise((resolve) => clock.alarm(clock.now() + payload, resolve))
+      },
+    },
+  })
+  await clock.advance(300_000)
+  expect(totals.applied).toBe(3)
+  expect(warnings).toEqual([expect.stringContaining('waited a minute for its handler of "deposited"')])
 })
 
 test('abandons a hung handler on stop and replays from the checkpoint', async () => {
