@@ -204,6 +204,7 @@ export class ChangeHandlers {
     const former = book.entries.filter(
       ({ peer }) => facts.memberByPeer(peer) === undefined && !facts.isRevoked(peer),
     )
-    book.save([...others.map(({ peer, name, addresses }) => ({ peer, name, addresses })), ...former])
+    const current = others.map(({ peer, name, addresses }) => ({ peer, name, addresses }))
+    book.save(current, former)
   }
 }

@@ -8,6 +8,9 @@ export const bookPeersMax = 1_000
 /** Maximum file size. */
 export const bookBytesMax = 1_048_576
 
+/** A node without a leader dials every address in its book, and those of old pods belong to other programs by now. */
+const formerPeersDialled = 32
+
 export interface AddressBookEntry {
   readonly peer: PeerId
   readonly name: string
@@ -41,9 +44,14 @@ export class AddressBook {
     }
   }
 
-  /** Replaces the entries (current and former peers), truncating at the limit. */
-  save(entries: readonly AddressBookEntry[]): void {
-    this.#entries = entries.slice(0, bookPeersMax)
+  /**
+   * Replaces the entries, truncating at the limit.
+   *
+   * @param former the most recent first. The older ones keep only their names, by which an operator can revoke them
+   */
+  save(entries: readonly AddressBookEntry[], former: readonly AddressBookEntry[] = []): void {
+    const older = former.slice(formerPeersDialled).map(({ peer, name }) => ({ peer, name, addresses: [] }))
+    this.#entries = [...entries, ...former.slice(0, formerPeersDialled), ...older].slice(0, bookPeersMax)
     this.#writer.save(JSON.stringify(this.#entries, undefined, 1))
   }
 

@@ -10,6 +10,7 @@ import { encodeLeaderHint, decodeLeaderHint } from '../discovery/leader-hint.ts'
 import { SeedDialer } from '../discovery/seed-dialer.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { StaleReconnect } from './stale-reconnect.ts'
+import type { AddressBookEntry } from '../discovery/address-book.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
@@ -114,7 +115,7 @@ export class PeerNetwork {
 
   /** Voter ids of nodes that may know the leader. */
   get voterIds(): readonly number[] {
-    const known = [...this.#deps.book.entries, ...this.peers.connections].map(({ peer }) => voterIdOf(peer))
+    const known = [...this.#reachablePeers(), ...this.peers.connections].map(({ peer }) => voterIdOf(peer))
     return [...new Set(known)]
   }
 
@@ -264,18 +265,26 @@ export class PeerNetwork {
 
   /** Known but unconnected nodes to dial while this node is not a member or has no leader. */
   #dialTargets(): DialTarget[] {
-    const { councilClient, book, seeds, transport } = this.#deps
+    const { councilClient, seeds, transport } = this.#deps
     const isLost =
       this.#deps.member() === 0 || !councilClient.isOpen || councilClient.council.leader === undefined
     if (!isLost) return []
     const connections = [...this.peers.connections].filter((connection) => connection.line.isAttached)
     const attached = new Set(connections.map(({ peer }) => peer))
-    const named = [...book.entries, ...(this.#leaderHint === undefined ? [] : [this.#leaderHint])]
+    const named = [...this.#reachablePeers(), ...(this.#leaderHint === undefined ? [] : [this.#leaderHint])]
     const known = named.filter(({ peer }) => peer !== transport.peer && !attached.has(peer ?? ''))
     // Prefer known peer ids to seeds. A joining node keeps dialling seeds, because it knows no peers and its first
     // contact may not be a voter.
     const isJoining = this.#deps.member() === 0
     return attached.size > 0 && !isJoining ? known : [...known, ...seeds, ...this.#found]
+  }
+
+  /** A member without an address may be reachable through the mesh. */
+  #reachablePeers(): AddressBookEntry[] {
+    const { book, councilClient } = this.#deps
+    return book.entries.filter(
+      ({ peer, addresses }) => addresses.length > 0 || councilClient.facts.memberByPeer(peer) !== undefined,
+    )
   }
 
   #silent(): Reconnector[] {
