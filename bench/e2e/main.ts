@@ -37,7 +37,8 @@ class Run {
   async measure(): Promise<Omit<Measurement, 'peer'>[]> {
     const servers = this.#servers
     this.#add('cpu to start', servers.cpuMs, 'ms')
-    await sleep(1_000)
+    // Right after its start, a process still compiles, and a cluster still places its shards.
+    await sleep(20 * rowMs)
     const idleFromMs = servers.cpuMs
     await sleep(rowMs)
     this.#add('idle cpu', (100 * (servers.cpuMs - idleFromMs)) / rowMs, '% of a core')
