@@ -2,12 +2,14 @@
 // The streams are named like descendants, so they are replicated, moved, exported and erased with the actor.
 import { recordsOf } from '../state/records-of.ts'
 import { appendTo, endStream } from '../stream-writes.ts'
+import { largeRecordBytes, requestPermit } from '../writes/write-budget.ts'
 import { digestOf } from './digest.ts'
 import { entryOf } from './recent-keys.ts'
 import { Fault } from '../../fault.ts'
 import { isPath, pathBytesMax } from '../../path.ts'
 import { recordTagsMax } from '../../contracts/journal.ts'
 import { briefKeyMsMax } from '../../messaging/retry.ts'
+import type { Clock } from '../../contracts/clock.ts'
 import type { KeyFilter } from './key-filter.ts'
 import type { Handled } from '../delivery-state.ts'
 import type { JournalRecord } from '../../contracts/journal.ts'
@@ -81,7 +83,8 @@ export class KeyArchive {
    * @param keepMs how long keys without an expiry of their own remain valid
    * @throws {Fault} those of `Journal.recover` and `Journal.append`
    */
-  async add(recent: RecentKeys, nowMs: number, keepMs: number): Promise<Archived> {
+  async add(recent: RecentKeys, clock: Clock, keepMs: number): Promise<Archived> {
+    const nowMs = clock.wall()
     const rows: Record<Stream, KeyRow[]> = { timed: [], brief: [], lasting: [] }
     let unscoped = recent.archived?.unscoped === true
     for (const row of recent.rows()) {
@@ -94,7 +97,15 @@ export class KeyArchive {
       } else if (expiresMs > nowMs) rows[result.isBrief === true ? 'brief' : 'timed'].push(row)
     }
     for (const row of Object.values(rows).flat()) recent.filter?.add(entryOf(row)?.id ?? '')
-    await Promise.all(streams.map((stream) => this.#append(stream, rows[stream], nowMs)))
+    const bytes = recent.hasLarge ? this.#bytesOf(Object.values(rows).flat()) : 0
+    const permit =
+      bytes >= largeRecordBytes ? requestPermit(this.#durability.journal, clock, bytes) : undefined
+    try {
+      if (permit?.granted !== undefined) await permit.granted
+      await Promise.all(streams.map((stream) => this.#append(stream, rows[stream], nowMs)))
+    } finally {
+      permit?.end()
+    }
     const has = (stream: 'timed' | 'lasting'): boolean =>
       recent.archived?.[stream] === true || rows[stream].length > 0
     const briefUntilMs = Math.max(
@@ -216,6 +227,12 @@ export class KeyArchive {
         if (isLive === true || sections > sectionsTrimmedAtOnce) return start
       }
     }
+  }
+
+  #bytesOf(rows: readonly KeyRow[]): number {
+    const { codec } = this.#durability
+    const sizes = recordsFor(rows).map((replies) => codec.encode({ replies }, 'store a reply').byteLength)
+    return sizes.reduce((sum, size) => sum + size, 0)
   }
 
   #markId(from: string): string {

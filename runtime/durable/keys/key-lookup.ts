@@ -76,7 +76,7 @@ export function lookUpKey(
       // The row that marks the archiving stands for all rows before it.
       await durable.gate?.opened()
       const archive = new KeyArchive(cell.path, durable.durability)
-      keys.justArchived = await archive.add(keys, cell.host.clock.wall(), keepKeysMs(cell))
+      keys.justArchived = await archive.add(keys, cell.host.clock, keepKeysMs(cell))
     }
     return await Promise.all([...recent, ...archived].map((entry) => decryptReply(cell, durable, entry)))
   })()

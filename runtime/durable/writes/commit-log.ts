@@ -8,7 +8,7 @@ import { revertedEvent } from '../system-messages.ts'
 import { noteAppend } from './full-disk.ts'
 import { Staging } from './staging.ts'
 import { HeldAppends } from './held-appends.ts'
-import { largeRecordBytes, permitBytesMost, requestPermit } from './write-budget.ts'
+import { addMediumBytes, isMedium, largeRecordBytes, permitBytesMost, requestPermit } from './write-budget.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Fault } from '../../fault.ts'
@@ -83,7 +83,7 @@ export class CommitLog {
   isReleased = false
   readonly #cell: Cell
   #inFlight = 0
-  /** While large records of an entity are in flight. */
+  /** While large records are in flight. */
   #large: LargeRecords | undefined = undefined
   #held: HeldAppends | undefined = undefined
   #refused: Fault | undefined = undefined
@@ -141,7 +141,10 @@ export class CommitLog {
     const repeatsWake = replacesAll && wakeMs !== Infinity
     const body = record.body ?? this.encode(seq, commit)
     const tags = this.#tagsOf(commit.events)
-    if (body.byteLength >= largeRecordBytes && definition.isAtomic) this.#usePermit(seq, body.byteLength)
+    // An actor with an output gate would go on appending while it waits.
+    const bytes = definition.isAtomic || !definition.hasOutputGate ? body.byteLength : 0
+    const isOneOfMany = isMedium(bytes) && addMediumBytes(this.owner.durability.journal, bytes)
+    if (bytes >= largeRecordBytes || isOneOfMany) this.#usePermit(seq, bytes)
     const journal = this.#held ?? this.owner.durability.journal
     journal.append(
       {
@@ -155,7 +158,10 @@ export class CommitLog {
         keepFrom: replacesAll ? seq : undefined,
         wakeMs: wakeMs === this.wakeMs && !repeatsWake ? undefined : wakeMs,
       },
-      (failure) => this.#ended(seq, record, completion, failure),
+      (failure) => {
+        if (isMedium(bytes)) addMediumBytes(this.owner.durability.journal, -bytes)
+        this.#ended(seq, record, completion, failure)
+      },
     )
     if (staged !== undefined) this.staging.ahead.push(staged)
     this.willHaveData = hasDataAfter(record) ?? this.willHaveData

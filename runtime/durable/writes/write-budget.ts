@@ -1,10 +1,13 @@
-// Limits the bytes of large records that a node's entities have in flight, so that a burst waits for the disk instead of
+// Limits the bytes of large records that a node's actors have in flight, so that a burst waits for the disk instead of
 // filling the journal's buffers. Small records need no permit, so they never wait behind large ones.
 import type { Alarm, Clock } from '../../contracts/clock.ts'
 import type { Journal, WritePermit } from '../../contracts/journal.ts'
 
 /** A record of this size needs a permit. */
 export const largeRecordBytes = 16_384
+/** A record of this size needs one while its thread has `mediumBytesMost` of such records under way. */
+const mediumRecordBytes = 2_048
+const mediumBytesMost = 262_144
 /** An entity's permit covers records until they reach this size together. */
 export const permitBytesMost = 1_048_576
 const budgetBytes = 4_194_304
@@ -12,6 +15,17 @@ const budgetBytes = 4_194_304
 const stallMs = 3_000
 
 const budgets = new WeakMap<Journal, WriteBudget>()
+
+const mediumBytes = new WeakMap<Journal, number>()
+
+export const isMedium = (bytes: number): boolean => bytes >= mediumRecordBytes && bytes < largeRecordBytes
+
+/** Counts a medium record from its append until its end. @returns whether there are so many that they need permits */
+export function addMediumBytes(journal: Journal, bytes: number): boolean {
+  const sum = (mediumBytes.get(journal) ?? 0) + bytes
+  mediumBytes.set(journal, sum)
+  return sum > mediumBytesMost
+}
 
 export function requestPermit(journal: Journal, clock: Clock, bytes: number): WritePermit {
   if (journal.permit !== undefined) return journal.permit(bytes)

@@ -23,6 +23,30 @@ test.for([
   expect(await large).toEqual(numbers.map((number) => Math.floor(number / entities) + 1))
 })
 
+const patient = { timeoutMs: 60_000 }
+
+test.for([
+  [
+    'large replies to keyed asks',
+    60,
+    (node, key, round) =>
+      node
+        .entity(page, key)
+        .ask('echo', 1_000_000, { ...patient, idempotencyKey: `key ${round}` })
+        .then((text) => Number(text[0])),
+  ],
+  ['states of 15 kB', 4_000, (node, key) => node.entity(page, key).ask('edit', 15_000, patient)],
+])('with %s', async ([, entities, write]) => {
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const { node } = await cluster.start('a', { load: [`${import.meta.dirname}/large-page.ts`] })
+  const sleep = () => new Promise((resolve) => cluster.clock.alarm(cluster.clock.now() + 5, resolve))
+  cluster.diskOf('a').hook = ({ path }) => (path.includes('log/') ? { delay: sleep() } : undefined)
+  for (const round of [1, 2]) {
+    const writes = Array.from({ length: entities }, (_, key) => write(node, `k${key}`, round))
+    expect(new Set(await cluster.through(Promise.all(writes)))).toEqual(new Set([round]))
+  }
+})
+
 test('with mirrors on a slow network', async () => {
   await using cluster = new TestCluster({ journal: 'disk', shape: { latencyMs: 20 } })
   const [{ node }] = await cluster.startAll(['a', 'b', 'c'], {

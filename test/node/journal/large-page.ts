@@ -8,5 +8,6 @@ export const page = defineEntity('page', {
       state.text = 'x'.repeat(length)
       return ++state.edits
     },
+    echo: ({ state }, length: number) => String(++state.edits).repeat(length),
   },
 })
