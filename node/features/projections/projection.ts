@@ -2,6 +2,8 @@
 import { checkPosition } from './position.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { isRewrite } from '../../../runtime/durable/state/replay.ts'
+import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import { ClusterReader } from './cluster-reader.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { PositionWaits } from './position-waits.ts'
@@ -43,6 +45,8 @@ export class Projection<S = unknown> implements AsyncDisposable {
   #lastSkipped: Fault | undefined = undefined
   #unsaved = 0
   #savedNext: number
+  /** Since the checkpoint, and other than checkpoints. If compaction drops one, a restart cannot tell that it was read. */
+  #hasPassedRecords = false
   #isSaveDue = false
   #saveAlarm: Alarm | undefined = undefined
   #eventsOfTurn = 0
@@ -154,7 +158,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     const attempt = `Cannot continue the projection "${this.name}"`
     try {
       await this.#run()
-      if (this.#isBehind()) await this.#save()
+      if (this.#isBehind() || this.#hasPassedRecords) await this.#save()
       this.#status = 'stopped'
     } catch (error) {
       this.#fault = Fault.wrap(error, 'projection-failed', attempt)
@@ -211,6 +215,10 @@ export class Projection<S = unknown> implements AsyncDisposable {
       if (++this.#eventsOfTurn >= turnEventsMax) await this.#yield()
     }
     this.#advance(record.position + 1)
+    if (this.#reader instanceof ClusterReader || record.id.startsWith(checkpointPrefix)) return
+    this.#hasPassedRecords ||= this.#context.behaviour?.().expiresKeysOfDeleted === true
+    // After a crash and a compaction, this record would count as a deletion.
+    if (isRewrite(this.#context.codec, record)) this.#changed()
   }
 
   #advance(next: number): void {
@@ -294,6 +302,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     this.#saveAlarm = undefined
     this.#isSaveDue = false
     this.#unsaved = 0
+    this.#hasPassedRecords = false
     this.#savedNext = next
     try {
       await this.#record.write(packed)

@@ -24,8 +24,15 @@ export function sendRelease(receiver: Ref, release: object): void {
   batch.push(release)
   if (open.has(path)) return
   open.set(path, batch)
-  host.clock.later(() => {
-    open.delete(path)
-    ref.tellFrom(undefined, releaseName, batch)
-  })
+  host.clock.later(() => flushReleases(receiver))
+}
+
+/** Call before a step's ask, which could make the entity archive the previous step's key, or keep it past `forget`. */
+export function flushReleases(receiver: Ref): void {
+  const ref = localRef(receiver)
+  const open = batches.get(ref.host)
+  const batch = open?.get(ref.path)
+  if (batch === undefined) return
+  open?.delete(ref.path)
+  ref.tellFrom(undefined, releaseName, batch)
 }

@@ -6,7 +6,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../../platform/app-clock.ts'
-import { releasesAllKeys, sendRelease } from './key-releases.ts'
+import { flushReleases, releasesAllKeys, sendRelease } from './key-releases.ts'
 import type { Log, Ref } from '../../../../runtime/actor.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepRecord, WorkflowSelf } from '../history.ts'
@@ -67,6 +67,7 @@ export function stepAsk(
     const idempotencyKey = writes ? digestOf(`${stepKey} ${counts.get(call)}`) : undefined
     const release = (options?: { ifMissing: true } | { ifRefused: true }): void =>
       sendRelease(ref, { key: idempotencyKey, name: message, payload: options })
+    if (writes) flushReleases(ref)
     try {
       const reply = await persistently({ ref, log: self.log, stopped }, () =>
         ref.ask(message, payload, { idempotencyKey }),

@@ -1,9 +1,11 @@
 // What deleted entities leave in projections and in the journal, against counts that the test keeps.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { defineEntity, defineWorkflow, Fault } from '../../../../index.ts'
+import { defineEntity, defineWorkflow, Fault, startNode, workflowResult } from '../../../../index.ts'
 import { startTestNode } from '../../../../scenarios/testing/index.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { temporaryFolder } from '../../../actors/ledger/support.ts'
+import { page } from '../../journal/large-page.ts'
 import { cart } from './cart.ts'
 
 const load = [`${import.meta.dirname}/cart.ts`]
@@ -148,4 +150,46 @@ test('the refusal of a step expires too', async () => {
   expect(await storedText(node, 'bank/')).toContain('private')
   await node.advance(1_500_000)
   expect(await storedText(node, 'bank/')).not.toContain('private')
+})
+
+test.for(['stops', 'crashes'])(
+  'a projection that %s after an expiry gets no second deletion from the compacted journal',
+  async (end) => {
+    await using cluster = new TestCluster({ journal: 'disk' })
+    const start = async () => {
+      const { node } = await cluster.start('a', {
+        load: [...load, `${import.meta.dirname}/../../journal/large-page.ts`],
+        compatibility: '0.7',
+      })
+      return { node, projection: await cluster.through(node.project(totals({ scope: 'node' }))) }
+    }
+    const { node } = await start()
+    await cluster.through(node.entity(cart, 'a').ask('add', 'private', { retry: true }))
+    await cluster.through(node.entity(cart, 'a').ask('close'))
+    await cluster.advance(5_000)
+    // No handler takes these records, and compaction drops all but the last.
+    for (const length of [1, 2, 3]) await cluster.through(node.entity(page, 'a').ask('edit', length))
+    await cluster.advance(1_500_000)
+    expect(await cluster.through(storedText(node, 'cart/'))).toContain('(keys)')
+    await cluster.through(node.runtime.host.durability.journal.own.compact({ erases: true }))
+    if (end === 'stops') await cluster.through(cluster.stop('a'))
+    else cluster.kill('a')
+    const { projection } = await start()
+    await cluster.through(projection.reached())
+    expect(projection.state).toEqual({ added: 1, closed: 1 })
+  },
+)
+
+test('no key of a run that asks one entity again and again is archived for good', async () => {
+  const order = defineWorkflow('order', async (flow) => {
+    for (let step = 0; step < 100; step++) await flow.ask(cart, 'a', 'add', 'private')
+    await flow.ask(cart, 'a', 'close')
+    await flow.ask(cart, 'a', 'add', 'public')
+  })
+  await using node = await startNode({ compatibility: '0.7', journal: temporaryFolder(), threads: 0 })
+  await node.entity(order, 'a').ask('start', undefined, { timeoutMs: 60_000 })
+  await workflowResult(node.entity(order, 'a'))
+  const stored = await storedText(node, 'cart/a/keys$lasting')
+  expect(await storedText(node, 'cart/')).toContain('public')
+  expect(stored).toBe('')
 })
