@@ -231,7 +231,7 @@ export class RunningCouncil implements Council {
       output = this.#raft.take(now)
       this.#perform(output)
     }
-    if (this.#applier.turn()) this.wake()
+    if (this.#applier.turn(now)) this.wake()
     this.#proposer.expire(now, this.#raft.leader)
     this.#reader.expire(now, this.#raft.leader)
     this.#setAlarm()
@@ -413,6 +413,12 @@ export class CouncilWatchers {
 
 /** Log growth since the last snapshot that triggers compaction. */
 export const compactBytesDefault = 4_194_304
+/**
+ * Membership changes are too small to reach that size in years, yet every start and join replays them. So a log is also
+ * compacted once it has this many entries, and one for so many bytes of the snapshot. The delay spares a burst, in which
+ * a lagging member would need one snapshot after another.
+ */
+const longLog = { entries: 2_048, snapshotBytesPerEntry: 256, delayMs: 60_000 }
 /** Entries that are applied in one turn of the event loop. */
 export const appliedAtOnceMax = 4_096
 
@@ -428,13 +434,14 @@ export interface EntryApplierDeps {
 export class EntryApplier {
   readonly #deps: EntryApplierDeps
   readonly counts = { applied: 0, duplicates: 0, compactions: 0 }
+  #longSinceMs: number | undefined
 
   constructor(deps: EntryApplierDeps) {
     this.#deps = deps
   }
 
   /** @returns whether another turn is needed: for more entries, or to write the snapshot */
-  turn(): boolean {
+  turn(nowMs: number): boolean {
     const { options, raft, replica, proposer, reader } = this.#deps
     const { log, commit } = raft.state
     const last = Math.min(commit, replica.applied + appliedAtOnceMax)
@@ -447,7 +454,7 @@ export class EntryApplier {
       if (entry.member === options.self) proposer.applied(entry, outcome)
     }
     reader.applied(replica.applied)
-    return this.#compact() || commit > last
+    return this.#compact(nowMs) || commit > last
   }
 
   /** Replaces the applied state with a snapshot from the leader. */
@@ -458,16 +465,22 @@ export class EntryApplier {
     proposer.skipped(snapshot.index, (counter) => replica.hasTaken(options.self, counter))
   }
 
-  #compact(): boolean {
+  #compact(nowMs: number): boolean {
     const { options, raft, replica } = this.#deps
     const { log } = raft.state
     const index = replica.applied
     const old = log.snapshot
-    const enough = Math.max(options.compactBytes ?? compactBytesDefault, old?.state.length ?? 0)
-    if (index <= (old?.index ?? 0) || log.bytesAfter(old?.index ?? 0) < enough) return false
+    const [oldIndex, oldBytes] = [old?.index ?? 0, old?.state.length ?? 0]
+    const isLong = index - oldIndex >= Math.max(longLog.entries, oldBytes / longLog.snapshotBytesPerEntry)
+    this.#longSinceMs = isLong ? (this.#longSinceMs ?? nowMs) : undefined
+    const isOverdue = nowMs - (this.#longSinceMs ?? nowMs) >= longLog.delayMs
+    const isLarge =
+      log.bytesAfter(oldIndex) >= Math.max(options.compactBytes ?? compactBytesDefault, oldBytes)
+    if (index <= oldIndex || !(isLarge || isOverdue)) return false
     const term = log.term(index)
     if (term === undefined) return false
     raft.compact({ index, term, voters: log.votersAt(index), state: replica.snapshot() })
+    this.#longSinceMs = undefined
     this.counts.compactions++
     return true
   }

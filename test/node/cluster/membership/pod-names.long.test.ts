@@ -14,23 +14,32 @@ test(
     const load = [`${import.meta.dirname}/../../journal/large-page.ts`]
     const [first] = await cluster.startAll(['a', 'b', 'c'], { compatibility: '0.7', load })
     const sizes = []
+    const replayed = []
     let edits = 0
     for (let pod = 1; pod <= pods; pod++) {
       // Moving the shards takes most of the time, so only some pods host entities.
       const isHost = pod % 100 === 0
-      const { name, node } = await cluster.start(`pod-${pod}`, {
+      const {
+        name,
+        node,
+        cluster: member,
+      } = await cluster.start(`pod-${pod}`, {
         compatibility: '0.7',
         seeds: ['a'],
         load: isHost ? load : [],
       })
+      replayed.push(member.councilClient.council.counts.applied)
       if (isHost)
         expect(await cluster.through(node.entity(page, 'a').ask('edit', 1, { retry: true }))).toBe(++edits)
       if (pod % 7 === 0) cluster.kill(name)
       else await cluster.through(cluster.stop(name))
       await cluster.until(() => first.cluster.facts.memberCount === 3)
+      // The test would otherwise keep every pod's disk.
+      cluster.reformat(name)
       if (pod % (pods / 2) === 0) sizes.push(snapshotState(first.cluster.facts).length)
     }
     expect((sizes[1] - sizes[0]) / (pods / 2)).toBeLessThan(64)
+    expect(Math.max(...replayed)).toBeLessThan(4_096)
     expect(cluster.thrown).toEqual([])
   },
 )

@@ -239,3 +239,17 @@ test('a node without storage stays a learner unless mayVote is set', async () =>
   await world.run(100)
   expect(await refused).toMatchObject([{ reason: { details: { why: 'not-durable' } } }])
 })
+
+test('a member that joins a minute after many small entries does not replay them', async () => {
+  const world = new CouncilSimulation('long')
+  const { council } = await world.start(1, { found: true })
+  for (let entry = 0; entry < 3_000; entry++) void world.write(1, `${entry}`)
+  await world.run(30_000)
+  expect(council.counts.compactions).toBe(0)
+  await world.run(31_000)
+  const late = await world.start(2, { contacts: [1] })
+  await world.run(1_000)
+  expect(late.machine.seen).toHaveLength(3_000)
+  expect(late.council.counts.applied).toBe(0)
+  expect(world.judge.wrongs).toEqual([])
+})
