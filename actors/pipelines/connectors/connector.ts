@@ -51,6 +51,10 @@ export interface ReadContext extends ConnectorContext {
   readonly replacesChildren?: readonly boolean[] | undefined
   /** No sink would store a row twice if it were read again. */
   readonly allowsRepeats?: boolean | undefined
+  /** A sink adds the rows to those of earlier runs. */
+  readonly isAccumulated?: boolean | undefined
+  /** The key of a sink that upserts the rows as they are. */
+  readonly upsertKey?: readonly string[] | undefined
   /** Every sign that a listing is incomplete fails the task. Otherwise some signs only alert. */
   readonly isStrict?: boolean | undefined
   /** What the last successful run has alerted of is only a warning. */
@@ -86,8 +90,9 @@ export interface ReadResult {
   /**
    * The source changed while it was read, so rows may have been skipped, and a cursor must not advance.
    * `outdatedRows` are the positions of the rows of which the table also has a later version.
+   * With `hasOnlyGrown`, the only sign is a rising total, and the cursor may pass the rows that two runs have read.
    */
-  readonly shift?: { readonly outdatedRows: readonly number[] } | undefined
+  readonly shift?: { readonly outdatedRows: readonly number[]; readonly hasOnlyGrown?: boolean } | undefined
 }
 
 export interface TableSchema {

@@ -185,7 +185,7 @@ async function readFiles(
   const keepsNames = fileColumn !== undefined && options.cursor !== undefined
   const { counted, position, formerNames } = await compareFiles(
     files,
-    { isSeries, isText, usesNames, keepsNames, read },
+    { isSeries, readsOnlyNew: options.onlyNew === true, isText, usesNames, keepsNames, read },
     context,
   )
   const tables: FileTable[] = []
@@ -205,7 +205,10 @@ async function readFiles(
   const hasNullWords = fileColumn !== undefined && (formatName === 'csv' || formatName === 'xlsx')
   const all = first && !second ? first.table : await combineFiles(workspace, tables, { hasNullWords })
   await refuseMixedTimes(workspace, all, typing)
-  if (isPattern) await reportOddValues(workspace, all, tables, { nearlyTyped, findLine })
+  // A single file has already warned. Its odd value is located only if it has changed the type of a column.
+  if (!isPattern)
+    for (const { name, type } of typing.previous ?? []) if (type !== 'VARCHAR') nearlyTyped.add(name)
+  await reportOddValues(workspace, all, tables, { nearlyTyped, findLine, warns: isPattern })
   const hidden = (options.hide ?? [])
     .filter((name) => name !== fileColumn)
     .map((name) => newName(name, options.rename))

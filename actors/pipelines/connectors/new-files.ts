@@ -1,8 +1,9 @@
 // Chooses the files or objects that earlier runs have not read.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
-import { isNamedAsCopy, periodsAmong } from '../definition/file-names.ts'
+import { isNamedAsCopy, periodsAmong, relativesOf } from '../definition/file-names.ts'
 import { digestOf } from './series/copies.ts'
+import { warnOfPossibleCopies } from './series/possible-copies.ts'
 import type { ReadContext } from './connector.ts'
 
 /** Files that the pattern of a source with `onlyNew` may match. */
@@ -51,14 +52,15 @@ export function newFiles(
 
 /**
  * A strict pipeline skips `x (1).csv` if it has the bytes of `x.csv`. Any other pipeline reads it, with a warning, and
- * every pipeline reads an equal `x_north.csv`.
+ * every pipeline reads an equal `x_north.csv`. A file that only may be a copy is read, with a warning.
  */
 export async function withoutCopies(
   unread: readonly string[],
   listed: readonly Listed[],
   open: (name: string) => Promise<string>,
-  { workspace, isStrict = false }: ReadContext,
+  context: ReadContext,
 ): Promise<readonly string[]> {
+  const { workspace, isStrict = false } = context
   if (unread.length === 0) return unread
   const fresh = new Set(unread)
   const periodOf = periodsAmong(listed.map(({ name }) => name))
@@ -67,12 +69,16 @@ export async function withoutCopies(
     listed,
     ({ name, stats, version }) => `${stats?.size ?? version} ${periodOf(name)}`,
   )
-  for (const group of groups.values()) {
-    const names = group.map(({ name }) => name).toSorted((a, b) => a.length - b.length)
+  const present = new Set(listed.map(({ name }) => name))
+  // A copy that was saved with other line ends has another size.
+  const namesakes = unread.map((name) => [name, ...relativesOf(name).filter((other) => present.has(other))])
+  const equalSized = Array.from(groups.values(), (group) => group.map(({ name }) => name))
+  for (const group of [...equalSized, ...namesakes]) {
+    const names = group.filter((name) => !copies.has(name)).toSorted((a, b) => a.length - b.length)
     const { read = [], arrived = [] } = Object.groupBy(names, (name) =>
       fresh.has(name) ? 'arrived' : 'read',
     )
-    if (names.length === 1 || arrived.length === 0) continue
+    if (names.length <= 1 || arrived.length === 0) continue
     const originals = new Map<string, string>()
     for (const name of [...read, ...arrived]) {
       // An earlier file may have been archived since, and a warning is not worth a failed run.
@@ -97,7 +103,36 @@ export async function withoutCopies(
         `A copy of a file is counted ${times}: ${pairs.map((pair) => pair.join(' of ')).join(', ')}`,
       )
   const skipped = new Set(once.map(([copy]) => copy))
-  return unread.filter((name) => !skipped.has(name))
+  const names = unread.filter((name) => !skipped.has(name))
+  warnOfUnprovenCopies(names, copies, listed, context)
+  return names
+}
+
+function warnOfUnprovenCopies(
+  names: readonly string[],
+  proven: ReadonlyMap<string, string>,
+  listed: readonly Listed[],
+  { position, workspace, isStrict }: ReadContext,
+): void {
+  const known = (position ?? {}) as Readonly<Record<string, string>>
+  const wasRead = (name: string): boolean => known[short(name)] !== undefined
+  const versions = new Map(listed.map(({ name, version }) => [short(name), short(version)]))
+  // Renaming keeps a file's size and time. They are no proof, because the files of an archive may share both.
+  const goneVersions = new Set(
+    Object.entries(known).flatMap(([id, version]) => (versions.has(id) ? [] : version)),
+  )
+  const arrived = names.filter((name) => !wasRead(name))
+  warnOfPossibleCopies(
+    arrived.filter((name) => !proven.has(name)),
+    {
+      arrived,
+      wasRead,
+      seemsRenamed: (name) => goneVersions.has(versions.get(short(name)) ?? ''),
+      mayHaveForgotten:
+        position !== undefined && (isStrict !== true || Object.keys(known).length >= trackedFilesMax),
+    },
+    workspace,
+  )
 }
 
 /** A restore can set the time of a file only to about a microsecond, and the position has a hash of the exact one. */

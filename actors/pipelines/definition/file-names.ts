@@ -48,9 +48,22 @@ function wordsOf(name: string): string[] {
   return words.map((word) => word.replace(/^0+(?=\d)/, ''))
 }
 
+const copySuffix =
+  /( ?\(\d{1,3}\)|([\s\p{Pd}_]+|\s?[^\p{L}\d]|(?<=\d))(copy|copie|c[oó]pia|kopie|kopia|копия)\P{L}*)$/iu
+
 /** As a browser names a second download, and a file manager a copy. */
-export const isNamedAsCopy = (name: string): boolean =>
-  /(\(\d{1,3}\)|\P{L}(copy|copie|c[oó]pia|kopie|kopia|копия)\P{L}*)$/iu.test(stemOf(name))
+export const isNamedAsCopy = (name: string): boolean => copySuffix.test(stemOf(name))
+
+/** The likely names of a file's original and of its other copies. */
+export function relativesOf(name: string): string[] {
+  const stem = stemOf(name)
+  const original = stem.replace(copySuffix, '')
+  const number = Number(/\((\d+)\)$/.exec(stem)?.[1] ?? 0)
+  const suffixes = new Set(['', ' (1)', '(1)', ` (${Math.max(1, number - 1)})`, ' - Copy', ' copy'])
+  return [...suffixes]
+    .map((suffix) => original + suffix + name.slice(stem.length))
+    .filter((each) => each !== name)
+}
 
 /** Gives `x_16`, `x_16 (1)` and `x_16 - Copy` one period, and `x_17` another. */
 export function periodsAmong(names: readonly string[]): (name: string) => string {

@@ -6,6 +6,7 @@
 // from where whole rows are fetched. Without that check, just a window below the highest value is remembered.
 import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
+import { cursorText, withTimeCursor } from '../connectors/http/cursor-value.ts'
 import { familyOf, nameList, quoteName, quoteText, requireColumn, scan, toText } from '../data/columns.ts'
 import { hashOf, loadEntries, saveEntries } from './delivered-rows.ts'
 import type { ConnectorContext, Cursor, ReadContext, ReadResult } from '../connectors/connector.ts'
@@ -26,6 +27,7 @@ export interface CursorOptions {
   readonly cursorKey?: readonly string[]
   readonly cursorCheck?: boolean
   readonly cursorParam?: string
+  readonly cursorFilter?: string
 }
 
 export interface CursorState {
@@ -42,6 +44,8 @@ interface SeenRows extends Entries {
   readonly identity?: readonly string[]
   /** The highest value that was delivered. */
   readonly highest?: Cursor | undefined
+  /** Where the window would start if the source had not changed during the reading. */
+  readonly postponed?: Cursor | undefined
   /** Every delivered row has an entry. Otherwise the rows below the window count as delivered. */
   readonly isComplete?: boolean
   /** Some rows have the same `id`, so only their other columns show that one has replaced another. */
@@ -122,12 +126,15 @@ export async function fetchCandidates(
 }
 
 export async function applyCursor(
-  { table: all, index, ids, shift, startedMs }: Fetched,
+  { table: fetched, index, ids, shift, startedMs }: Fetched,
   options: CursorOptions,
   last: CursorState,
   context: CursorContext,
 ): Promise<{ table: Table; state: CursorState }> {
   const { workspace } = context
+  // `all` decides which rows are new, and `fetched` has the values that are delivered.
+  const all =
+    options.cursorFilter === undefined ? fetched : await withTimeCursor(workspace, fetched, options.cursor)
   const column = requireColumn(all.columns, options.cursor)
   for (const name of options.cursorKey ?? []) requireColumn(all.columns, name)
   const { seen } = last
@@ -156,16 +163,21 @@ export async function applyCursor(
   const present = await hashRows(hashed, 2)
   const isAlike = seen !== undefined && hashesLike(seen, hashed)
   const compared = seen === undefined || isAlike ? present : await hashRows(seen, seen.version)
-  const { table, changed } = await newRows({ all, hashes: compared, known }, options, last, context)
+  const { table, changed } = await newRows({ all: fetched, hashes: compared, known }, options, last, context)
 
   const isComplete = isChecked(options)
   const whole = index ?? all
   const start = await valueOf(whole, column, windowStart(column, options, startedMs), context)
   // Without the check, the rows before the window are forgotten, so it never moves back.
   // After a shift it stays, and the next run finds the skipped rows among the remembered ones.
+  // A source that grows during every reading stays one run behind, so each row is still requested twice.
+  const confirmed = shift?.hasOnlyGrown === true ? seen?.postponed : undefined
   const cursor = isComplete
     ? start
-    : await later(shift === undefined ? start : undefined, last.cursor, context)
+    : await later(shift === undefined ? start : confirmed, last.cursor, context)
+  const postponed = shift === undefined || isComplete ? undefined : start
+  // A stored cursor that cannot be sent would block every later run, even after its type is declared.
+  if (!isComplete && start !== undefined) cursorText(start, options.cursorFilter)
   const highest = await later(
     await valueOf(all, column, `max(${quoteName(column.name)})`, context),
     seen?.highest,
@@ -177,7 +189,7 @@ export async function applyCursor(
     !context.isEdited &&
     seen.isComplete === isComplete &&
     (!isComplete || Number(await workspace.value(`SELECT count(id) FROM ${known}`)) === whole.rows)
-  if (isUnchanged) return { table, state: { cursor, seen } }
+  if (isUnchanged) return { table, state: { cursor, seen: { ...seen, postponed } } }
 
   const isKept =
     cursor === undefined ? 'true' : `coalesce(TRY_CAST(value AS ${column.type}) >= ${boundOf(cursor)}, true)`
@@ -198,7 +210,10 @@ export async function applyCursor(
   const hasTies =
     (await workspace.value(`SELECT count(DISTINCT id) < count(*) FROM ${scan(present)}`)) === 'true'
   const entries = await saveEntries(select, seen, context.folder, context)
-  return { table, state: { cursor, seen: { ...hashed, ...entries, highest, isComplete, hasTies } } }
+  return {
+    table,
+    state: { cursor, seen: { ...hashed, ...entries, highest, postponed, isComplete, hasTies } },
+  }
 }
 
 function checkCursor(column: Column, { cursor, seen }: CursorState, { workspace }: CursorContext): void {

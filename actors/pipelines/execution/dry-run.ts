@@ -10,6 +10,7 @@ import { formerCheckpoints } from './checkpoint.ts'
 import { localEnvironment } from './environment.ts'
 import { inspecting } from './inspect.ts'
 import { checkRejected, performTask } from './perform-task.ts'
+import { withOddValues } from './query-failure.ts'
 import type { FaultRecord } from 'troupe'
 import type { Column, Row, Table } from '../data/columns.ts'
 import type { Params, Pipeline, TaskSpec } from '../definition/pipeline.ts'
@@ -68,7 +69,9 @@ export interface Evaluation {
   readonly tables: ReadonlyMap<string, Table>
 }
 
-interface EvaluateOptions extends DryRunOptions {
+export interface EvaluateOptions extends DryRunOptions {
+  /** A failed query names the values that made its columns text. Off by default, because models read some faults. */
+  readonly namesOddValues?: boolean
   /** The results of tasks that are skipped. */
   readonly givenTables?: ReadonlyMap<string, Table>
   /** Called after the last task, before the tables are deleted. */
@@ -94,6 +97,7 @@ export function evaluate(
     await using shared = new Workspace({ signal, parent: environment.temporaryFolder })
     const tables = new Map(options.givenTables)
     const results: DryRunTask[] = []
+    const oddValues = new Map<string, Workspace['oddValues']>()
     for (const [name, task] of taskOrder(pipeline)) {
       const result: DryRunTask = {
         name,
@@ -110,6 +114,7 @@ export function evaluate(
       if (task.inputs?.some((input) => !inputs.has(input)) === true) continue
       const log = (line: string): void => void (result.logs.length < 50 && result.logs.push(line))
       await using workspace = new Workspace({ signal, log, parent: environment.temporaryFolder })
+      if (options.namesOddValues === true) oddValues.set(name, workspace.oddValues)
       const checkpoint = options.checkpoints?.[name]
       try {
         const context = {
@@ -134,7 +139,11 @@ export function evaluate(
       } catch (error) {
         signal.throwIfAborted()
         result.status = 'failed'
-        result.fault = Fault.wrap(error, 'task-failed', `Cannot run "${name}"`).toJSON()
+        const fault = Fault.wrap(error, 'task-failed', `Cannot run "${name}"`).toJSON()
+        result.fault = {
+          ...fault,
+          message: withOddValues(fault, pipeline, name, (each) => oddValues.get(each)),
+        }
         // Later tasks still get their syntax checked.
         if (mode === 'validate') tables.set(name, await tableOf(shared, []))
       }

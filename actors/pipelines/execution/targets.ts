@@ -12,6 +12,8 @@ export interface SinkNeeds {
   readonly allowsRepeats: boolean
   /** Every sink keeps the last row of each key. */
   readonly isUpserted: boolean
+  /** The key of a sink that upserts the rows as they are. */
+  readonly upsertKey: readonly string[] | undefined
   /** A sink adds the rows to those of earlier runs. */
   readonly isAccumulated: boolean
   readonly isPostgresCopy: boolean
@@ -40,6 +42,9 @@ export async function needsOfSinks(
   return {
     allowsRepeats: upserts.every((isUpsert, index) => isUpsert || replaces[index]),
     isUpserted: sinks.length > 0 && !upserts.includes(false),
+    upsertKey: isDirect
+      ? (resolved[upserts.indexOf(true)]?.options['key'] as string[] | undefined)
+      : undefined,
     isAccumulated: sinks.some((sink) => sink['mode'] === 'append' || sink['mode'] === 'upsert'),
     replacesChildren: sinks.map((sink) => sink['parent'] !== undefined),
     isReplaced: replaces.includes(true),

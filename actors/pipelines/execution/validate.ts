@@ -14,7 +14,7 @@ import { overlaps } from './targets.ts'
 import { capturesChanges } from '../connectors/catalog.ts'
 import type { Column } from '../data/columns.ts'
 import type { Issue, Pipeline } from '../definition/pipeline.ts'
-import type { DryRunOptions, DryRunTask } from './dry-run.ts'
+import type { DryRunOptions, DryRunTask, EvaluateOptions } from './dry-run.ts'
 import type { Resolved } from './endpoint.ts'
 
 export interface Validation {
@@ -35,7 +35,15 @@ export interface ValidateOptions extends DryRunOptions {
 }
 
 /** @param source YAML, JSON or an object */
-export async function validatePipeline(source: unknown, options: ValidateOptions = {}): Promise<Validation> {
+export function validatePipeline(source: unknown, options: ValidateOptions = {}): Promise<Validation> {
+  return validateDefinition(source, options)
+}
+
+/** Like `validatePipeline`, with the options that are not public. */
+export async function validateDefinition(
+  source: unknown,
+  options: ValidateOptions & EvaluateOptions,
+): Promise<Validation> {
   const { pipeline, text, locate, issues: syntax } = await parseDefinition(source)
   if (pipeline === undefined)
     return { isValid: false, issues: syntax, pipeline, text, columns: {}, incremental: [] }

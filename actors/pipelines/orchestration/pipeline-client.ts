@@ -12,7 +12,7 @@ import { settleSource } from '../execution/attempt.ts'
 import { checkName, projectEnvironment, taskIdOf } from '../execution/environment.ts'
 import { inWorkspace, previewOf } from '../execution/inspect.ts'
 import { readTarget } from '../execution/stored-rows.ts'
-import { validatePipeline } from '../execution/validate.ts'
+import { validateDefinition } from '../execution/validate.ts'
 import { openBatch } from '../storage/artifact-store.ts'
 import { verifyPipeline } from '../verification/verify.ts'
 import { catalogActor } from './catalog-actor.ts'
@@ -94,10 +94,11 @@ export async function savePipeline(
   const client = new PipelineClient(node, project, name)
   const environment = projectEnvironment(node, project)
   const current = await client.find()
-  const { pipeline, isValid, issues, text, incremental } = await validatePipeline(source, {
+  const { pipeline, isValid, issues, text, incremental } = await validateDefinition(source, {
     environment,
     checkpoints: current?.checkpoints,
     allowUnreadable: true,
+    namesOddValues: true,
     params,
     signal,
   })

@@ -1,5 +1,6 @@
 // The state of a run, and the pure decisions about its tasks.
 import { isDeepStrictEqual } from 'node:util'
+import { withOddValues } from '../execution/query-failure.ts'
 import { dependenciesOf, taskOrder } from '../definition/graph.ts'
 import { taskLogLinesMax } from './task-actor.ts'
 import type { FaultRecord, Ref } from 'troupe'
@@ -193,19 +194,6 @@ function keepsRows(write: Endpoint = {}): boolean {
   return /^(append|upsert)$/.test(String(write['mode'])) && !JSON.stringify(write).includes('${')
 }
 
-/** A query that fails on a column of text quotes the first value that it meets, which is rarely the odd one. */
-function oddValuesBefore(pipeline: Pipeline, tasks: Tasks, failed = ''): string[] {
-  if (tasks[failed]?.fault?.code !== 'sql-failed') return []
-  const steps = taskOrder(pipeline, [failed], (task) => task.inputs ?? [])
-  const code = steps
-    .map(([, { sql, check }]) => sql ?? JSON.stringify(check))
-    .join('\n')
-    .toLowerCase()
-  return steps
-    .flatMap(([name]) => tasks[name]?.oddValues ?? [])
-    .flatMap(([column, sentence]) => (code.includes(column.toLowerCase()) ? sentence : []))
-}
-
 export function resultOf(
   { number, pipeline, incremental }: RunJob,
   tasks: Tasks,
@@ -240,7 +228,7 @@ export function resultOf(
     ),
     fault: failed?.fault && {
       code: failed.fault.code,
-      message: [`${name}: ${failed.fault.message}`, ...oddValuesBefore(pipeline, tasks, name)].join('. '),
+      message: `${name}: ${withOddValues(failed.fault, pipeline, name ?? '', (task) => tasks[task]?.oddValues)}`,
       hint: failed.fault.hint,
     },
     isPartlyLoaded:

@@ -43,6 +43,7 @@ export function project(files: Record<string, string | Uint8Array> = {}) {
         isUpserted?: boolean
         isAccumulated?: boolean
         isStrict?: boolean
+        upsertKey?: string[]
         loadId?: string
       } = {},
     ) {

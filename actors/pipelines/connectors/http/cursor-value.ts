@@ -1,11 +1,26 @@
 // Takes a cursor out of nested records, and puts its value into a request.
 import { Fault } from 'troupe'
-import { familyOf, instantType } from '../../data/columns.ts'
+import {
+  familyOf,
+  instantType,
+  quoteName,
+  quoteText,
+  requireColumn,
+  scan,
+  withDeclarations,
+} from '../../data/columns.ts'
 import { isRecord, valueAt } from '../../data/json.ts'
+import type { Table } from '../../data/columns.ts'
+import type { Workspace } from '../../data/workspace.ts'
 import type { Cursor } from '../connector.ts'
 
 const placeholder = /\{cursor(:ms)?\}/g
 const closedString = /'[^']*'|"(?:\\.|[^"\\])*"/g
+const isoTime = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?`
+const timeForms = [
+  [instantType, String.raw`${isoTime}(Z|[+-]\d\d:?\d\d)`],
+  ['TIMESTAMP', isoTime],
+] as const
 
 /** A path such as `fields.updated` becomes a column of that name. */
 export function withNestedFields(record: unknown, paths: readonly string[]): unknown {
@@ -14,6 +29,27 @@ export function withNestedFields(record: unknown, paths: readonly string[]): unk
     .map((path) => [path, valueAt(record, path)] as const)
     .filter(([, value]) => value !== undefined)
   return { ...record, ...Object.fromEntries(found) }
+}
+
+/**
+ * Times with more than six decimal places are read as text, which keeps their digits but not their order. This gives
+ * such a cursor the type of a time.
+ */
+export async function withTimeCursor(workspace: Workspace, table: Table, cursor: string): Promise<Table> {
+  const column = requireColumn(table.columns, cursor)
+  if (column.type !== 'VARCHAR') return table
+  const name = quoteName(column.name)
+  for (const [type, form] of timeForms) {
+    const time = `TRY_CAST(${name} AS ${type})`
+    const fits = `regexp_full_match(${name}, ${quoteText(form)}) AND ${time} IS NOT NULL`
+    const allFit = `SELECT bool_and(${fits}) FROM ${scan(table)} WHERE ${name} IS NOT NULL`
+    if ((await workspace.value(allFit)) !== 'true') continue
+    return withDeclarations(
+      await workspace.table(`SELECT * REPLACE (${time} AS ${name}) FROM ${scan(table)}`),
+      table.columns.filter((other) => other !== column),
+    )
+  }
+  return table
 }
 
 /** The value comes from the API's records, so it must not be able to change the filter. Throws `value-invalid`. */

@@ -85,7 +85,12 @@ async function readListing(
   // Only a source with a cursor can deliver a deferred record in its next run.
   const defersEqual =
     options.cursor !== undefined && (context.isStrict === true || options.cursorKey !== undefined)
-  const detector = new ShiftDetector(options.cursorKey, context.position as Repeats | undefined, defersEqual)
+  const earlier = context.position as Repeats | undefined
+  const detector = new ShiftDetector(earlier, {
+    key: options.cursorKey,
+    fallbackKey: context.upsertKey,
+    defersEqual,
+  })
   let filledPages = 0
   for await (const page of listing.read(url)) {
     await detector.checkForMove(page, listing)
@@ -104,13 +109,17 @@ async function readListing(
     )
   const result = { table: await writer.finish(typing), position: detector.repeats }
   if (detector.evidence === undefined) return result
-  workspace.warn(
-    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again${detector.defersEqual ? '' : '. This run may have read a record twice'}`,
+  const { hasOnlyGrown, outdatedRows } = detector
+  const mayRepeat = !detector.defersEqual && (detector.lacksIds || outdatedRows.length > 0)
+  // A busy API grows during every reading.
+  const isUsual = hasOnlyGrown && earlier?.hasGrown === true && outdatedRows.length === 0
+  workspace[isUsual ? 'log' : 'warn'](
+    `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again${mayRepeat ? '. This run may have read a record twice' : ''}`,
   )
   // A rejected row changes the positions of the rows after it.
   return {
     ...result,
-    shift: { outdatedRows: workspace.firstRejected === undefined ? detector.outdatedRows : [] },
+    shift: { hasOnlyGrown, outdatedRows: workspace.firstRejected === undefined ? outdatedRows : [] },
   }
 }
 
@@ -137,7 +146,7 @@ async function readChildren(
 ): Promise<unknown[]> {
   let repeats: Repeats | undefined
   for (let reading = 1; ; reading++) {
-    const detector = new ShiftDetector(undefined, repeats)
+    const detector = new ShiftDetector(repeats)
     const children = []
     for await (const page of list().read(url)) {
       for (const record of detector.add(page)) children.push(record)
@@ -146,7 +155,8 @@ async function readChildren(
     if (detector.evidence === undefined) return children
     repeats = detector.repeats
     if (reading < childReadings) continue
-    workspace.alertOfLoss("A parent's listing kept changing while it was read, so records may be missing")
+    const report = detector.hasOnlyGrown && detector.outdatedRows.length === 0 ? 'warn' : 'alertOfLoss'
+    workspace[report]("A parent's listing kept changing while it was read, so records may be missing")
     workspace.log(`The changing listing is ${url.pathname}`)
     return children
   }

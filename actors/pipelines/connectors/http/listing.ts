@@ -4,8 +4,8 @@ import { Fault } from 'troupe'
 import { isRecord, parseDataJson, valueAt } from '../../data/json.ts'
 import { encodeValue } from '../../data/records.ts'
 import { listName, listPaths, recordsIn, reportRecordsChoice } from '../../formats/json.ts'
-import { requireSuccess } from './client.ts'
-import { signalsOf, withParam, adjacentSignalsOf } from './signals.ts'
+import { isTransient, requireSuccess } from './client.ts'
+import { signalsOf, withParam, adjacentSignalsOf, graphSignOf, restSignOf } from './signals.ts'
 import { errorsOf, partialFlagOf, partialLists } from './partial-data.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { ApiClient, Reply } from './client.ts'
@@ -32,6 +32,8 @@ interface Page extends Signals {
   /** Includes the signals of other lists. Consulted if this list has none. */
   readonly shared: Signals
   readonly url: URL
+  /** Status 206, without a total that would show whether the records are complete. */
+  readonly isPartial: boolean
   readonly document: unknown
   readonly records: readonly unknown[]
   /** The list is null or absent, as opposed to empty. */
@@ -48,6 +50,11 @@ function pagingInvalid(message: string): Fault {
     hint: 'Set next, tokenParam, pageParam or offsetParam as the API requires. "paging: none" reads one page, and "checkTotal: false" ignores a total.',
   })
 }
+
+const unknownPaging = (sign: string): Fault =>
+  pagingInvalid(`${sign} announces another page, but the way to request it is not known`)
+const gapInvalid = ({ url }: Page): Fault =>
+  pagingInvalid(`${url.pathname} has an empty page before its last one, and the later pages cannot be read`)
 
 export class Listing {
   readonly #client: Pick<ApiClient, 'send' | 'excerpt'>
@@ -87,6 +94,10 @@ export class Listing {
     let repeats: URL[] | undefined = []
     while (url !== undefined) {
       const reply = await this.#client.send(url)
+      if (last !== undefined && reply.status >= 400 && !isTransient(reply) && this.#isGap(last)) {
+        this.#reportMissing(gapInvalid(last))
+        break
+      }
       if (counter !== undefined && this.#isPastEnd(reply, last ?? zero)) break
       const page = this.#parse(requireSuccess(reply))
       const { records } = page
@@ -119,7 +130,8 @@ export class Listing {
         if (zero === undefined || digest !== digestOf(zero.records)) yield this.#accept(page)
       }
       if (paging === 'none') return
-      const own: URL | undefined = this.#nextUrl(url, page) ?? this.#adjacentUrl(url, page)
+      const own: URL | undefined =
+        this.#nextUrl(url, page) ?? this.#urlAfterGap(url, page) ?? this.#adjacentUrl(url, page)
       followsOtherList = own === undefined
       url = own ?? this.#sharedUrl(url, page)
       if (url === undefined) this.#checkEnd(page, last)
@@ -156,6 +168,49 @@ export class Listing {
       this.#reportMissing(pagingInvalid(`${flag} announces more records, but the page is empty`))
     if (this.#path !== undefined && valueAt(document, 'truncated') === true)
       this.#reportMissing(pagingInvalid(`The last page of ${url.pathname} says that it is truncated`))
+    if (isLast || adjacent.isLast) return
+    if (this.#isGap(page)) this.#reportMissing(gapInvalid(page))
+    const sign =
+      this.#path === undefined ? undefined : restSignOf(url, { envelope: document, listPath: this.#path })
+    if (sign !== undefined) this.#reportMissing(unknownPaging(sign))
+    if (page.isPartial && previous === undefined && page.records.length > 0)
+      this.#reportMissing(unknownPaging('Status 206'))
+    const graphSign = this.#path === undefined ? graphSignOf(document) : undefined
+    if (graphSign !== undefined)
+      this.#reportMissing(
+        new Fault(
+          'paging-invalid',
+          `${graphSign} announces another page, but the response is read as one row`,
+          {
+            hint: 'Set records to the list, and tokenParam to follow its endCursor. "paging: none" reads one page.',
+          },
+        ),
+      )
+  }
+
+  /** The stated number of a page, unless the source counts the pages itself. */
+  #numberOf({ url, pageNumber, adjacent }: Page): number | undefined {
+    const { pageParam } = this.#options
+    return pageParam === undefined
+      ? (pageNumber ?? adjacent.pageNumber)
+      : Number(url.searchParams.get(pageParam))
+  }
+
+  /** An API that filters its pages after it has cut them returns empty ones before the last. */
+  #isGap(page: Page): boolean {
+    const count = page.pageCount ?? page.adjacent.pageCount ?? 0
+    const number = this.#numberOf(page)
+    // An empty listing may have one page with the number 0.
+    return (
+      page.records.length === 0 && number !== undefined && Math.max(number, 1) < count && !this.#saysEnd(page)
+    )
+  }
+
+  #urlAfterGap(url: URL, page: Page): URL | undefined {
+    const { pageParam, offsetParam, next: path, tokenParam } = this.#options
+    if ((offsetParam ?? path ?? tokenParam) !== undefined || !this.#isGap(page)) return undefined
+    const next = withParam(url, pageParam ?? 'page', (this.#numberOf(page) ?? 0) + 1)
+    return next.href === url.href ? undefined : next
   }
 
   #checkTotal({ pathname }: URL, { total = 0, adjacent }: Page): void {
@@ -252,9 +307,12 @@ export class Listing {
     const records = isEmpty ? [] : recordsIn(document, this.#path)
     const envelope = this.#path === undefined ? undefined : document
     const content = { envelope, listPath: this.#path, records, rows: this.#rows + records.length }
+    const signals = signalsOf(reply, content)
+    const adjacent = adjacentSignalsOf(reply, content)
     return {
-      ...signalsOf(reply, content),
-      adjacent: adjacentSignalsOf(reply.url, content),
+      ...signals,
+      adjacent,
+      isPartial: reply.status === 206 && (signals.total ?? adjacent.total) === undefined,
       shared: signalsOf(reply, { ...content, listPath: undefined }),
       url: reply.url,
       document,
@@ -293,9 +351,7 @@ export class Listing {
       const next = withParam(url, tokenParam, adjacent.token)
       if (next.href !== url.href) return next
     }
-    this.#reportMissing(
-      pagingInvalid(`${more} announces another page, but the way to request it is not known`),
-    )
+    this.#reportMissing(unknownPaging(more))
     return undefined
   }
 
@@ -338,7 +394,7 @@ export class Listing {
     } else if (tokenParam !== undefined && more !== undefined && valueAt(page.document, more) !== undefined) {
       next = withParam(url, tokenParam, page.token ?? encodeValue(valueAt(page.document, more))[1])
     } else if (next === undefined && more !== undefined) {
-      throw pagingInvalid(`${more} announces another page, but the way to request it is not known`)
+      throw unknownPaging(more)
     }
     // A token that stays the same marks the end of a change feed.
     return next?.href === url.href && records.length === 0 ? undefined : next

@@ -3,6 +3,7 @@ import { isRecord, valueAt } from '../../data/json.ts'
 import type { Row } from '../../data/columns.ts'
 
 const partialFlag = /^(incomplete_?(results|search)?|(is_?)?partial(_?results)?|timed_?out)$/i
+const errorFields = ['errors', 'error']
 const successFields = ['ok', 'success']
 const moreFields = [
   'pageInfo.hasNextPage',
@@ -14,36 +15,50 @@ const moreFields = [
 ]
 const totalFields = ['totalCount', 'total_count', 'totalSize']
 
+/** The document and the object that has the list. */
+function holdersOf(document: unknown, listPath = ''): Row[] {
+  return [document, valueAt(document, listPath.replace(/\.?[^.]*$/, ''))].filter(isRecord)
+}
+
+/** APIs say "no error" with null, false, 0, an empty text, or an object or list of those. */
+function isFilled(value: unknown): boolean {
+  if (typeof value === 'object' && value !== null) return Object.values(value).some(isFilled)
+  return Boolean(value) && value !== '0' && value !== 'false'
+}
+
 /** A GraphQL error has the path of its field, which may belong to another part of the document. */
 export function errorsOf(
   document: unknown,
   listPath: string | undefined,
 ): { own: unknown[]; others: unknown[] } {
-  const errors = valueAt(document, 'errors')
-  const isEnvelope = listPath === undefined ? valueAt(document, 'data') !== undefined : listPath !== 'errors'
+  const isEnvelope = listPath !== undefined || valueAt(document, 'data') !== undefined
+  const errors = (isEnvelope ? holdersOf(document, listPath) : []).flatMap((object) =>
+    errorFields
+      .filter((name) => listPath?.split('.').includes(name) !== true)
+      .map((name) => object[name])
+      .flatMap((value) => (Array.isArray(value) || isFilled(value) ? value : [])),
+  )
   const list = `${listPath ?? 'data'}.`
   const holder = listPath === undefined ? list : listPath.slice(0, listPath.lastIndexOf('.') + 1)
-  const { own = [], others = [] } = Object.groupBy(
-    isEnvelope && Array.isArray(errors) ? (errors as unknown[]) : [],
-    (error) => {
-      const path = valueAt(error, 'path')
-      if (!Array.isArray(path) || !list.startsWith('data.')) return 'own'
-      const field = `data.${path.join('.')}.`
-      return field.startsWith(list) || list.startsWith(field) || field.startsWith(`${holder}pageInfo.`)
-        ? 'own'
-        : 'others'
-    },
-  )
+  const { own = [], others = [] } = Object.groupBy(errors, (error) => {
+    const path = valueAt(error, 'path')
+    if (!Array.isArray(path) || !list.startsWith('data.')) return 'own'
+    const field = `data.${path.join('.')}.`
+    return field.startsWith(list) || list.startsWith(field) || field.startsWith(`${holder}pageInfo.`)
+      ? 'own'
+      : 'others'
+  })
   return { own, others }
 }
 
 /** Names a field such as `incomplete_results` at the top of the document or beside the list, that reports a failure. */
 export function partialFlagOf(document: unknown, listPath: string): string | undefined {
-  const denied = successFields.find((name) => valueAt(document, name) === false)
+  const holders = holdersOf(document, listPath)
+  const denied = successFields.find((name) => holders.some((holder) => holder[name] === false))
   if (denied !== undefined) return `${denied}: false`
   if (Number(valueAt(document, '_shards.failed')) > 0) return '_shards.failed'
-  return [document, valueAt(document, listPath.replace(/\.?[^.]*$/, ''))]
-    .flatMap((holder) => (isRecord(holder) ? Object.entries(holder) : []))
+  return holders
+    .flatMap((holder) => Object.entries(holder))
     .find(([name, value]) => value === true && partialFlag.test(name))?.[0]
 }
 

@@ -8,11 +8,24 @@ const idFields = ['id', 'Id', 'ID', '_id', 'uuid', 'node.id']
 /** Such as `OrderID`, `ticket_id` or `key`. */
 const idLikeName = /(^|[_-])(id|gid|sid|guid|uuid|key|number)$|(Id|ID|Guid|Key|Number)$/
 
-/** What a source remembers about repeated ids, because in some listings they are normal. */
+/** What a source remembers about repeated ids and a rising total, because in some listings they are normal. */
 export interface Repeats {
   /** A hash of the first two records that had one id. An edit does not produce the same pair twice. */
   readonly firstPair?: string | undefined
   readonly hasSharedIds?: boolean
+  /** The total rose during the reading. */
+  readonly hasGrown?: boolean
+}
+
+interface DetectorOptions {
+  readonly key?: readonly string[] | undefined
+  /** Identifies the records that have no other id. */
+  readonly fallbackKey?: readonly string[] | undefined
+  /**
+   * Equal records on two pages are either one record that moved, or two records. With this option, the second is left
+   * out until the next reading finds it again.
+   */
+  readonly defersEqual?: boolean
 }
 
 interface Seen {
@@ -41,22 +54,22 @@ export class ShiftDetector {
   /** The positions, among the returned records, of those that came again. */
   readonly outdatedRows: number[] = []
   readonly #key: readonly string[] | undefined
+  readonly #fallbackKey: readonly string[] | undefined
   readonly #earlierPair: string | undefined
   readonly #seen = new Map<string, Seen>()
   #defersEqual: boolean
   #idFields: readonly string[] = idFields
   #firstPair: string | undefined
   #hasSharedIds: boolean
-  #hasChangedTotal = false
+  #hasGrown = false
+  #hasShrunk = false
+  #hasEditedRecord = false
   #hasDeferred = false
   #rows = 0
   #last: { readonly total: number; readonly size: number } | undefined
 
-  /**
-   * Equal records on two pages are either one record that moved, or two records. With `defersEqual`, the second is left
-   * out until the next reading finds it again.
-   */
-  constructor(key: readonly string[] | undefined, earlier: Repeats = {}, defersEqual = false) {
+  constructor(earlier: Repeats = {}, { key, fallbackKey, defersEqual = false }: DetectorOptions = {}) {
+    this.#fallbackKey = fallbackKey
     this.#defersEqual = defersEqual
     this.#key = key
     this.#earlierPair = earlier.firstPair
@@ -65,16 +78,22 @@ export class ShiftDetector {
 
   /** Undefined if nothing suggests a skipped record. */
   get evidence(): string | undefined {
-    if (this.#hasChangedTotal) return 'its total changed'
+    if (this.#hasGrown || this.#hasShrunk) return 'its total changed'
     const isNew = this.#firstPair !== undefined && this.#firstPair !== this.#earlierPair
     return this.#hasDeferred || (isNew && !this.#hasSharedIds) ? 'an id came twice' : undefined
   }
 
+  /** New records explain all the evidence. They skip nothing themselves, but they can hide a deletion that does. */
+  get hasOnlyGrown(): boolean {
+    return this.#hasGrown && !this.#hasShrunk && (this.#hasSharedIds || !this.#hasEditedRecord)
+  }
+
   /** For the detector of the next run. */
   get repeats(): Repeats | undefined {
+    const growth = this.#hasGrown ? { hasGrown: true } : undefined
     if (this.#hasSharedIds && this.#earlierPair !== undefined)
-      return { firstPair: this.#earlierPair, hasSharedIds: true }
-    return this.#firstPair === undefined ? undefined : { firstPair: this.#firstPair }
+      return { firstPair: this.#earlierPair, hasSharedIds: true, ...growth }
+    return this.#firstPair === undefined ? growth : { firstPair: this.#firstPair, ...growth }
   }
 
   get defersEqual(): boolean {
@@ -123,6 +142,7 @@ export class ShiftDetector {
       const pair = digestOf([before.digest, before.row, digest])
       this.#firstPair ??= pair
       this.#hasSharedIds ||= pair === this.#earlierPair
+      this.#hasEditedRecord ||= before.digest !== digest
       if (this.#defersEqual && !this.#hasSharedIds && before.digest === digest) {
         this.#hasDeferred = true
         return false
@@ -138,15 +158,16 @@ export class ShiftDetector {
     // Some APIs count the records of the page, or the records that remain.
     this.#last = total === undefined || total <= size ? undefined : { total, size }
     if (last === undefined || !total || total === last.total - last.size) return
-    // A new record on an earlier page repeats an id, and one on a later page skips nothing.
-    const hasIds = this.#seen.size > 0 && !this.#hasSharedIds
-    this.#hasChangedTotal ||= hasIds ? total < last.total : total !== last.total
+    this.#hasGrown ||= total > last.total
+    this.#hasShrunk ||= total < last.total
   }
 
   #idOf(record: unknown): string | undefined {
     if (!isRecord(record)) return undefined
     const at = (path: string): unknown => valueAt(record, path) ?? null
-    const values = this.#key?.map(at) ?? [at(this.#idFields.find((path) => at(path) !== null) ?? 'id')]
+    const field = this.#idFields.find((path) => at(path) !== null)
+    const key = this.#key ?? (field === undefined ? this.#fallbackKey : [field])
+    const values = key?.map(at) ?? [null]
     return values.includes(null) ? undefined : JSON.stringify(values)
   }
 }

@@ -11,6 +11,8 @@ export interface Signals {
   readonly total: number | undefined
   /** The page states its own number or offset. */
   readonly isNumbered?: boolean
+  readonly pageNumber?: number | undefined
+  readonly pageCount?: number | undefined
   /** The next page, if the style is a known one. */
   readonly next: URL | undefined
   /** The value for `tokenParam`. */
@@ -32,6 +34,9 @@ const nextPath =
 const morePath = /(^|\.)(hasmore|hasnext|more)(page|pages|results|records|items)?$/
 const lastPath = /(^|\.)(islast|islastpage|last|done)$/
 const totalPath = /(^|\.)(total(count|size|results|items|records|elements|entries)?|count)$/
+/** Signs of more records that do not say how to request them. */
+const restFlagPath = /(^|\.)(moreitemsincollection|exceededtransferlimit|remainingitemcount)$/
+const restTokenPath = /(^|\.)(continue$|lastevaluatedkey(\.|$))/
 
 /** An object that describes the list beside it. */
 const pagingName = /^_*(pag(e|es|er|ing|ination)|meta|link|cursor|next|info|summary|response_?meta)/i
@@ -91,23 +96,66 @@ export interface PageContent {
   readonly rows: number
 }
 
+type Place = Pick<PageContent, 'envelope' | 'listPath'>
+
 const leadsTo = (listPath: string, path: readonly string[]): boolean =>
   listPath.startsWith(`${path.join('.')}.`)
 const isAboutPaging = (path: readonly string[]): boolean => pagingName.test(path.at(-1) ?? '')
+const isSet = ({ value }: Field): boolean => value !== null && !/^(|0|false|null)$/i.test(String(value))
 const hasOwnList = (object: Row): boolean => listNames.some((name) => Array.isArray(object[name]))
 
 /** From the headers and the first three levels of the document, apart from objects that have another list. */
 export function signalsOf(reply: Pick<Reply, 'url' | 'headers'>, page: PageContent): Signals {
-  const { envelope, listPath } = page
+  return interpret(outerFields(page), reply, page)
+}
+
+function outerFields({ envelope, listPath }: Place): Field[] {
   const enters = (object: Row, path: readonly string[]): boolean =>
     path.length < 3 &&
     (listPath === undefined || leadsTo(listPath, path) || isAboutPaging(path) || !hasOwnList(object))
-  return interpret(isRecord(envelope) ? fieldsOf(envelope, enters) : [], reply, page)
+  return isRecord(envelope) ? fieldsOf(envelope, enters) : []
 }
 
-/** From the fields beside the list and from objects such as `pageInfo`, at any depth. */
-export function adjacentSignalsOf(url: URL, page: PageContent): Signals {
-  const { envelope, listPath = '' } = page
+/** From the fields beside the list, from objects such as `pageInfo` at any depth, and from `Content-Range`. */
+export function adjacentSignalsOf(
+  { url, headers }: Pick<Reply, 'url' | 'headers'>,
+  page: PageContent,
+): Signals {
+  const fields = adjacentFields(page)
+  const [, rangeTotal] = /^(?!bytes).*\/(\d+)$/i.exec(headers.get('content-range') ?? '') ?? []
+  const found = fields.find(({ plain }) => /(^|\.)numfound$/.test(plain))?.value
+  for (const value of [rangeTotal, found]) fields.push(...fieldsOf(value, () => false, ['total']))
+  return interpret(fields, { url, headers: new Headers() }, page)
+}
+
+/** Names a field that announces more records, although the source cannot follow it without an option. */
+export function restSignOf(url: URL, place: Place): string | undefined {
+  const adjacent = adjacentFields(place)
+  // A last page may repeat the token that requested it.
+  const sent = new Set(url.searchParams.values())
+  const isToken = (field: Field): boolean => isSet(field) && !sent.has(String(field.value))
+  const sign = [...adjacent, ...outerFields(place)].find(
+    (field) =>
+      (morePath.test(field.plain) && /^(true|1)$/i.test(String(field.value))) ||
+      (restFlagPath.test(field.plain) && isSet(field)) ||
+      (restTokenPath.test(field.plain) && isToken(field)),
+  )
+  // A numeric offset is the position of this page, and +02:00 is a time zone.
+  const offset = adjacent.find(
+    (field) =>
+      field.name === 'offset' && isToken(field) && !/^(Z|(UTC|GMT)?[-+\d:.]*)$/.test(String(field.value)),
+  )
+  return (sign ?? offset)?.path
+}
+
+/** Names a `hasNextPage` that is true in a GraphQL response, outside its lists. */
+export function graphSignOf(document: unknown): string | undefined {
+  return fieldsOf(valueAt(document, 'data'), () => true, ['data']).find(
+    ({ name, value }) => name === 'hasNextPage' && value === true,
+  )?.path
+}
+
+function adjacentFields({ envelope, listPath = '' }: Place): Field[] {
   const enters = (object: Row, path: readonly string[]): boolean =>
     leadsTo(listPath, path) || (isAboutPaging(path) && !hasOwnList(object))
   const holder = listPath.slice(0, listPath.lastIndexOf('.') + 1)
@@ -117,7 +165,7 @@ export function adjacentSignalsOf(url: URL, page: PageContent): Signals {
   // Search engines state a total as { value, relation }.
   const total = valueAt(envelope, `${holder}total`)
   if (isRecord(total) && 'relation' in total) fields.push(...fieldsOf(total['value'], enters, ['total']))
-  return interpret(fields, { url, headers: new Headers() }, page)
+  return fields
 }
 
 function interpret(
@@ -177,6 +225,8 @@ function interpret(
     token: token?.value?.toString(),
     total,
     isNumbered: (offset ?? page) !== undefined && (total ?? pages) !== undefined,
+    pageNumber: page && Number(page.value),
+    pageCount: pages && Number(pages.value),
     next: next(),
   }
 }

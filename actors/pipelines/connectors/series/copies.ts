@@ -7,6 +7,7 @@ import { quoteName, scaleOf, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { periodsAmong, stemOf } from '../../definition/file-names.ts'
 import { alertOfLostFiles, alertOfOverlaps, headId } from './file-alerts.ts'
+import { warnOfPossibleCopies } from './possible-copies.ts'
 import type { Table } from '../../data/columns.ts'
 import type { LocalFile, ReadFile } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
@@ -24,6 +25,8 @@ interface Content extends LocalFile, Edges {
 
 interface Comparison {
   readonly isSeries: boolean
+  /** The source has `onlyNew`, which excludes `series`. */
+  readonly readsOnlyNew: boolean
   readonly isText: boolean
   readonly usesNames: boolean
   /** A cursor remembers each row with the name of its file, and would deliver it again under another name. */
@@ -41,11 +44,12 @@ interface ComparedFiles {
 /** A series leaves out its copies. Any other pattern counts them, with a warning. Throws `value-ambiguous`. */
 export async function compareFiles(
   files: readonly LocalFile[],
-  { isSeries, isText, usesNames, keepsNames, read }: Comparison,
+  { isSeries, readsOnlyNew, isText, usesNames, keepsNames, read }: Comparison,
   context: ReadContext,
 ): Promise<ComparedFiles> {
   const { workspace } = context
-  if (!isSeries && files.length === 1) return { counted: files }
+  const remembersFiles = isSeries || (keepsNames && !readsOnlyNew)
+  if (!remembersFiles && files.length === 1) return { counted: files }
   if (isSeries && files.length > seriesFilesMax)
     throw new Fault(
       'option-invalid',
@@ -69,7 +73,7 @@ export async function compareFiles(
       rowsPath: table?.file ?? file.path,
     })
   }
-  const known = (context.position ?? {}) as SeriesPosition
+  const known = ((remembersFiles ? context.position : undefined) ?? {}) as SeriesPosition
   // Where the pipeline uses the names, only files of one period can repeat each other.
   const periodOf = usesNames
     ? periodsAmong([...files.map(({ name }) => name), ...Object.keys(known)])
@@ -77,19 +81,37 @@ export async function compareFiles(
   const copies = await findCopies(contents, periodOf, async (file) =>
     digestOf(isSeries && isText ? await valuesOf((await read(file, scratch)).table, scratch) : file.rowsPath),
   )
-  const outcome = isSeries ? 'is counted once' : 'is counted twice; set series to true to count it once'
+  const advice = readsOnlyNew ? '' : '; set series to true to count it once'
+  const outcome = isSeries ? 'is counted once' : `is counted twice${advice}`
   if (copies.size > 0) {
     const pairs = Array.from(copies, ([copy, original]) => `${copy.name} of ${original.name}`)
     workspace.warn(`A copy of a file ${outcome}: ${pairs.toReversed().join(', ')}`)
   }
-  if (!isSeries) return { counted: files }
+  if (!remembersFiles) return { counted: files }
   const counted = contents.filter((file) => !copies.has(file))
-  refuseRivals(contents, copies, periodOf)
+  if (isSeries) refuseRivals(contents, copies, periodOf)
   const formerNames = keepsNames ? formerNamesOf(counted, known, periodOf) : undefined
+  if (formerNames !== undefined) {
+    // A series delivers a renamed file under its former name, so the cursor recognizes the rows.
+    const arrived = counted
+      .map(({ name }) => name)
+      .filter((name) => known[name] === undefined && !(isSeries && formerNames.has(name)))
+    const earlier = {
+      arrived,
+      wasRead: (name: string) => known[name] !== undefined,
+      seemsRenamed: (name: string) => formerNames.has(name),
+      mayHaveForgotten: context.position !== undefined,
+    }
+    warnOfPossibleCopies(arrived, earlier, workspace)
+  }
+  if (!isSeries) {
+    const latest = contents.slice(-seriesFilesMax)
+    return { counted: files, position: Object.fromEntries(latest.map((file) => [file.name, headId(file)])) }
+  }
   const position = Object.fromEntries(
     counted.map((file) => [formerNames?.get(file.name) ?? file.name, headId(file)]),
   )
-  alertOfLostFiles(known, contents, periodOf, workspace)
+  alertOfLostFiles(known, contents, periodOf, context)
   // `x_16_old` and `x_16_final` may be two versions, or two subjects like `x_16_north` and `x_16_south`.
   const overlapGroupOf = (name: string): string => periodOf(name).replace(/(?<=\d)\D+$/, '')
   alertOfOverlaps(counted, context.alertsOnce === true ? known : {}, overlapGroupOf, workspace)

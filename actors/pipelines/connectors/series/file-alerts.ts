@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import { fileList } from '../../definition/file-names.ts'
 import type { Workspace } from '../../data/workspace.ts'
+import type { ReadContext } from '../connector.ts'
 
 /** The `headId` of each file that a run has counted. */
 export type SeriesPosition = Readonly<Record<string, string>>
@@ -24,7 +25,7 @@ export function alertOfLostFiles(
   known: SeriesPosition,
   files: readonly Edges[],
   periodOf: PeriodOf,
-  workspace: Workspace,
+  { workspace, isAccumulated }: ReadContext,
 ): void {
   const filled = new Set(files.filter(({ head }) => head.length > 0).map(({ name }) => name))
   // Many files may begin alike, so only a new file can be a renamed one, and it accounts for one former file.
@@ -37,10 +38,12 @@ export function alertOfLostFiles(
     if (filled.has(name) || id === headId({ head: [] })) continue
     if (arrivals.get(`${id} ${periodOf(name)}`)?.pop() === undefined) lost.push(name)
   }
+  const effect =
+    isAccumulated === true
+      ? 'their rows stay only in a target that is appended to or upserted'
+      : 'their rows have left the result'
   if (lost.length > 0)
-    workspace.alertOfLoss(
-      `Files of the last run are gone or empty, and their rows have left the result: ${fileList(lost)}`,
-    )
+    workspace.alertOfLoss(`Files of the last run are gone or empty, and ${effect}: ${fileList(lost)}`)
 }
 
 /** An export that begins or ends with the rows of another file is cumulative, or corrects it. Two `known` files only warn. */

@@ -18,7 +18,7 @@ export async function reportOddValues(
   workspace: Workspace,
   all: Table,
   tables: readonly FileTable[],
-  { nearlyTyped, findLine }: { nearlyTyped: ReadonlySet<string>; findLine: FindLine },
+  { nearlyTyped, findLine, warns }: { nearlyTyped: ReadonlySet<string>; findLine: FindLine; warns: boolean },
 ): Promise<void> {
   for (const { name } of all.columns.filter(({ type }) => type === 'VARCHAR')) {
     const parts: Part[] = []
@@ -34,7 +34,7 @@ export async function reportOddValues(
         (await placeOf(part.files, { [part.column.name]: value }, findLine)) ?? `${part.name}, record ${row}`
       const cause = `${quoteName(name)} is read as text, because of values such as ${JSON.stringify(value.trim().slice(0, 40))}`
       workspace.oddValues.set(name, `${cause} (${place})`)
-      workspace.warn(`${cause}; declare its type to reject such rows (${place})`)
+      if (warns) workspace.warn(`${cause}; declare its type to reject such rows (${place})`)
       break
     }
   }

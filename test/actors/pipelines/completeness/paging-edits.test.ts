@@ -48,3 +48,78 @@ test('status 204 does not stand for an announced page', async () => {
   )
   await expect(project().read({ connector: 'http', url }, { isStrict: true })).rejects.toThrow('has no list')
 })
+
+test.for([1, -1])(
+  'a listing in the order %i that grows in every run loses nothing, and its cursor advances',
+  async (order) => {
+    const records = []
+    let count = 0
+    const add = () => records.push({ id: count, updated: new Date(Date.UTC(2020, 0, ++count)).toISOString() })
+    while (count < 12) add()
+    const url = await api(({ url: { searchParams } }) => {
+      const skip = Number(searchParams.get('skip'))
+      if (skip === 2) {
+        // The additions hide the deletion.
+        if (count === 12) records.shift()
+        for (let added = 0; added < 3; added++) if (count < 27) add()
+      }
+      const all = records.filter(
+        ({ updated }) => Date.parse(updated) >= Date.parse(searchParams.get('since') ?? '2000'),
+      )
+      return { items: (order > 0 ? all : all.toReversed()).slice(skip, skip + 2), total: all.length }
+    })
+    const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
+    const { read } = project()
+    const runs = []
+    while (runs.length < 6)
+      runs.push(
+        await read(source, {
+          loadId: `run${runs.length}`,
+          checkpoint: runs.at(-1)?.checkpoint,
+          isStrict: true,
+        }),
+      )
+    const ids = runs.flatMap(({ rows }) => rows.map(({ id }) => id)).filter((id) => id > 0)
+    expect(ids.toSorted((a, b) => a - b)).toEqual(records.map(({ id }) => id))
+    expect(runs[4].checkpoint.seen.hashes.length).toBeLessThan(10)
+  },
+)
+
+test('times with seven decimal places keep their digits, and are compared as times', async () => {
+  const value = [{ id: 1, at: '2020-01-02T10:00:00Z' }]
+  const url = await api(({ url: { searchParams } }, response) =>
+    /^at ge [\d-]+T[\d:.]+Z$/.test(searchParams.get('$filter') ?? 'at ge 0T0Z')
+      ? { value }
+      : void response.writeHead(400),
+  )
+  const source = {
+    connector: 'http',
+    url,
+    cursor: 'at',
+    cursorParam: '$filter',
+    cursorFilter: 'at ge {cursor}',
+  }
+  const { read } = project()
+  let last = await read(source)
+  for (const at of ['2020-01-02T10:00:00.1234567Z', '2020-01-02T10:00:00.0234567Z']) {
+    value.push({ id: value.length + 1, at })
+    last = await read(source, { checkpoint: last.checkpoint })
+    expect(last.rows).toEqual([value.at(-1)])
+  }
+  value.push({ id: 4, at: 'soon' })
+  await expect(read(source)).rejects.toThrow('not in quotes')
+})
+
+test('the key of an upsert reveals a skipped record', async () => {
+  const records = recordsWith('sku')
+  let requests = 0
+  const url = await api(({ url: { searchParams } }) => {
+    if (++requests === 2) records.push({ ...records.shift(), updated: '2021-01-01T00:00:00Z' })
+    const skip = Number(searchParams.get('skip'))
+    return records.filter(({ updated }) => updated >= (searchParams.get('since') ?? '')).slice(skip, skip + 2)
+  })
+  const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
+  const { read } = project()
+  const { checkpoint } = await read(source, { upsertKey: ['sku'] })
+  expect((await read(source, { checkpoint })).rows.map(({ sku }) => sku)).toEqual([3])
+})

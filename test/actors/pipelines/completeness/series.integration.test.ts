@@ -200,3 +200,39 @@ test.for([3, 30_000])('a total without a label is noticed below %i rows without 
   put('s_11.csv', textOf(11, `,all,${amounts.reduce((sum, cents) => sum + cents)}`))
   for (const source of [series, named]) await expect(read(source)).rejects.toThrow('may be a total')
 })
+
+test.for([{ onlyNew: true }, { fileColumn: 'file', cursor: 'file' }, { ...named, cursor: 'file' }])(
+  'a copy is skipped, refused or warned of with %j',
+  async (options) => {
+    const text = 'item,n\na,1\n'
+    const changes = [
+      [({ path }) => rmSync(path('s_10.csv')), ({ put }) => put('s_10 (1).csv', text)],
+      [({ put }) => put('s_10 (1).csv', text.replaceAll('\n', '\r\n'))],
+      [({ put }) => put('s_10 (1).csv', `${text}b,2\n`)],
+      [({ path }) => renameSync(path('s_10.csv'), path('s_10_done.csv'))],
+    ]
+    for (const steps of changes) {
+      const folder = project({ 's_09.csv': 'item,n\nc,3\n', 's_10.csv': text })
+      const next = (last) =>
+        folder.read({ path: 's_*.csv', ...options }, { checkpoint: last?.checkpoint, isStrict: true })
+      let last = await next(undefined)
+      for (const step of steps) {
+        step(folder)
+        last = await next(last).catch((error) => ({ rows: [], code: error.code }))
+      }
+      expect(last.code ?? 'value-ambiguous').toBe('value-ambiguous')
+      expect(last.rows.length === 0 || /may repeat|counted twice/.test(last.logs.join())).toBe(true)
+    }
+  },
+)
+
+test.for([series, { path: 's_1.csv' }])(
+  'a query that no longer binds names the odd value in %j',
+  async (source) => {
+    const { run, put } = project({ 's_1.csv': 'item,n\na,1\n' })
+    const pipeline = report(source, 'SELECT sum(n) AS total FROM a')
+    await run(pipeline)
+    put('s_1.csv', 'item,n\na,1\nb,oops\n')
+    await expect(run(pipeline)).rejects.toThrow('"oops" (s_1.csv, line 3)')
+  },
+)
