@@ -22,7 +22,10 @@ const images: Readonly<Record<string, { route: string; prepare?: (page: Page) =>
     },
   },
   graph: { route: 'graph' },
-  healing: { route: 'incidents' },
+  healing: {
+    route: 'incidents',
+    prepare: (page) => page.getByRole('row').nth(1).waitFor({ timeout: 120_000 }),
+  },
   pipelines: { route: 'pipelines' },
   gateway: { route: 'gateway' },
   agents: { route: 'agents' },
