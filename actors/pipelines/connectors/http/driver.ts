@@ -88,7 +88,8 @@ async function readListing(
   const earlier = context.position as Repeats | undefined
   const detector = new ShiftDetector(earlier, {
     key: options.cursorKey,
-    fallbackKey: context.upsertKey,
+    fallbackKey: context.isStrict === true ? context.upsertKey : undefined,
+    distrustsGrowth: context.isStrict === true,
     defersEqual,
   })
   let filledPages = 0
@@ -142,11 +143,11 @@ async function addChildren(
 async function readChildren(
   list: List,
   url: URL,
-  { workspace, limit = Infinity }: ReadContext,
+  { workspace, limit = Infinity, isStrict }: ReadContext,
 ): Promise<unknown[]> {
   let repeats: Repeats | undefined
   for (let reading = 1; ; reading++) {
-    const detector = new ShiftDetector(repeats)
+    const detector = new ShiftDetector(repeats, { distrustsGrowth: isStrict === true })
     const children = []
     for await (const page of list().read(url)) {
       for (const record of detector.add(page)) children.push(record)

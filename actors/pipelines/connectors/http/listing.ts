@@ -94,7 +94,7 @@ export class Listing {
     let repeats: URL[] | undefined = []
     while (url !== undefined) {
       const reply = await this.#client.send(url)
-      if (last !== undefined && reply.status >= 400 && !isTransient(reply) && this.#isGap(last)) {
+      if (last !== undefined && this.#isGap(last) && isRefusal(reply)) {
         this.#reportMissing(gapInvalid(last))
         break
       }
@@ -209,7 +209,11 @@ export class Listing {
   #urlAfterGap(url: URL, page: Page): URL | undefined {
     const { pageParam, offsetParam, next: path, tokenParam } = this.#options
     if ((offsetParam ?? path ?? tokenParam) !== undefined || !this.#isGap(page)) return undefined
-    const next = withParam(url, pageParam ?? 'page', (this.#numberOf(page) ?? 0) + 1)
+    const next = withParam(
+      url,
+      pageParam ?? page.pageName ?? page.adjacent.pageName ?? 'page',
+      (this.#numberOf(page) ?? 0) + 1,
+    )
     return next.href === url.href ? undefined : next
   }
 
@@ -399,6 +403,12 @@ export class Listing {
     // A token that stays the same marks the end of a change feed.
     return next?.href === url.href && records.length === 0 ? undefined : next
   }
+}
+
+/** Some APIs refuse a page with the status 200. */
+function isRefusal(reply: Reply): boolean {
+  if (reply.status >= 400) return !isTransient(reply)
+  return reply.status === 200 && isError(parseDataJson(reply.text))
 }
 
 function isError(document: unknown): boolean {

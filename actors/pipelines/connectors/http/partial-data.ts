@@ -20,10 +20,17 @@ function holdersOf(document: unknown, listPath = ''): Row[] {
   return [document, valueAt(document, listPath.replace(/\.?[^.]*$/, ''))].filter(isRecord)
 }
 
-/** APIs say "no error" with null, false, 0, an empty text, or an object or list of those. */
+/** Leaves out a holder such as `job`, whose `error` or `success` is its own data. */
+function envelopesOf(document: unknown, listPath = ''): Row[] {
+  const isWrapper = /^((results?|response|data|payload|body)\.)*[^.]*$/i.test(listPath)
+  return holdersOf(document, isWrapper ? listPath : '')
+}
+
+/** APIs say "no error" with null, false, 0, an empty text, a word such as "OK", or an object or list of those. */
 function isFilled(value: unknown): boolean {
   if (typeof value === 'object' && value !== null) return Object.values(value).some(isFilled)
-  return Boolean(value) && value !== '0' && value !== 'false'
+  if (typeof value === 'string') return !/^(|0|false|null|none|ok|success|no ?errors?)$/i.test(value)
+  return Boolean(value)
 }
 
 /** A GraphQL error has the path of its field, which may belong to another part of the document. */
@@ -32,11 +39,13 @@ export function errorsOf(
   listPath: string | undefined,
 ): { own: unknown[]; others: unknown[] } {
   const isEnvelope = listPath !== undefined || valueAt(document, 'data') !== undefined
-  const errors = (isEnvelope ? holdersOf(document, listPath) : []).flatMap((object) =>
-    errorFields
+  const errors = (isEnvelope ? envelopesOf(document, listPath) : []).flatMap((object) =>
+    // A document without a list may be one record, with a field `error` of its own.
+    (listPath === undefined ? ['errors'] : errorFields)
       .filter((name) => listPath?.split('.').includes(name) !== true)
       .map((name) => object[name])
-      .flatMap((value) => (Array.isArray(value) || isFilled(value) ? value : [])),
+      .flat()
+      .filter(isFilled),
   )
   const list = `${listPath ?? 'data'}.`
   const holder = listPath === undefined ? list : listPath.slice(0, listPath.lastIndexOf('.') + 1)
@@ -54,7 +63,9 @@ export function errorsOf(
 /** Names a field such as `incomplete_results` at the top of the document or beside the list, that reports a failure. */
 export function partialFlagOf(document: unknown, listPath: string): string | undefined {
   const holders = holdersOf(document, listPath)
-  const denied = successFields.find((name) => holders.some((holder) => holder[name] === false))
+  const denied = successFields.find((name) =>
+    envelopesOf(document, listPath).some((one) => one[name] === false),
+  )
   if (denied !== undefined) return `${denied}: false`
   if (Number(valueAt(document, '_shards.failed')) > 0) return '_shards.failed'
   return holders

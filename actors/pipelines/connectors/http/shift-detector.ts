@@ -26,6 +26,8 @@ interface DetectorOptions {
    * out until the next reading finds it again.
    */
   readonly defersEqual?: boolean
+  /** New records can hide a deletion. Finding that out takes a second reading of a listing that only grows. */
+  readonly distrustsGrowth?: boolean
 }
 
 interface Seen {
@@ -55,6 +57,7 @@ export class ShiftDetector {
   readonly outdatedRows: number[] = []
   readonly #key: readonly string[] | undefined
   readonly #fallbackKey: readonly string[] | undefined
+  readonly #distrustsGrowth: boolean
   readonly #earlierPair: string | undefined
   readonly #seen = new Map<string, Seen>()
   #defersEqual: boolean
@@ -68,7 +71,9 @@ export class ShiftDetector {
   #rows = 0
   #last: { readonly total: number; readonly size: number } | undefined
 
-  constructor(earlier: Repeats = {}, { key, fallbackKey, defersEqual = false }: DetectorOptions = {}) {
+  constructor(earlier: Repeats = {}, options: DetectorOptions = {}) {
+    const { key, fallbackKey, defersEqual = false, distrustsGrowth = false } = options
+    this.#distrustsGrowth = distrustsGrowth
     this.#fallbackKey = fallbackKey
     this.#defersEqual = defersEqual
     this.#key = key
@@ -158,7 +163,7 @@ export class ShiftDetector {
     // Some APIs count the records of the page, or the records that remain.
     this.#last = total === undefined || total <= size ? undefined : { total, size }
     if (last === undefined || !total || total === last.total - last.size) return
-    this.#hasGrown ||= total > last.total
+    this.#hasGrown ||= this.#distrustsGrowth && total > last.total
     this.#hasShrunk ||= total < last.total
   }
 

@@ -12,6 +12,9 @@ export interface Signals {
   /** The page states its own number or offset. */
   readonly isNumbered?: boolean
   readonly pageNumber?: number | undefined
+  /** The field that has that number. */
+  readonly pageName?: string | undefined
+  /** Only from a name that is clear: `pages` may be those of a book, and `pageCount` the size of a page. */
   readonly pageCount?: number | undefined
   /** The next page, if the style is a known one. */
   readonly next: URL | undefined
@@ -136,14 +139,16 @@ export function restSignOf(url: URL, place: Place): string | undefined {
   const isToken = (field: Field): boolean => isSet(field) && !sent.has(String(field.value))
   const sign = [...adjacent, ...outerFields(place)].find(
     (field) =>
-      (morePath.test(field.plain) && /^(true|1)$/i.test(String(field.value))) ||
+      (adjacent.includes(field) && morePath.test(field.plain) && /^(true|1)$/i.test(String(field.value))) ||
       (restFlagPath.test(field.plain) && isSet(field)) ||
-      (restTokenPath.test(field.plain) && isToken(field)),
+      (restTokenPath.test(field.plain) && isToken(field) && !/^(https?:)?\//.test(String(field.value))),
   )
-  // A numeric offset is the position of this page, and +02:00 is a time zone.
+  // A numeric offset is the position of this page, +02:00 is a time zone, and PT1H a duration.
   const offset = adjacent.find(
     (field) =>
-      field.name === 'offset' && isToken(field) && !/^(Z|(UTC|GMT)?[-+\d:.]*)$/.test(String(field.value)),
+      field.name === 'offset' &&
+      isToken(field) &&
+      !/^(Z|-?PT?\d[\dA-Z.]*|(UTC|GMT)?[-+\d:.]*)$/.test(String(field.value)),
   )
   return (sign ?? offset)?.path
 }
@@ -226,7 +231,8 @@ function interpret(
     total,
     isNumbered: (offset ?? page) !== undefined && (total ?? pages) !== undefined,
     pageNumber: page && Number(page.value),
-    pageCount: pages && Number(pages.value),
+    pageName: page?.name,
+    pageCount: pages && /(totalpages|lastpage)$/.test(pages.plain) ? Number(pages.value) : undefined,
     next: next(),
   }
 }

@@ -120,6 +120,20 @@ test('the key of an upsert reveals a skipped record', async () => {
   })
   const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
   const { read } = project()
-  const { checkpoint } = await read(source, { upsertKey: ['sku'] })
+  const { checkpoint } = await read(source, { upsertKey: ['sku'], isStrict: true })
   expect((await read(source, { checkpoint })).rows.map(({ sku }) => sku)).toEqual([3])
+})
+
+test('a source that is not strict does not read a growing listing twice', async () => {
+  const records = Array.from({ length: 20 }, (_, id) => ({ id, updated: id }))
+  let requests = 0
+  const url = await api(({ url: { searchParams } }) => {
+    if (++requests < 5) records.push({ id: records.length, updated: records.length })
+    const all = records.filter(({ updated }) => updated >= Number(searchParams.get('since')))
+    const skip = Number(searchParams.get('skip'))
+    return { items: all.slice(skip, skip + 2), total: all.length }
+  })
+  const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
+  const { checkpoint, rows } = await project().read(source)
+  expect([rows.length, checkpoint.cursor]).toEqual([24, expect.anything()])
 })

@@ -61,6 +61,10 @@ test.for([
   [{ data, offset: 'abc', has_more: false }],
   [{ data, numFound: 2 }, { range: '0-1/2' }],
   [{ data: [], page: 0, total_pages: 1 }],
+  [{ data: [], page: 12, pages: 320 }],
+  [{ data, error: { code: 0, message: 'success' }, errors: [null], offset: 'PT1H' }],
+  [{ data, error: 'OK', author: { more: 1 }, links: { continue: 'https://shop.example/cart' } }],
+  [{ job: { success: false, error: 'exit 1', errors: 3, data } }, { records: 'job.data' }],
 ])('%j is a complete listing', async ([page, options]) => {
   expect((await project().read(await sourceOf(page, options), { isStrict: true })).logs).toEqual([])
 })
@@ -72,4 +76,12 @@ test.for([{}, { pageParam: 'page' }])('reads past an empty page with %j', async 
   })
   const { rows } = await project().read({ connector: 'http', url, ...options }, { isStrict: true })
   expect(rows).toEqual([{ id: 1 }, { id: 3 }])
+})
+
+test('asks for the page after an empty one by the name that the API uses', async () => {
+  const url = await api(({ url: { searchParams } }) => {
+    const pageNumber = Number(searchParams.get('pageNumber') ?? 1)
+    return { items: pageNumber === 1 ? [] : data, pageNumber, totalPages: 2 }
+  })
+  expect((await project().read({ connector: 'http', url }, { isStrict: true })).rows).toEqual(data)
 })
