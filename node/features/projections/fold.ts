@@ -183,9 +183,7 @@ export class Fold {
     this.#abort = fail
     whenSettled(result, succeed, fail)
     // Most async handlers wait for nothing, and an alarm would cost more than they do.
-    queueMicrotask(() => {
-      if (!isOver) warning = this.#warnLater(event)
-    })
+    void Promise.resolve().then(() => (warning = isOver ? undefined : this.#warnLater(event)))
     return promise
   }
 
