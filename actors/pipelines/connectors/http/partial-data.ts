@@ -43,8 +43,7 @@ export function errorsOf(
     // A document without a list may be one record, with a field `error` of its own.
     (listPath === undefined ? ['errors'] : errorFields)
       .filter((name) => listPath?.split('.').includes(name) !== true)
-      .map((name) => object[name])
-      .flat()
+      .flatMap((name) => object[name])
       .filter(isFilled),
   )
   const list = `${listPath ?? 'data'}.`
