@@ -137,8 +137,7 @@ export class Listing {
       if (url === undefined) this.#checkEnd(page, last)
       last = page
     }
-    if (repeats !== undefined && repeats.length > 0)
-      this.#workspace.warn(`"${this.#path}" is the same on every page of another list, so it is read once`)
+    if (repeats !== undefined && repeats.length > 0) this.#reportFixedList()
     if (last === undefined && zero !== undefined) yield this.#accept(zero)
     const end = last ?? zero
     if (checkTotal && isWhole && end !== undefined) this.#checkTotal(first, end)
@@ -225,6 +224,14 @@ export class Listing {
     )
     if (this.#rows < total) throw fault
     this.#reportMissing(fault)
+  }
+
+  /** Only the user knows whether that is one fixed list, or equal records on each page. */
+  #reportFixedList(): void {
+    const message = `"${this.#path}" is the same on every page of another list`
+    const hint = 'Set "paging: none" to read it once, or next to read it from every page.'
+    if (this.#options.isStrict === true) throw new Fault('paging-invalid', message, { hint })
+    this.#workspace.warn(`${message}, so it is read once. ${hint}`)
   }
 
   /** The message may quote data, so it is a warning beside the alert. */

@@ -85,3 +85,15 @@ test('asks for the page after an empty one by the name that the API uses', async
   })
   expect((await project().read({ connector: 'http', url }, { isStrict: true })).rows).toEqual(data)
 })
+
+test('a strict source does not guess whether a list that never changes counts once', async () => {
+  const url = await api(({ url: { search } }) => ({
+    payments: data,
+    posts: { data: [{ id: search }], next: search ? null : '?page=2' },
+  }))
+  const read = (options) =>
+    project().read({ connector: 'http', url, records: 'payments', ...options }, { isStrict: true })
+  await expect(read({})).rejects.toThrow('the same on every page')
+  expect((await read({ paging: 'none' })).rows).toEqual(data)
+  expect((await read({ next: 'posts.next' })).rows).toEqual([...data, ...data])
+})
