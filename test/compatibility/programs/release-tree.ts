@@ -99,6 +99,11 @@ export class ReleaseTree implements Disposable {
   useSource(): void {
     // A few tests start a program on the build.
     fs.symlinkSync(join(root, 'dist'), this.at('dist'))
+    // The release's own resolver knows only this folder, so threads would take twice as long to start.
+    this.#write(
+      'test/support/resolve-source.ts',
+      `import ${JSON.stringify(join(root, 'test/support/resolve-source.ts'))}`,
+    )
     const today = new TodaysModules(this.#release.commit)
     const modules = fs.globSync(
       implementation.map((part) => `${part}/**/*.ts`),
