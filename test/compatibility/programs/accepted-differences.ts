@@ -40,7 +40,7 @@ const beforeSecondFaults: readonly Difference[] = [
   ],
 ]
 
-/** Of 0.4.0 and later, which lack only `cluster shrink`. */
+/** Of 0.3.0 and later, which lack `cluster shrink`. */
 const commandLists: readonly Difference[] = [
   'test/node/console/json.test.ts: there is a line for each command',
   'test/node/console/json.test.ts: cluster shrink answers',
@@ -109,12 +109,11 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'test/node/journal/commit-codec.test.ts: rejects a body with one field too many',
       'No wrong result: a record has gained that field.',
     ],
+    ...commandLists,
     ...[
-      'test/node/console/json.test.ts: there is a line for each command',
       'test/node/console/json.test.ts: export answers',
       'test/node/console/json.test.ts: migrate answers',
       'test/node/console/json.test.ts: stuck ',
-      'test/node/commands/threads/where.test.ts: covers every command',
       'test/node/console/parser/completion.test.ts: "  st" is completed',
       'test/node/console/parser/completion.test.ts: without a word the first words',
     ].map((name): Difference => [name, 'No wrong result: it lists all commands, and some have been added.']),
