@@ -13,6 +13,15 @@ const withSchemas = <H extends Handlers>(on: H, accepts: { [K in keyof H]?: z.Zo
   defineEntity('x', { state, accepts, on })
 const withPut = <H extends { put(self: unknown, text: string): unknown } & Handlers>(on: H) =>
   defineEntity('x', { state, accepts: { put: z.string() }, on })
+const withOnlyPut = <H extends { put(self: unknown, text: string): unknown }>(
+  on: H,
+  accepts: { [K in keyof H]?: z.ZodType },
+) => [
+  defineEntity('x', { state, accepts, on }),
+  defineEntity('y', { state, accepts: { put: z.string() }, on }),
+]
+const withPartial = <H extends Handlers>(on: H, accepts: Partial<Record<keyof H, z.ZodType>>) =>
+  defineEntity('x', { state, accepts, on })
 const optional = defineEntity('x', {
   state,
   accepts: isChecked ? { add: z.number() } : {},
@@ -24,4 +33,4 @@ if (isChecked) replaced = defineEntity('x', { state, on: { add: (_, n: number) =
 
 const seats = ['a', 'b'].map(connect().entity('room', 'k').presence)
 
-void [waiter, withSchemas, withPut, optional, replaced, seats]
+void [waiter, withSchemas, withPut, withOnlyPut, withPartial, optional, replaced, seats]

@@ -27,8 +27,8 @@ const checked = defineApp({ name: 'a', compatibility: '0.6', entities: [{ defini
 const earlier = defineApp({ name: 'a', compatibility: '0.5', entities: [cart, user] })
 // @ts-expect-error the schema of user.rename lacks the name
 defineApp({ name: 'a', compatibility: '0.6', entities: [cart, user] })
-// @ts-expect-error there is no such message
 defineEntity('typo', {
+  // @ts-expect-error there is no such message
   accepts: { pay: z.string(), pya: z.string() },
   on: { pay: (_, text: string) => text },
 })
