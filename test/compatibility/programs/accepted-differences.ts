@@ -2,6 +2,8 @@
 // A test is named by its file and the start of its name; a file named alone is not run. The upgrade guide names those that users notice.
 type Difference = readonly [test: string, wrongResult: string]
 
+const each = (reason: string, ...tests: string[]) => tests.map((name): Difference => [name, reason])
+
 const formatNumber = "No wrong result: it expects its own release's format number."
 
 /** Tests that describe the release itself, and not what a program can rely on. */
@@ -40,21 +42,91 @@ const beforeSecondFaults: readonly Difference[] = [
   ],
 ]
 
-/** Of 0.3.0 and later, which lack `cluster shrink`. */
+/** Every release up to 0.6.0 lacks `cluster shrink`. */
 const commandLists: readonly Difference[] = [
   'test/node/console/json.test.ts: there is a line for each command',
   'test/node/console/json.test.ts: cluster shrink answers',
   'test/node/commands/threads/where.test.ts: covers every command',
 ].map((name) => [name, "No wrong result: it lists its own release's commands."])
 
+/** Of 0.2.0 and 0.3.0. */
+const addedCommands = each(
+  'No wrong result: it lists all commands, and some have been added.',
+  'test/node/console/json.test.ts: export answers',
+  'test/node/console/json.test.ts: migrate answers',
+  'test/node/console/json.test.ts: stuck ',
+  'test/node/console/parser/completion.test.ts: "  st" is completed',
+  'test/node/console/parser/completion.test.ts: without a word the first words',
+)
+
 const indexedTitle: Difference = [
   'test/actors/graph/graph.test.ts: stops an expensive query',
   'No wrong result: its query is no longer expensive, because titles are indexed.',
 ]
 
+const internalsOnly = 'No wrong result: it asserts only an internal function or class, which has changed.'
+
+/** Of 0.2.0's unit tests that import internal modules. */
+const internalUnitsOf02: readonly Difference[] = [
+  ...each(
+    internalsOnly,
+    'test/actors/gateway/accounting.test.ts: evicts the least recently used',
+    'test/actors/gateway/accounting.test.ts: lets one probe through',
+    'test/actors/healing/local-process.test.ts: a child is alive until it exits',
+    'test/actors/healing/service-levels.test.ts: reports error-rate',
+    'test/actors/identity/credentials.test.ts: agrees with the vectors',
+    'test/node/cluster/membership/membership.test.ts: fails a join with "cluster-unreachable"',
+    'test/node/cluster/membership/membership.test.ts: reports a rejection immediately',
+    'test/node/commands/cluster/canary-policy.test.ts',
+    'test/node/http/call-format.test.ts',
+    'test/node/threads/direct-send.test.ts: an ask from a worker sees every earlier tell',
+    'test/node/threads/heap-monitor.test.ts: a heap at its bound is left alone',
+    'test/node/trust/joining.test.ts: bounds the number of tracked addresses',
+    'test/node/usage/usage.test.ts: a worker heap gets at most half',
+  ),
+  ...each(
+    'A canary passed although no request had tried it, and a failing one served until the end of the watch.',
+    'test/node/cluster/releases/releases.test.ts: a canary gets only its share',
+    'test/node/cluster/releases/releases.test.ts: rolls back a canary whose entities fail more often',
+    'test/node/commands/views/cluster/cluster-upgrade.test.ts: detects a t',
+    'test/node/commands/views/cluster/cluster-upgrade.test.ts: a root that is stopped while it is watched',
+    'test/node/commands/views/cluster/cluster-upgrade.test.ts: rolls back newer code',
+    'test/node/commands/views/placement/node-moves.test.ts: upgrades a percentage of roots',
+    'test/node/commands/views/placement/node-moves.test.ts: rolls back an upgrade by label',
+  ),
+  [
+    'test/actors/gateway/gateway.test.ts: tells only the caller why a provider failed',
+    "The gateway reworded a provider's error, so its client did not get the native one.",
+  ],
+  [
+    'test/actors/healing/repairs.test.ts: a breaker lets actors that have only succeeded',
+    'A breaker guessed which actors to spare, which harmed working apps. `breakerKey` now declares that.',
+  ],
+  [
+    'test/actors/shared/text.test.ts: every app asks for the encoding',
+    'A table of unknown encoding was left out of a graph. It is now kept as a file.',
+  ],
+  [
+    'test/node/mirrors/in-sync.test.ts: a corrupt journal does not count as a replica, with 0',
+    'No wrong result: its seed must hit one record of the log, whose layout has changed.',
+  ],
+  [
+    'test/runtime/durable/reliable.test.ts: a receiver at its sender limit',
+    'No wrong result: the limit is gone.',
+  ],
+  [
+    'test/runtime/work/edges.test.ts: a deferred reply waits for the writes',
+    'No wrong result: it counts the calls of a reducer, which is now also tried before its event is stored.',
+  ],
+]
+
 export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
     ...beforeSecondFaults,
+    ...ofOwnRelease,
+    ...commandLists,
+    ...addedCommands,
+    ...internalUnitsOf02,
     indexedTitle,
     [
       'test/actors/academy/classes.test.ts: an exported avatar continues',
@@ -110,13 +182,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'No wrong result: a record has gained that field.',
     ],
     ...commandLists,
-    ...[
-      'test/node/console/json.test.ts: export answers',
-      'test/node/console/json.test.ts: migrate answers',
-      'test/node/console/json.test.ts: stuck ',
-      'test/node/console/parser/completion.test.ts: "  st" is completed',
-      'test/node/console/parser/completion.test.ts: without a word the first words',
-    ].map((name): Difference => [name, 'No wrong result: it lists all commands, and some have been added.']),
+    ...addedCommands,
     [
       'test/runtime/durable/transaction.test.ts: misuse gets a fault',
       'No wrong result: a transaction had at most 16 entities, and now has up to 100.',

@@ -1,23 +1,11 @@
 // Each release's manual, templates, examples and tests run unedited on today's code. Build the package first.
 import { globSync, mkdirSync, symlinkSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { root } from '../../../scripts/source-tree.ts'
 import { acceptedDifferences } from './accepted-differences.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
+import { testsToRun, tiersOf } from './selection.ts'
 
 const timeout = 3_600_000
-/** These check the repository and its tools, or run on the package below. */
-const notOnSource = /^test\/(bench|compatibility|deploy|docs|examples|mutants|old-nodejs|tidy)/
-/** The last folder and the name, which stay when a subsystem moves. */
-const stemOf = (path: string) => path.split('.')[0]!.split('/').slice(-2).join('/')
-/** The long tier has slow variations of what the other tests cover. 0.2.0 had them among its integration tests. */
-const longStems = new Set(globSync('test/**/*.long.test.ts', { cwd: root }).map(stemOf))
-
-function tierOf(path: string, version: string): string {
-  if (path.includes('.integration.'))
-    return version === '0.2.0' && longStems.has(stemOf(path)) ? 'long' : 'integration'
-  return path.includes('.long.') ? 'long' : 'unit'
-}
 
 describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
   const accepted = acceptedDifferences[release.version]!.map(([name]) => name)
@@ -31,19 +19,13 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
     return passed
   }
 
-  test.each(['unit', 'integration'])('its %s tests', { timeout }, async (tier) => {
+  test.each(tiersOf(release))('its %s tests', { timeout }, async (tier) => {
     using tree = new ReleaseTree(release)
-    // The internals of 0.2.0 are too different, and integration tests start internal programs by their paths.
-    const isWide = tier === 'unit' && release.version !== '0.2.0'
-    const all = (isWide ? tree.tests() : tree.publicTests()).filter(
-      (path) => tierOf(path, release.version) === tier,
-    )
-    const files = all.filter((path) => !notOnSource.test(path))
-    if (isWide)
-      expect(files.filter((file) => !accepted.includes(file)).length / all.length).toBeGreaterThan(0.9)
-    const own = files.filter((file) => !tree.isRepeatedLater(file))
+    const files = testsToRun(release, tree, tier)
+    const whollyAccepted = files.filter((file) => accepted.includes(file))
+    if (tier === 'unit') expect(whollyAccepted.length / tree.tests().length).toBeLessThan(0.1)
     tree.useSource()
-    expect((await expectOnlyAcceptedFailures(tree, own)).length).toBeGreaterThan(own.length)
+    expect((await expectOnlyAcceptedFailures(tree, files)).length).toBeGreaterThan(files.length)
   })
 
   test.for([

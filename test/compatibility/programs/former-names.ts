@@ -2,9 +2,11 @@
 const renamed: readonly (readonly [former: RegExp, name: string])[] = [
   [/\bduties\b/g, 'deliveryState'],
   [/\bspeaks\b(?! \w)/g, 'supportedLevel'],
-  [/(?<=(state|facts|mixed\)*)\.)language\b/g, 'formatLevel'],
+  [/(?<=(state|facts|mixed\)*)\.|ClusterState\.prototype, ')language\b/g, 'formatLevel'],
   // A stub of the internal `Host`, which has gained this method.
   [/host: \{ registry: new Map\(\)(?= \})/g, "$&, compatibility: () => 'current'"],
+  // The same for the owner of a `ReplicationServer`.
+  [/(?<=^ +keyOf: \(\) => 'ada',)$/g, ' unitOf: () => ({}),'],
 ]
 
 export function withTodaysNames(text: string): string {

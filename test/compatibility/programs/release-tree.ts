@@ -59,28 +59,8 @@ export class ReleaseTree implements Disposable {
     return fs.globSync('test/**/*.test.ts', { cwd: this.folder }).toSorted()
   }
 
-  /** Whether the next release runs the same test, with the same helpers, under the same compatibility. */
-  isRepeatedLater(path: string): boolean {
-    const { commit, compatibility } = this.#release
-    const next = releases[releases.findIndex((one) => one.commit === commit) + 1]
-    if (next?.compatibility !== compatibility) return false
-    // A test can also load any file beside it by its name.
-    const helpers = fs
-      .globSync(`${dirname(path)}/*.*`, { cwd: this.folder })
-      .filter((one) => !one.endsWith('.test.ts'))
-    const files = new Set([path, ...helpers])
-    for (const file of files)
-      for (const [, name] of fs.readFileSync(this.at(file), 'utf8').matchAll(/'(\.\.?\/[^']+\.\w+)'/g)) {
-        const used = join(dirname(file), name!)
-        if (used.startsWith('test/') && fs.existsSync(this.at(used))) files.add(used)
-      }
-    return (
-      spawnSync('git', ['diff', '--quiet', commit, next.commit, '--', ...files], { cwd: root }).status === 0
-    )
-  }
-
-  publicTests(): string[] {
-    return this.tests().filter((path) => this.#imports.needsOnlyPublic(path))
+  needsOnlyPublic(test: string): boolean {
+    return this.#imports.needsOnlyPublic(test)
   }
 
   /** Makes this folder today's package, so `npm run build` must have run. */

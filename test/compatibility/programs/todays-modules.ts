@@ -46,7 +46,12 @@ export class TodaysModules {
       if (isTaken(name) || kept?.includes(name)) continue
       const newName = renamedExports[name] ?? name
       const home = this.#nearestExport(newName, successor)
-      if (home !== undefined) statements.push(`export { ${newName} as ${name} } ${from(home)}`)
+      // A name that is gone fails only the tests that use it, and not their whole file.
+      statements.push(
+        home === undefined
+          ? `export const ${name} = undefined`
+          : `export { ${newName} as ${name} } ${from(home)}`,
+      )
     }
     return statements
   }
