@@ -59,6 +59,13 @@ const addedCommands = each(
   'test/node/console/parser/completion.test.ts: without a word the first words',
 )
 
+const pageLayout = "No wrong result: it operates one of Troupe's own pages, whose controls have changed."
+const newNoteForm: Difference = [
+  'test/actors/graph/explorer.integration.test.ts: imports, searches, pairs',
+  pageLayout,
+]
+const pageList: Difference = ['test/scenarios/demo.alone.integration.test.ts: seeds every family', pageLayout]
+
 const indexedTitle: Difference = [
   'test/actors/graph/graph.test.ts: stops an expensive query',
   'No wrong result: its query is no longer expensive, because titles are indexed.',
@@ -106,6 +113,11 @@ const internalUnitsOf02: readonly Difference[] = [
     'test/actors/shared/text.test.ts: every app asks for the encoding',
     'A table of unknown encoding was left out of a graph. It is now kept as a file.',
   ],
+  ...each(
+    'No wrong result: it poses as a cluster with a node of 0.1.0, which is now refused.',
+    'test/node/mirrors/idempotency.test.ts: with 0 workers, keys stay where',
+    'test/node/mirrors/idempotency.test.ts: with 1 workers, keys stay where',
+  ),
   [
     'test/node/mirrors/in-sync.test.ts: a corrupt journal does not count as a replica, with 0',
     'No wrong result: its seed must hit one record of the log, whose layout has changed.',
@@ -212,6 +224,11 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
   '0.5.0': [
+    ...each(
+      pageLayout,
+      'test/actors/agents/generation.integration.test.ts: generates and approves in the browser',
+      'test/actors/pipelines/service.integration.test.ts: uploads, edits, runs and inspects in a browser',
+    ),
     ...beforeSecondFaults,
     ...commandLists,
     ...ofOwnRelease.filter(([name]) => !name.startsWith('test/transports/link/record')),
@@ -234,6 +251,8 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
   '0.6.0': [
+    newNoteForm,
+    pageList,
     ...beforeSecondFaults,
     ...commandLists,
     ...ofOwnRelease.filter(([name]) => !/^test\/(transports|hostile|node\/backup)\//.test(name)),

@@ -2,7 +2,7 @@
 const renamed: readonly (readonly [former: RegExp, name: string])[] = [
   [/\bduties\b/g, 'deliveryState'],
   [/\bspeaks\b(?! \w)/g, 'supportedLevel'],
-  [/(?<=(state|facts|mixed\)*)\.|ClusterState\.prototype, ')language\b/g, 'formatLevel'],
+  [/(?<=(state|facts|mixed\)*)\.)language\b/g, 'formatLevel'],
   // A stub of the internal `Host`, which has gained this method.
   [/host: \{ registry: new Map\(\)(?= \})/g, "$&, compatibility: () => 'current'"],
   // The same for the owner of a `ReplicationServer`.
