@@ -90,9 +90,16 @@ export interface ReadResult {
   /**
    * The source changed while it was read, so rows may have been skipped, and a cursor must not advance.
    * `outdatedRows` are the positions of the rows of which the table also has a later version.
+   * `idField` has identified the records, so it tells a skipped row from a changed one with the same cursor value.
    * With `hasOnlyGrown`, the only sign is a rising total, and the cursor may pass the rows that two runs have read.
    */
-  readonly shift?: { readonly outdatedRows: readonly number[]; readonly hasOnlyGrown?: boolean } | undefined
+  readonly shift?:
+    | {
+        readonly outdatedRows: readonly number[]
+        readonly hasOnlyGrown?: boolean
+        readonly idField?: string | undefined
+      }
+    | undefined
 }
 
 export interface TableSchema {

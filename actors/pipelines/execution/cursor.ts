@@ -74,8 +74,10 @@ function hashedColumns(
   all: readonly Column[],
   { cursor, cursorKey }: CursorOptions,
   { isUpserted }: CursorContext,
+  idField?: string,
 ): { columns: string[]; identity: string[] } {
-  const key = cursorKey ?? all.filter(({ isKey }) => isKey === true).map(({ name }) => name)
+  const key =
+    cursorKey ?? all.filter(({ isKey, name }) => isKey === true || name === idField).map(({ name }) => name)
   const identity = [...new Set([...key, cursor])]
   return { identity, columns: cursorKey === undefined || isUpserted ? all.map(({ name }) => name) : identity }
 }
@@ -149,7 +151,8 @@ export async function applyCursor(
   checkCursor(column, last, context)
 
   // The hashed columns can change only when all rows are at hand.
-  const wanted = hashedColumns(all.columns, options, context)
+  // A shifted reading lacks rows, so the next run cannot tell them from changed ones by counting those of each value.
+  const wanted = hashedColumns(all.columns, options, context, shift?.idField)
   const hashed =
     index === undefined
       ? wanted

@@ -110,7 +110,7 @@ async function readListing(
     )
   const result = { table: await writer.finish(typing), position: detector.repeats }
   if (detector.evidence === undefined) return result
-  const { hasOnlyGrown, outdatedRows } = detector
+  const { hasOnlyGrown, outdatedRows, idField } = detector
   const mayRepeat = !detector.defersEqual && (detector.lacksIds || outdatedRows.length > 0)
   // A busy API grows during every reading.
   const isUsual = hasOnlyGrown && earlier?.hasGrown === true && outdatedRows.length === 0
@@ -120,7 +120,7 @@ async function readListing(
   // A rejected row changes the positions of the rows after it.
   return {
     ...result,
-    shift: { hasOnlyGrown, outdatedRows: workspace.firstRejected === undefined ? outdatedRows : [] },
+    shift: { hasOnlyGrown, idField, outdatedRows: workspace.firstRejected === undefined ? outdatedRows : [] },
   }
 }
 

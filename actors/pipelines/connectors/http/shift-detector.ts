@@ -38,7 +38,7 @@ interface Seen {
 
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value), 'base64')
 
-/** The first field that is named like an id and differs in all records. A wrong choice only causes a second reading. */
+/** The first field that is named like an id and differs in all records. A wrong choice loses no record. */
 function likelyIdField(records: readonly unknown[]): string | undefined {
   const [first] = records
   const isUnique = (name: string): boolean =>
@@ -62,6 +62,7 @@ export class ShiftDetector {
   readonly #seen = new Map<string, Seen>()
   #defersEqual: boolean
   #idFields: readonly string[] = idFields
+  #idField: string | undefined
   #firstPair: string | undefined
   #hasSharedIds: boolean
   #hasGrown = false
@@ -99,6 +100,11 @@ export class ShiftDetector {
     if (this.#hasSharedIds && this.#earlierPair !== undefined)
       return { firstPair: this.#earlierPair, hasSharedIds: true, ...growth }
     return this.#firstPair === undefined ? growth : { firstPair: this.#firstPair, ...growth }
+  }
+
+  /** The field that has identified the first record, if no key was given. */
+  get idField(): string | undefined {
+    return this.#idField
   }
 
   get defersEqual(): boolean {
@@ -171,6 +177,7 @@ export class ShiftDetector {
     if (!isRecord(record)) return undefined
     const at = (path: string): unknown => valueAt(record, path) ?? null
     const field = this.#idFields.find((path) => at(path) !== null)
+    if (this.#key === undefined) this.#idField ??= field
     const key = this.#key ?? (field === undefined ? this.#fallbackKey : [field])
     const values = key?.map(at) ?? [null]
     return values.includes(null) ? undefined : JSON.stringify(values)

@@ -47,35 +47,45 @@ const plans = fc.sample(fc.array(event, { minLength: 12, maxLength: 12 }), {
   seed: Number(process.env['TEST_SEED'] ?? 1),
   numRuns: Number(process.env['TEST_RUNS'] ?? 6),
 })
+/** The index chooses the style, the order and the mode. In each of these, the first run skips ticket 17. */
+const skippedTies = [
+  // The second run skips ticket 15, which has the same time.
+  [4, [11, 6, 'nothing', 'quota', 0, 2, 3, 2, 'outage', 4, 7, 3]],
+  // Ticket 15 is edited before the second run.
+  [4, [11, 6, 'nothing', 0, 2, 15]],
+]
 
-test.for([...plans.entries()])('the target equals the source after plan %#', async ([index, plan]) => {
-  const style = Object.keys(styles)[index % 3]
-  const events = []
-  const server = await ticketApi(
-    style,
-    (response) => {
-      const next = events.shift()
-      if (typeof next === 'number') server.edit(next)
-      if (next === 'quota') response.writeHead(403, spentQuota(0.01))
-      if (next === 'outage') response.writeHead(503, { 'retry-after': 0 })
-      if (next === 'denial') response.writeHead(403, { ...spentQuota(3600), 'x-ratelimit-remaining': 9 })
-    },
-    index % 4 === 3 ? -1 : 1,
-  )
-  const { run, rows } = await sync(server.url, styles[style], { mode: index % 2 ? 'upsert' : 'append' })
-  events.push(...plan)
-  for (let round = 0; round < 2; round++) {
-    const { fault, warnings } = await run()
-    const isExplained = /status [45]03|may be missing/.test([fault?.message, ...warnings].join())
-    expect(isExplained || new Set((await rows()).map(({ id }) => id)).size === 23).toBe(true)
-  }
-  events.length = 0
-  expect(await run()).toMatchObject({ status: 'succeeded', warnings: [] })
-  const stored = await rows()
-  expect([...new Map(stored.map((row) => [row.id, row])).values()]).toEqual(server.rows())
-  expect(new Set(stored.map((row) => JSON.stringify(row))).size).toBe(stored.length)
-  expect((await run()).rowsWritten).toBe(0)
-})
+test.for([...plans.entries(), ...skippedTies])(
+  'the target equals the source after plan %#',
+  async ([index, plan]) => {
+    const style = Object.keys(styles)[index % 3]
+    const events = []
+    const server = await ticketApi(
+      style,
+      (response) => {
+        const next = events.shift()
+        if (typeof next === 'number') server.edit(next)
+        if (next === 'quota') response.writeHead(403, spentQuota(0.01))
+        if (next === 'outage') response.writeHead(503, { 'retry-after': 0 })
+        if (next === 'denial') response.writeHead(403, { ...spentQuota(3600), 'x-ratelimit-remaining': 9 })
+      },
+      index % 4 === 3 ? -1 : 1,
+    )
+    const { run, rows } = await sync(server.url, styles[style], { mode: index % 2 ? 'upsert' : 'append' })
+    events.push(...plan)
+    for (let round = 0; round < 2; round++) {
+      const { fault, warnings } = await run()
+      const isExplained = /status [45]03|may be missing/.test([fault?.message, ...warnings].join())
+      expect(isExplained || new Set((await rows()).map(({ id }) => id)).size === 23).toBe(true)
+    }
+    events.length = 0
+    expect(await run()).toMatchObject({ status: 'succeeded', warnings: [] })
+    const stored = await rows()
+    expect([...new Map(stored.map((row) => [row.id, row])).values()]).toEqual(server.rows())
+    expect(new Set(stored.map((row) => JSON.stringify(row))).size).toBe(stored.length)
+    expect((await run()).rowsWritten).toBe(0)
+  },
+)
 
 test('a wait for a quota is shown, outlasts the timeout, and keeps its pages when it is cancelled', async () => {
   let isLimited = false
