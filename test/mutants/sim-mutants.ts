@@ -263,4 +263,5 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   'a watcher is notified twice': 4,
   'a dead letter leaves its ask pending': 9,
   'timers stay paused after an aborted move': 12,
+  'a returning node trusts its own disk': 49,
 }
