@@ -66,6 +66,11 @@ const newNoteForm: Difference = [
 ]
 const pageList: Difference = ['test/scenarios/demo.alone.integration.test.ts: seeds every family', pageLayout]
 
+const handoffModel: Difference = [
+  'test/runtime/cluster/state/cluster-state.property.integration.test.ts: change events are complete',
+  'No wrong result: its model of the internal state takes a shard in handoff for an unbalanced one.',
+]
+
 const indexedTitle: Difference = [
   'test/actors/graph/graph.test.ts: stops an expensive query',
   'No wrong result: its query is no longer expensive, because titles are indexed.',
@@ -134,6 +139,7 @@ const internalUnitsOf02: readonly Difference[] = [
 
 export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
+    newNoteForm,
     ...beforeSecondFaults,
     ...ofOwnRelease,
     ...commandLists,
@@ -186,6 +192,12 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.3.0': [
+    handoffModel,
+    newNoteForm,
+    [
+      'test/node/backup/continuous.integration.test.ts: restores a time with its logins',
+      'No wrong result: empty data still cannot continue a backup, and the refusal is worded differently.',
+    ],
     ...beforeSecondFaults,
     indexedTitle,
     ...ofOwnRelease,
@@ -217,6 +229,8 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.4.0': [
+    pageList,
+    handoffModel,
     ...beforeSecondFaults,
     ...commandLists,
     indexedTitle,
@@ -224,6 +238,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
   '0.5.0': [
+    pageList,
     ...each(
       pageLayout,
       'test/actors/agents/generation.integration.test.ts: generates and approves in the browser',
