@@ -64,6 +64,10 @@ const newNoteForm: Difference = [
   'test/actors/graph/explorer.integration.test.ts: imports, searches, pairs',
   pageLayout,
 ]
+const runPage: Difference = [
+  'test/actors/pipelines/service.integration.test.ts: uploads, edits, runs and inspects',
+  pageLayout,
+]
 const pageList: Difference = ['test/scenarios/demo.alone.integration.test.ts: seeds every family', pageLayout]
 
 const handoffModel: Difference = [
@@ -139,6 +143,17 @@ const internalUnitsOf02: readonly Difference[] = [
 
 export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
+    runPage,
+    ...each(
+      'Healing added a circuit breaker without consent, which could refuse requests that would have succeeded.',
+      'test/actors/healing/outages.integration.test.ts: a thrown error on a new actor each time',
+      'test/actors/healing/outages.integration.test.ts: a returned fault on 15 actors',
+      'test/actors/healing/outages.integration.test.ts: blames the failing dependency',
+    ),
+    [
+      'test/actors/healing/outages.integration.test.ts: reports handlers that hang on a new actor for each ask',
+      'No wrong result: the incident is now named after the requests that expire, and is escalated.',
+    ],
     newNoteForm,
     ...beforeSecondFaults,
     ...ofOwnRelease,
@@ -239,11 +254,8 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
   ],
   '0.5.0': [
     pageList,
-    ...each(
-      pageLayout,
-      'test/actors/agents/generation.integration.test.ts: generates and approves in the browser',
-      'test/actors/pipelines/service.integration.test.ts: uploads, edits, runs and inspects in a browser',
-    ),
+    runPage,
+    ['test/actors/agents/generation.integration.test.ts: generates and approves in the browser', pageLayout],
     ...beforeSecondFaults,
     ...commandLists,
     ...ofOwnRelease.filter(([name]) => !name.startsWith('test/transports/link/record')),
