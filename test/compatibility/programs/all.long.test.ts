@@ -3,7 +3,7 @@ import { globSync, mkdirSync, symlinkSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { acceptedDifferences } from './accepted-differences.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
-import { testsToRun, tiersOf } from './selection.ts'
+import { shareOfUnitFilesKept, testsToRun, tiersOf } from './selection.ts'
 
 const timeout = 3_600_000
 
@@ -22,8 +22,7 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
   test.each(tiersOf(release))('its %s tests', { timeout }, async (tier) => {
     using tree = new ReleaseTree(release)
     const files = testsToRun(release, tree, tier)
-    const whollyAccepted = files.filter((file) => accepted.includes(file))
-    if (tier === 'unit') expect(whollyAccepted.length / tree.tests().length).toBeLessThan(0.1)
+    if (tier === 'unit') expect(shareOfUnitFilesKept(release, tree, accepted)).toBeGreaterThan(0.9)
     tree.useSource()
     expect((await expectOnlyAcceptedFailures(tree, files)).length).toBeGreaterThan(files.length)
   })

@@ -27,6 +27,16 @@ export function tiersOf(release: Release): Tier[] {
   return isLatest(release) ? ['unit', 'integration', 'long'] : ['unit', 'integration']
 }
 
+/** The share of a release's unit test files that are left out neither by their subject nor as accepted differences. */
+export function shareOfUnitFilesKept(
+  release: Release,
+  tree: ReleaseTree,
+  accepted: readonly string[],
+): number {
+  const all = tree.tests().filter((path) => tierOf(path, release) === 'unit')
+  return all.filter((path) => !notOnSource.test(path) && !accepted.includes(path)).length / all.length
+}
+
 /** The fingerprints of the tests of all later releases, and of today's tests. */
 function fingerprintsAfter(release: Release): Set<string> {
   const ofReleases = releases.slice(releases.indexOf(release) + 1).flatMap((later) => {
