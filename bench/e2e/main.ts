@@ -1,5 +1,4 @@
 // The suite `e2e`: a request, a synced write and a reply, on the built package and on its peers. Needs Linux.
-import { SmallBank } from './small-bank.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { quantile } from '../quantile.ts'
 import { Deposits, closedLoop, openLoop } from './load.ts'
@@ -44,8 +43,6 @@ class Run {
     this.#add('idle cpu', (100 * (servers.cpuMs - idleFromMs)) / rowMs, '% of a core')
     this.#add('idle memory', servers.memoryMiB, 'MiB')
     if (this.#system.account !== undefined) await this.#accounts()
-    if (this.#system.order !== undefined) await this.#orders()
-    if (this.#system.bank !== undefined) await this.#bank()
     this.#add('memory at the end', servers.memoryMiB, 'MiB')
     return this.#rows
   }
@@ -75,26 +72,6 @@ class Run {
     await this.#row('hot key', 64, (connection) => deposits.add(connection, 'hot'))
     await this.#row('new keys', 64, fresh)
     await deposits.verify()
-  }
-
-  async #bank(): Promise<void> {
-    const bank = new SmallBank(this.#system)
-    await bank.verify()
-    await closedLoop(this.#system, 64, (connection) => bank.act(connection, false), { ms: 6_000 })
-    for (const name of ['uniform', 'skewed'])
-      await this.#row(`SmallBank, ${name}`, 64, (connection) => bank.act(connection, name === 'skewed'))
-    await bank.verify()
-  }
-
-  async #orders(): Promise<void> {
-    let runs = 0
-    const order: Operation = async (connection) => {
-      const input = runs++
-      const result = await this.#system.order?.(connection, `w${input}`, input)
-      if (result !== (input + 1) * 2 + 3) throw new Error(`wrong result of the workflow ${input}`)
-    }
-    await closedLoop(this.#system, 64, order, { ms: 6_000, count: 5_000 })
-    for (const connections of [64, 1]) await this.#row('workflow', connections, order)
   }
 
   async #row(name: string, connections: number, operation: Operation): Promise<void> {
