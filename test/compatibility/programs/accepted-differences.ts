@@ -59,6 +59,11 @@ const addedCommands = each(
   'test/node/console/parser/completion.test.ts: without a word the first words',
 )
 
+const addedField: Difference = [
+  'test/node/journal/commit-codec.test.ts: rejects a body with one field too many',
+  'No wrong result: a record has gained that field.',
+]
+
 const pageLayout = "No wrong result: it operates one of Troupe's own pages, whose controls have changed."
 const newNoteForm: Difference = [
   'test/actors/graph/explorer.integration.test.ts: imports, searches, pairs',
@@ -159,6 +164,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ...ofOwnRelease,
     ...commandLists,
     ...addedCommands,
+    addedField,
     ...internalUnitsOf02,
     indexedTitle,
     [
@@ -216,10 +222,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ...beforeSecondFaults,
     indexedTitle,
     ...ofOwnRelease,
-    [
-      'test/node/journal/commit-codec.test.ts: rejects a body with one field too many',
-      'No wrong result: a record has gained that field.',
-    ],
+    addedField,
     ...commandLists,
     ...addedCommands,
     [

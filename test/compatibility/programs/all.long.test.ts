@@ -3,7 +3,7 @@ import { globSync, mkdirSync, symlinkSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { acceptedDifferences } from './accepted-differences.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
-import { shareOfUnitFilesKept, testsToRun, tiersOf } from './selection.ts'
+import { shareOfUnitFilesKept, testsToRun, tiers } from './selection.ts'
 
 const timeout = 3_600_000
 
@@ -19,13 +19,15 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
     return passed
   }
 
-  test.each(tiersOf(release))('its %s tests', { timeout }, async (tier) => {
-    using tree = new ReleaseTree(release)
-    const files = testsToRun(release, tree, tier)
-    if (tier === 'unit') expect(shareOfUnitFilesKept(release, tree, accepted)).toBeGreaterThan(0.9)
-    tree.useSource()
-    expect((await expectOnlyAcceptedFailures(tree, files)).length).toBeGreaterThan(files.length)
-  })
+  // A release has up to 52 long test files, of about a minute each.
+  for (const tier of tiers)
+    test(`its ${tier} tests`, { timeout: tier === 'long' ? 3 * timeout : timeout }, async () => {
+      using tree = new ReleaseTree(release)
+      const files = testsToRun(release, tree, tier)
+      if (tier === 'unit') expect(shareOfUnitFilesKept(release, tree, accepted)).toBeGreaterThan(0.9)
+      tree.useSource()
+      expect((await expectOnlyAcceptedFailures(tree, files)).length).toBeGreaterThan(files.length)
+    })
 
   test.for([
     ['manual', 'test/docs.integration.test.ts'],

@@ -5,7 +5,8 @@ import { fingerprintsIn } from './fingerprints.ts'
 import { releases, ReleaseTree } from './release-tree.ts'
 import type { Release } from './release-tree.ts'
 
-type Tier = 'unit' | 'integration' | 'long'
+export const tiers = ['unit', 'integration', 'long'] as const
+type Tier = (typeof tiers)[number]
 
 /** These check the repository and its tools, or run on the package instead. */
 const notOnSource = /^test\/(bench|compatibility|deploy|docs|examples|mutants|old-nodejs|tidy)/
@@ -14,17 +15,10 @@ const stemOf = (path: string) => path.split('.')[0]!.split('/').slice(-2).join('
 /** 0.2.0 had no long tier, and kept those tests among its integration tests. */
 const longStems = new Set(globSync('test/**/*.long.test.ts', { cwd: root }).map(stemOf))
 
-const isLatest = (release: Release) => release === releases.at(-1)
-
 function tierOf(path: string, { version }: Release): Tier {
   if (path.includes('.integration.'))
     return version === '0.2.0' && longStems.has(stemOf(path)) ? 'long' : 'integration'
   return path.includes('.long.') ? 'long' : 'unit'
-}
-
-/** The long tier has slow variations of what the other tests cover. */
-export function tiersOf(release: Release): Tier[] {
-  return isLatest(release) ? ['unit', 'integration', 'long'] : ['unit', 'integration']
 }
 
 /** The share of a release's unit test files that are left out neither by their subject nor as accepted differences. */
@@ -37,28 +31,30 @@ export function shareOfUnitFilesKept(
   return all.filter((path) => !notOnSource.test(path) && !accepted.includes(path)).length / all.length
 }
 
-/** The fingerprints of the tests of all later releases, and of today's tests. */
+/** The fingerprints of the later tests, today's included, that run with the same compatibility setting. */
 function fingerprintsAfter(release: Release): Set<string> {
-  const ofReleases = releases.slice(releases.indexOf(release) + 1).flatMap((later) => {
-    using tree = new ReleaseTree(later)
-    return [...fingerprintsIn(tree.folder).values()]
-  })
-  return new Set([...ofReleases, ...fingerprintsIn(root).values()])
+  const ofReleases = releases
+    .slice(releases.indexOf(release) + 1)
+    .filter(({ compatibility }) => compatibility === release.compatibility)
+    .flatMap((later) => {
+      using tree = new ReleaseTree(later)
+      return [...fingerprintsIn(tree.folder).values()]
+    })
+  const ofToday = release.compatibility === '' ? fingerprintsIn(root).values() : []
+  return new Set([...ofReleases, ...ofToday])
 }
 
 /**
- * A test that no later release has unchanged always runs, whatever it imports. The latest release, and those with a
- * compatibility setting of their own, also repeat unchanged tests: their unit tests, and their integration tests of
- * the public API.
+ * A test is skipped only if an unchanged copy of it runs with the same setting. The latest release repeats its unit
+ * tests and its integration tests of the public API even then, with its own configuration and test support.
  */
 export function testsToRun(release: Release, tree: ReleaseTree, tier: Tier): string[] {
   const own = fingerprintsIn(tree.folder)
   const later = fingerprintsAfter(release)
-  const repeats = tier !== 'long' && (isLatest(release) || release.compatibility !== '')
-  // The internals of 0.2.0 are too different.
-  const repeatsAll = tier === 'unit' && release.version !== '0.2.0'
+  const isRepeated = (path: string) =>
+    release === releases.at(-1) && (tier === 'unit' || (tier === 'integration' && tree.needsOnlyPublic(path)))
   return tree
     .tests()
     .filter((path) => tierOf(path, release) === tier && !notOnSource.test(path))
-    .filter((path) => !later.has(own.get(path)!) || (repeats && (repeatsAll || tree.needsOnlyPublic(path))))
+    .filter((path) => !later.has(own.get(path)!) || isRepeated(path))
 }
