@@ -64,6 +64,11 @@ const addedField: Difference = [
   'No wrong result: a record has gained that field.',
 ]
 
+const wrongPlural: Difference = [
+  'test/scenarios/chaos/reports.test.ts: reports a failed injection',
+  'The summary said "1 faults of 1 kinds".',
+]
+
 const pageLayout = "No wrong result: it operates one of Troupe's own pages, whose controls have changed."
 const newNoteForm: Difference = [
   'test/actors/graph/explorer.integration.test.ts: imports, searches, pairs',
@@ -165,6 +170,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ...commandLists,
     ...addedCommands,
     addedField,
+    wrongPlural,
     ...internalUnitsOf02,
     indexedTitle,
     [
@@ -229,10 +235,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'test/runtime/durable/transaction.test.ts: misuse gets a fault',
       'No wrong result: a transaction had at most 16 entities, and now has up to 100.',
     ],
-    [
-      'test/scenarios/chaos/reports.test.ts: reports a failed injection',
-      'The summary said "1 faults of 1 kinds".',
-    ],
+    wrongPlural,
     [
       'test/actors/graph/vault-files.integration.test.ts: a copy over the same folder reverts nothing',
       'Files that a user had deliberately copied back were overwritten. The folder now pauses and asks.',
