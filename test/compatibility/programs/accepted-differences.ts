@@ -151,7 +151,7 @@ const internalUnitsOf02: readonly Difference[] = [
   ],
 ]
 
-export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
+const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
     runPage,
     ...each(
@@ -292,3 +292,6 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
 }
+
+export const acceptedNames = (version: string): string[] =>
+  acceptedDifferences[version]!.map(([name]) => name)

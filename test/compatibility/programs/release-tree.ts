@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { root } from '../../../scripts/source-tree.ts'
 import { userEnvironment } from '../../docs/program.ts'
-import { withTodaysNames } from './former-names.ts'
 import { implementation, PublicImports } from './public-imports.ts'
+import { editTests } from './test-edits.ts'
 import { TodaysModules } from './todays-modules.ts'
 
 export interface Release {
@@ -77,6 +77,8 @@ export class ReleaseTree implements Disposable {
 
   /** Uses today's source, because the internal modules are not in the package. */
   useSource(): void {
+    // Tests that compare with an earlier release take it from the history, and would otherwise skip themselves.
+    execFileSync('git', ['clone', '--quiet', '--bare', '--shared', root, this.at('.git')])
     // A few tests start a program on the build.
     fs.symlinkSync(join(root, 'dist'), this.at('dist'))
     // The release's own resolver knows only this folder, so threads would take twice as long to start.
@@ -94,8 +96,7 @@ export class ReleaseTree implements Disposable {
       return [path, today.statementsFor(path, fs.readFileSync(this.at(path), 'utf8'), isPublic)] as const
     })
     this.#replaceImplementation((path) => join(root, path))
-    for (const path of fs.globSync('test/{node,runtime,properties}/**/*.ts', { cwd: this.folder }))
-      this.#write(path, withTodaysNames(fs.readFileSync(this.at(path), 'utf8')))
+    editTests(this.folder)
     for (const path of fs.globSync('actors/*/assets/*.json', { cwd: root }))
       fs.cpSync(join(root, path), this.at(path))
     // An entry point gets no help, since a name that has left it is a break.

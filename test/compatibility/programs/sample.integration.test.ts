@@ -1,4 +1,4 @@
-// A few tests of the first and the last release, unedited, on today's source. all.long.test.ts runs all releases.
+// A few tests of the first and the last release, unedited, on today's source. tests.long.test.ts runs all releases.
 import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'

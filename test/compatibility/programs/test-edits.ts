@@ -1,0 +1,42 @@
+// All that is edited in a release's tests: the names of internal fields, stubs of internal objects, and the faults that
+// a test injects. No edit changes what a test expects, or the program that it runs.
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+type Edit = readonly [former: RegExp | string, replacement: string]
+
+const editsByFiles: Readonly<Record<string, readonly Edit[]>> = {
+  'test/{node,runtime,properties}/**/*.ts': [
+    [/\bduties\b/g, 'deliveryState'],
+    [/\bspeaks\b(?! \w)/g, 'supportedLevel'],
+    [/(?<=(state|facts|mixed\)*)\.)language\b/g, 'formatLevel'],
+    // A stub of the internal `Host`, which has gained this method.
+    [/host: \{ registry: new Map\(\)(?= \})/g, "$&, compatibility: () => 'current'"],
+    // The same for the owner of a `ReplicationServer`.
+    [/(?<=^ +keyOf: \(\) => 'ada',)$/g, ' unitOf: () => ({}),'],
+  ],
+  // A stub of healing's internal `Loop`, which now also calls `cluster upgrade`.
+  'test/actors/healing/resumed-actions.*': [
+    [
+      'node: { apps: { specs: [] },',
+      'call: async () => ({ moves: [], shards: [], failing: [], worse: [], slower: [], tried: [], untried: [] }), $& behaviour: {},',
+    ],
+  ],
+  // The test requires an interrupted observer. A stopping node moves its clients, so an observer's node must be killed.
+  'test/node/live/web.*': [
+    ['restart(third, () => third!.kill())', '$&, () => restart(nodes[0], () => nodes[0]!.kill())'],
+  ],
+}
+
+export function editTests(folder: string): void {
+  for (const [pattern, edits] of Object.entries(editsByFiles)) {
+    const edit = (line: string) =>
+      line.includes(" from '")
+        ? line
+        : edits.reduce((edited, [former, replacement]) => edited.replaceAll(former, replacement), line)
+    for (const path of globSync(pattern, { cwd: folder })) {
+      const file = join(folder, path)
+      writeFileSync(file, readFileSync(file, 'utf8').split('\n').map(edit).join('\n'))
+    }
+  }
+}
