@@ -101,7 +101,11 @@ export async function driveThreeFolders(seed: number, steps: number) {
     // Tools replace inodes, so they run between two scans. Otherwise nothing could tell a rename with reuse of the
     // name from a copy and an edit.
     const isPlain = kind !== 'edit' || choice % 7 >= toolNames.length
-    if (!isPlain) await scan(device)
+    // Reusing a name and deleting the renamed file between two scans is how editors save, so it counts as an edit.
+    const sinceCheck = script.slice(index - (index % 20), index)
+    const mayLookSaved =
+      kind === 'delete' && sinceCheck.some((step) => step[0] === 'reuse' && step[1] === side)
+    if (!isPlain || mayLookSaved) await scan(device)
     const files = Object.keys(filesIn(root)).toSorted()
     const [file, word] = [files[choice % files.length], `w${index}w`]
     const fresh = `sub/n${choice % 3}${extname(file ?? '.a.md')}`
