@@ -28,7 +28,7 @@ export function liveCopiesOf(facts: ClusterFacts, isMirrored: boolean): LiveCopi
 }
 
 export interface CopyStatistics {
-  /** The number of shards with no whole live copy, with one, with two and so on. */
+  /** The number of shards with no whole live copy, with one, with two and so on. Empty on a node without a lease. */
   readonly shards: readonly number[]
   /** The shards without a copy, once there have been some for ten seconds. */
   readonly unavailable: number

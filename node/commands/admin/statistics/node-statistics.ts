@@ -152,13 +152,15 @@ function clusterStatistics({
   if (cluster === undefined) return { isFrozen: false, view: 0, peers: [], replicas: [] }
   const { fault } = cluster.health
   const { slowness, meter } = cluster.selfDrain
+  const copies = cluster.mirrors?.copies.measure()
   return {
     isFrozen: cluster.isFrozen,
     ...(fault && { impairment: { message: fault.message, hint: fault.hint } }),
     lease: cluster.leaseStatistics,
     ...(slowness && { slowness }),
     syncMs: meter.syncMs,
-    ...(cluster.mirrors && { copies: cluster.mirrors.copies.measure() }),
+    // Without a quorum nobody removes dead members, so their copies would still be counted.
+    ...(copies && { copies: cluster.isFrozen ? { ...copies, shards: [] } : copies }),
     view: cluster.facts.view,
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)

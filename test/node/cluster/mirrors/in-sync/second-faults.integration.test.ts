@@ -120,6 +120,21 @@ test('the count of copies reports lasting gaps, and leaves a hold alone', async 
   expect(measure()).toMatchObject({ unavailable: 0, unprotected: 0 })
 })
 
+test('a node without a quorum does not count the copies of its dead peers', async () => {
+  await using cluster = await open('0.7')
+  const counts = async () => {
+    const reports = await cluster.through(cluster.node('a').node.admin.nodes())
+    return reports.find(({ name }) => name === 'a').statistics.copies.shards
+  }
+  expect(await counts()).toEqual([0, 0, 256])
+  await all(cluster, 'kill', 'bc')
+  await cluster.advance(5_000)
+  expect(await counts()).toEqual([])
+  await all(cluster, 'boot', 'bc')
+  await cluster.settle()
+  expect(await counts()).toEqual([0, 0, 256])
+})
+
 describe('the floor', () => {
   test('holds a write back while only one journal is up', async () => {
     await using cluster = await open('0.7')
