@@ -281,7 +281,7 @@ function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
       `${unavailable} shards have no whole live copy, so their entities are unavailable`,
       awaited.length === 0
         ? 'Wait: their copies are being merged.'
-        : `Start ${awaited.join(', ')}. If a journal is gone for good, run "accept-loss NODE".`,
+        : `They wait for the journals of ${awaited.join(', ')}. Start those nodes. If a disk is lost, start a node of the same name with the journal from your backup, and only then run "accept-loss NODE".`,
     )
   if (unprotected > 0)
     yield (behaviour.keepsFloor ? problem : warning)(

@@ -141,3 +141,24 @@ test('a survivor names the missing voters, and recovers the cluster without them
   await cluster.expectStatus('d', { voters: 3, members: ['a', 'c', 'd'] })
   await cluster.expectNoLoss('d')
 })
+
+test('after two of three disks are lost, the backup and the survivor each give the writes that they have', async () => {
+  await using cluster = new ProcessCluster()
+  await cluster.form()
+  await cluster.cli('backup saved --whole-cluster --cluster c/cluster')
+  const backedUp = structuredClone(cluster.acknowledged)
+  await cluster.write('a')
+  await cluster.kill('a', 'b', 'c')
+  await cluster.destroy('a', 'b')
+  cluster.acknowledged = backedUp.set('root-c', cluster.acknowledged.get('root-c')!)
+
+  await cluster.cli('cluster recover c/cluster --lost a --lost b')
+  await cluster.start('c')
+  for (const name of ['a', 'b']) {
+    await cluster.cli(`restore saved --node ${name} --journal ${name}/journal`)
+    await cluster.add(name, 'c')
+  }
+  for (const name of ['a', 'b']) await cluster.nodes.get('c')!.call('accept-loss', name)
+  await cluster.expectNoLoss('c')
+  await cluster.expectStatus('a', { voters: 3, members: ['a', 'b', 'c'] })
+})

@@ -107,9 +107,11 @@ export const clusterRecover: Command = defineCommand<RecoverInput, RecoverResult
         : 'Nothing was changed. To recover, name each lost node with --lost NAME.'
       const warning =
         'Until three nodes are up again, a write can be on one disk, and the cluster depends on this node.'
+      const advice =
+        'Before "accept-loss", give each lost node a replacement of the same name, with the journal from your backup.'
       return [
         ...pairLines(pairs, style),
-        ...(isRecovered ? [style.paint('warning', warning)] : []),
+        ...(isRecovered ? [style.paint('warning', warning), advice] : []),
         outcome,
       ].join('\n')
     },
