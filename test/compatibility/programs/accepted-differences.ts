@@ -78,6 +78,10 @@ const runPage: Difference = [
   'test/actors/pipelines/service.integration.test.ts: uploads, edits, runs and inspects',
   pageLayout,
 ]
+const generationPage: Difference = [
+  'test/actors/agents/generation.integration.test.ts: generates and approves in the browser',
+  pageLayout,
+]
 const pageList: Difference = ['test/scenarios/demo.alone.integration.test.ts: seeds every family', pageLayout]
 
 const handoffModel: Difference = [
@@ -154,6 +158,7 @@ const internalUnitsOf02: readonly Difference[] = [
 const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
     runPage,
+    handoffModel,
     ...each(
       'Healing added a circuit breaker without consent, which could refuse requests that would have succeeded.',
       'test/actors/healing/outages.integration.test.ts: a thrown error on a new actor each time',
@@ -219,6 +224,12 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
     ],
   ],
   '0.3.0': [
+    generationPage,
+    runPage,
+    [
+      'test/actors/agents/upgrade.long.test.ts: 0.2.0 reads all',
+      "No wrong result: it compares a conversation's view with that of 0.2.0, and the view has gained fields.",
+    ],
     handoffModel,
     newNoteForm,
     [
@@ -250,6 +261,11 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
     ],
   ],
   '0.4.0': [
+    ...each(
+      'No wrong result: it expects that an entity cannot be moved to another node, which 0.5.0 added.',
+      'test/node/inspector/questions.long.test.ts: shows why an order failed',
+      'test/node/inspector/entity-pages.long.test.ts: finds an old change',
+    ),
     pageList,
     handoffModel,
     ...beforeSecondFaults,
@@ -261,7 +277,8 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.5.0': [
     pageList,
     runPage,
-    ['test/actors/agents/generation.integration.test.ts: generates and approves in the browser', pageLayout],
+    generationPage,
+    ['test/actors/agents/analyst.long.test.ts: uploads, generates, revises', pageLayout],
     ...beforeSecondFaults,
     ...commandLists,
     ...ofOwnRelease.filter(([name]) => !name.startsWith('test/transports/link/record')),
@@ -271,6 +288,7 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
     ],
     ...[
       'test/actors/graph/cluster.alone.integration.test.ts',
+      'test/actors/graph/queries/outside.long.test.ts: an import continues from the rows that 0.4.0',
       'test/actors/graph/table-model.integration.test.ts',
       'test/actors/graph/table-rows.test.ts: tables with the same IDs add to one node',
       'test/actors/graph/table-rows.test.ts: a moved folder keeps edits',

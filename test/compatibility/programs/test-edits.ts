@@ -1,5 +1,5 @@
-// All that is edited in a release's tests: the names of internal fields, stubs of internal objects, and the faults that
-// a test injects. No edit changes what a test expects, or the program that it runs.
+// All that is edited in a release's tests: the names of internal fields, stubs of internal objects, and scripted
+// steps that miss their purpose. No edit changes an assertion.
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -20,6 +20,13 @@ const editsByFiles: Readonly<Record<string, readonly Edit[]>> = {
     [
       'node: { apps: { specs: [] },',
       'call: async () => ({ moves: [], shards: [], failing: [], worse: [], slower: [], tried: [], untried: [] }), $& behaviour: {},',
+    ],
+  ],
+  // Reusing a name and deleting the renamed file between two scans is an edit in every release, but not in this model.
+  'test/actors/graph/three-folders.ts': [
+    [
+      'const files = Object.keys(filesIn(root))',
+      "if (kind === 'delete' && script.slice(index - (index % 20), index).some((step) => step[0] === 'reuse' && step[1] === side)) await scan(device); $&",
     ],
   ],
   // The test requires an interrupted observer. A stopping node moves its clients, so an observer's node must be killed.
