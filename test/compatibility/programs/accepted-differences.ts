@@ -158,7 +158,13 @@ const internalUnitsOf02: readonly Difference[] = [
 const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
     runPage,
+    generationPage,
     handoffModel,
+    ...each(
+      'A pipeline that worked on the real source was rejected for a generated input. That is a warning since 0.3.0.',
+      'test/actors/agents/generation.integration.test.ts: never votes on or approves code that fails',
+      'test/actors/agents/generation.integration.test.ts: names the adversarial input',
+    ),
     ...each(
       'Healing added a circuit breaker without consent, which could refuse requests that would have succeeded.',
       'test/actors/healing/outages.integration.test.ts: a thrown error on a new actor each time',
