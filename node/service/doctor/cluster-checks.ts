@@ -274,14 +274,11 @@ export async function recoveryFindings({ node, backup }: Recovery): Promise<Find
 
 function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
   const { unavailable = 0, unprotected = 0 } = cluster?.mirrors?.copies.measure() ?? {}
-  const awaited = cluster === undefined ? [] : findMissingData(cluster.facts).map(({ node }) => node)
-  if (unavailable > 0)
+  if (cluster !== undefined && unavailable > 0)
     yield problem(
       'copies',
       `${unavailable} shards have no whole live copy, so their entities are unavailable`,
-      awaited.length === 0
-        ? 'Wait: their copies are being merged.'
-        : `They wait for the journals of ${awaited.join(', ')}. Start those nodes. If a disk is lost, start a node of the same name with the journal from your backup, and only then run "accept-loss NODE".`,
+      missingDataHint(cluster.facts),
     )
   if (unprotected > 0)
     yield (behaviour.keepsFloor ? problem : warning)(
@@ -289,6 +286,15 @@ function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
       `${unprotected} shards have stayed on one disk`,
       'Start or add a node. "mirrors" shows the progress of the copies.',
     )
+}
+
+function missingDataHint(facts: ClusterFacts): string {
+  const awaited = findMissingData(facts).map(({ node }) => node)
+  const absent = awaited.filter((node) => facts.replicaMember(node) === undefined)
+  if (awaited.length === 0) return 'Wait: their copies are being merged.'
+  if (absent.length === 0)
+    return `The journals of ${awaited.join(', ')} are outdated. If you have no newer ones, run "accept-loss NODE".`
+  return `They wait for the journals of ${absent.join(', ')}. Start those nodes. If a disk is lost, start a node of the same name with the journal from your backup, and only then run "accept-loss NODE".`
 }
 
 function formatFindings(level: number): Finding[] {
