@@ -10,7 +10,7 @@ import { ControlClient, isControlRequest } from './cluster/recovery/control-prot
 import { ControlServer } from './control-server.ts'
 import { endFounding } from './cluster/trust/founding.ts'
 import { exists } from './platform/file-exists.ts'
-import { restoredMarkerName } from './stores/backup/manifest.ts'
+import { backupMarkerName, restoredMarkerName } from './stores/backup/manifest.ts'
 import { isTrusted } from '../runtime/cluster/state/member.ts'
 import { folderJoinTokens } from './cluster/trust/join/join-tokens.ts'
 import { handleJoinRequest } from './cluster/trust/join/join-endpoint.ts'
@@ -138,6 +138,8 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   const common = { ...opened, name, clock, control, book, seeds, sharesAuthority, emit, warn }
   const restoredMarker = join(folder, restoredMarkerName)
   const isRestored = await exists(storage.disk, restoredMarker)
+  const backupMarker = journalUpkeep?.folder && join(journalUpkeep.folder, backupMarkerName)
+  const isFromBackup = backupMarker !== undefined && (await exists(storage.disk, backupMarker))
   const usesStore = await isStoreMember(trust.folder.path, storage.disk)
   const journalPosition = isRestored || usesStore ? undefined : runtime.host.durability?.journal.tip
   const { leadsAlone, voters, position } = await planStartup({
@@ -171,6 +173,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     seeds,
     founds: leadsAlone,
     isRestored,
+    isFromBackup,
     usage: systemUsage,
     machine: isTrusted(trust) ? machineName() : undefined,
     guest: (stream, request) =>
@@ -193,6 +196,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   own.follow(cluster, transport.peer)
   await endFounding(trust.folder, storage.disk).catch(writeFailed)
   if (isRestored) await storage.disk.remove(restoredMarker).catch(writeFailed)
+  if (isFromBackup) await storage.disk.remove(backupMarker).catch(writeFailed)
   await own.settled()
   const running = resources.move()
   cluster.onClosed(async () => {

@@ -133,6 +133,8 @@ const table = {
   omitsSpareThread: { since: '0.7' },
   /** A cluster that has had three nodes keeps three voters, and acknowledges no write from one disk. */
   keepsFloor: { since: '0.7' },
+  /** A journal from a backup never counts as current, even if it is as long as its node last reported. */
+  distrustsBackups: { since: '0.7' },
   /** A node that reports hearing nobody, as any does right after a partition, stays as long as a silent one. */
   toleratesBriefPartitions: { since: '0.6' },
   /** A cluster's node has the stop timeout of `troupe serve`, however it was started. */

@@ -33,6 +33,7 @@ export const formatLevels = {
   redundancy: 8,
   splitCopies: 8,
   returnChecks: 8,
+  backupJournals: 8,
   markedRewrites: 8,
   cursorArchives: 8,
   releaseBatches: 8,

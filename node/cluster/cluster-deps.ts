@@ -48,6 +48,8 @@ export interface ClusterDeps {
   readonly machine?: string | undefined
   /** Whether the whole cluster was just restored, so that its journals must be merged instead of trusted or rejected. */
   readonly isRestored?: boolean | undefined
+  /** Whether this node alone was just restored, so that its journal may lack acknowledged records. */
+  readonly isFromBackup?: boolean | undefined
   /** Whether this node bootstraps the cluster on its first start. */
   readonly founds: boolean
   readonly entityManager: EntityManager

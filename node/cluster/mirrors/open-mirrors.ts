@@ -69,6 +69,7 @@ export function openMirrors(
     count,
     rejoin: deps.rejoin,
     isRestored: deps.isRestored,
+    isFromBackup: deps.isFromBackup === true && behaviourOf(runtime.host).distrustsBackups,
     holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {

@@ -14,6 +14,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   readonly count: number
   /** See `ClusterDeps`. */
   readonly isRestored?: boolean | undefined
+  /** See `ClusterDeps`. */
+  readonly isFromBackup?: boolean | undefined
   /** Whether the cluster should wait for this node's return before it makes new copies. Default: no. */
   holdsPlacement?(): boolean
   /** The number of the council's voters. */

@@ -14,6 +14,8 @@ export const backupFormat = 3
 export const manifestName = 'manifest.json'
 /** An empty file in a cluster folder, present from a whole-cluster restore or a recovery until the node has started. */
 export const restoredMarkerName = 'restored'
+/** An empty file in a journal folder, present from the restore of a single cluster node until it has rejoined. */
+export const backupMarkerName = 'from-backup'
 /** A file in a restored journal folder, present until the apps' `erase` hooks have run for the paths in it. */
 export const pendingErasuresName = 'pending-erasures.json'
 /** Size limit of a backup's manifest. */

@@ -9,6 +9,7 @@ import { backupChunkBytesMax } from './file-snapshot.ts'
 import {
   appFolderFile,
   backupDamaged,
+  backupMarkerName,
   folderKinds,
   headerFiles,
   pathInBackup,
@@ -92,6 +93,7 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   if (wholeCluster && options.cluster !== undefined)
     await writeDurably(join(options.cluster, restoredMarkerName), [])
   if (journal !== undefined) await writePendingErasures(manifest, journal)
+  else if (options.journal !== undefined) await writeDurably(join(options.journal, backupMarkerName), [])
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
   for (const { file, target } of copies) {

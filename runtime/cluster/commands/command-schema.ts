@@ -107,7 +107,7 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
       type: constant('journal'),
       member: uint(),
       position: uint(),
-      condition: enumOf('intact', 'suspect', 'restored', 'damaged'),
+      condition: enumOf('intact', 'suspect', 'restored', 'damaged', 'backup'),
       importedTypes: field.importedTypes,
     }),
   ],

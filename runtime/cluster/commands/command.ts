@@ -187,9 +187,9 @@ export interface SetSetting {
 
 /**
  * `suspect`: empty, or repaired when it was opened · `restored`: deliberately reset to a backup of the whole cluster ·
- * `damaged`: any actor may have lost records.
+ * `damaged`: any actor may have lost records · `backup`: this node alone was reset to a backup.
  */
-export type JournalCondition = 'intact' | 'suspect' | 'restored' | 'damaged'
+export type JournalCondition = 'intact' | 'suspect' | 'restored' | 'damaged' | 'backup'
 
 /** Registers a member's journal as a replica. Later commands of the same member only advance the position. */
 export interface RegisterJournal {

@@ -18,7 +18,7 @@ import type {
 } from './command.ts'
 import type { CommandResult } from './result.ts'
 import type { Member } from '../state/member.ts'
-import type { NodeJournal, SplitCopy } from '../state/replica-set.ts'
+import type { NodeJournal, ReplicaSet, SplitCopy } from '../state/replica-set.ts'
 import type { StateTables } from '../state/state-tables.ts'
 
 export function newJournal(node: string): NodeJournal {
@@ -72,14 +72,22 @@ function admitJournal(
     position,
     lostPosition,
   })
-  if (isShorter || condition === 'damaged') demote(tables, node, 'lost')
-  else if (condition !== 'intact' || mayBeOriginal) demote(tables, node, 'unverified')
+  if (isShorter || condition === 'damaged') demote(tables, node, () => 'lost')
+  else if (condition === 'backup') demote(tables, node, standingOfBackup)
+  else if (condition !== 'intact' || mayBeOriginal) demote(tables, node, () => 'unverified')
   tables.emit({ type: 'journal-registered', node })
   assignWaitingRoots(tables)
   rebalanceShards(tables)
 }
 
-function demote(tables: StateTables, node: string, to: 'lost' | 'unverified'): void {
+type Standing = 'lost' | 'unverified'
+
+/** A recent backup may have records that unverified copies lack, so it joins their merge. Backups alone never serve. */
+function standingOfBackup({ inSync, unverified }: ReplicaSet): Standing {
+  return inSync.length === 0 && unverified.length > 0 ? 'unverified' : 'lost'
+}
+
+function demote(tables: StateTables, node: string, standingBeside: (others: ReplicaSet) => Standing): void {
   tables.baselines.deleteNode(node)
   for (const [key, set] of tables.replicas.replicaSets()) {
     const { inSync, unverified } = set
@@ -90,6 +98,7 @@ function demote(tables: StateTables, node: string, to: 'lost' | 'unverified'): v
       unverified: without(unverified, node),
       split: isInSplit ? undefined : set.split,
     }
+    const to = standingBeside(rest)
     if (inSync.includes(node) || unverified.includes(node))
       tables.setReplicas(key, { ...rest, [to]: [...rest[to], node] })
     else if (isInSplit) tables.setReplicas(key, rest)

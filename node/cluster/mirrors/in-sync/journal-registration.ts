@@ -1,4 +1,5 @@
 // Reports this node's journal to the council, so that a wiped, damaged or outdated one does not count as a replica.
+import { formatLevels } from '../../../../runtime/format-level.ts'
 import { entityKey } from '../../../../runtime/cluster/state/entity-setting.ts'
 import { headsBelow } from '../../../journal/heads-below.ts'
 import { refusalFault } from '../../consensus/refusal-fault.ts'
@@ -22,6 +23,7 @@ export class JournalRegistration {
   readonly #unsubscribe: () => void
   /** The state at startup, until the council has it. */
   #opened: JournalState | undefined
+  #isUnregisteredBackup: boolean
   #registration: { readonly member: number; readonly done: Promise<void> } | undefined = undefined
   #alarm: Alarm | undefined = undefined
   #reportedMs = -Infinity
@@ -29,7 +31,8 @@ export class JournalRegistration {
   /** Construct before any journal write, which would hide that it was shorter. */
   constructor(context: ReplicationContext) {
     this.#context = context
-    const { journal, isRestored } = context
+    const { journal, isRestored, isFromBackup } = context
+    this.#isUnregisteredBackup = isFromBackup === true
     this.#opened = { position: journal.tip, condition: conditionOf(journal, isRestored === true) }
     this.#unsubscribe = journal.onTip(() => this.#scheduleReport())
   }
@@ -59,6 +62,8 @@ export class JournalRegistration {
     const name = facts().member(member)?.name ?? ''
     const isFirstJoin = facts().journalOf(name) === undefined
     const importedTypes = isFirstJoin ? await this.#storedTypes() : []
+    if (this.#opened !== undefined && this.#isFromBackup(this.#opened))
+      this.#opened = { ...this.#opened, condition: 'backup' }
     if (this.#opened?.condition === 'intact' && (await missingLossMarker(this.#context, name)) !== undefined)
       this.#opened = { ...this.#opened, condition: 'suspect' }
     while (this.#context.member() === member) {
@@ -68,6 +73,7 @@ export class JournalRegistration {
         .catch(() => undefined)
       if (result?.type === 'done') {
         this.#opened = undefined
+        this.#isUnregisteredBackup = false
         if (state.condition === 'damaged' && !isFirstJoin) await this.#dismissDamage()
         // Without the marker, the next start only compares more than it needs to.
         await writeLossMarker(this.#context, name).catch(() => undefined)
@@ -80,6 +86,15 @@ export class JournalRegistration {
       }
       await pause(clock, retryMs)
     }
+  }
+
+  /** Positions are reported too rarely to show that a backup of the last seconds is outdated. */
+  #isFromBackup({ condition }: JournalState): boolean {
+    return (
+      this.#isUnregisteredBackup &&
+      (condition === 'intact' || condition === 'suspect') &&
+      this.#context.facts().formatLevel >= formatLevels.backupJournals
+    )
   }
 
   /** Only for a journal that the council would trust, and that has been out of this process's hands. */

@@ -162,3 +162,27 @@ test('after two of three disks are lost, the backup and the survivor each give t
   await cluster.expectNoLoss('c')
   await cluster.expectStatus('a', { voters: 3, members: ['a', 'b', 'c'] })
 })
+
+test('a backup that is as long as the council last heard does not serve until the loss is accepted', async () => {
+  vi.stubEnv('TROUPE_COMPATIBILITY', '0.7')
+  await using cluster = new ProcessCluster()
+  await cluster.form()
+  await cluster.cli('backup saved --whole-cluster --cluster c/cluster')
+  await cluster.kill('a', 'b', 'c')
+  await cluster.destroy('a', 'b')
+
+  await cluster.cli('cluster recover c/cluster --lost a --lost b')
+  await cluster.start('c')
+  for (const name of ['a', 'b']) {
+    await cluster.cli(`restore saved --node ${name} --journal ${name}/journal`)
+    await cluster.add(name, 'c')
+  }
+  expect((await cluster.nodes.get('b')!.call('awaited')).toSorted()).toEqual(['a', 'b'])
+  await cluster.nodes.get('c')!.call('accept-loss', 'a')
+  await cluster.nodes.get('c')!.call('accept-loss', 'b')
+  await cluster.expectNoLoss('c')
+
+  await cluster.kill('a', 'b', 'c')
+  await cluster.startAll('a', 'b', 'c')
+  await cluster.expectNoLoss('a')
+})

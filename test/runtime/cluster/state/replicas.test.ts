@@ -59,6 +59,33 @@ test.each([
   expect(fixture.at('ada')).toBe(owner)
 })
 
+test('backups that are as long as last reported still wait until their loss is accepted', () => {
+  const fixture = replicated()
+  for (const member of [2, 1]) fixture.remove(member)
+  for (const name of ['a', 'b']) start(fixture, name, { condition: 'backup' })
+  expect(missingHolders(fixture.state, fixture.state.replicas('ada'))).toEqual(['a', 'b'])
+  expect(fixture.at('ada')).toBe('nobody')
+  fixture.do({ type: 'accept-loss', node: 'a' })
+  expect(fixture.state.replicas('ada').unverified.toSorted()).toEqual(['a', 'b', 'c'])
+})
+
+test('a backup waits for the other replica, which then takes precedence', () => {
+  const fixture = replicated()
+  for (const member of [2, 1]) fixture.remove(member)
+  start(fixture, 'a', { condition: 'backup' })
+  expect(fixture.at('ada')).toBe('nobody')
+  start(fixture, 'b')
+  expect(fixture.at('ada')).toBe('b')
+})
+
+test('a recent backup is merged with an unverified copy', () => {
+  const fixture = replicated()
+  for (const member of [2, 1]) fixture.remove(member)
+  start(fixture, 'b', { condition: 'restored' })
+  start(fixture, 'a', { condition: 'backup' })
+  expect(fixture.state.replicas('ada')).toMatchObject({ inSync: [], unverified: ['b', 'a'], lost: [] })
+})
+
 test('restored journals are merged without accepting a loss', () => {
   const fixture = replicated()
   for (const name of ['a', 'b']) start(fixture, name, { position: 5, condition: 'restored' })
