@@ -157,9 +157,18 @@ const internalUnitsOf02: readonly Difference[] = [
 
 const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
+    ['test/scenarios/demo.integration.test.ts: seeds every family', pageLayout],
     runPage,
     generationPage,
     handoffModel,
+    [
+      "test/actors/identity/cluster.integration.test.ts: accepts the provider's access tokens",
+      "No wrong result: it expects that a provider's user cannot create a personal token, which 0.3.0 added.",
+    ],
+    [
+      'test/actors/identity/cluster.integration.test.ts: an export proves offline',
+      'An address that the provider had not verified was trusted, and could grant roles.',
+    ],
     ...each(
       'A pipeline that worked on the real source was rejected for a generated input. That is a warning since 0.3.0.',
       'test/actors/agents/generation.integration.test.ts: never votes on or approves code that fails',
@@ -230,6 +239,7 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
     ],
   ],
   '0.3.0': [
+    pageList,
     generationPage,
     runPage,
     [

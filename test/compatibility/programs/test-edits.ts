@@ -2,8 +2,11 @@
 // steps that miss their purpose. No edit changes an assertion.
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { root } from '../../../scripts/source-tree.ts'
 
 type Edit = readonly [former: RegExp | string, replacement: string]
+
+const importOf = (name: string, path: string) => `import { ${name} } from ${JSON.stringify(join(root, path))}`
 
 const editsByFiles: Readonly<Record<string, readonly Edit[]>> = {
   'test/{node,runtime,properties}/**/*.ts': [
@@ -21,6 +24,20 @@ const editsByFiles: Readonly<Record<string, readonly Edit[]>> = {
       'node: { apps: { specs: [] },',
       'call: async () => ({ moves: [], shards: [], failing: [], worse: [], slower: [], tried: [], untried: [] }), $& behaviour: {},',
     ],
+  ],
+  // In 0.2.0, the internal `KeyClient` and the stubs of an app had no clock.
+  'test/actors/gateway/settlement.integration.*': [['{ warn() {} }, app.signal', '$&, app.clock']],
+  'test/actors/healing/resumed-actions.integration.*': [
+    [
+      'const { signal } = new AbortController()',
+      [
+        importOf('AppClock', 'node/platform/app-clock.ts'),
+        importOf('SystemClock', 'node/platform/system/system-clock.ts'),
+        'const clock = new AppClock(new SystemClock())',
+        '$&',
+      ].join('; '),
+    ],
+    [/^ +(signal|nodeName: 'a'),$/g, '$& clock,'],
   ],
   // Reusing a name and deleting the renamed file between two scans is an edit in every release, but not in this model.
   'test/actors/graph/three-folders.ts': [
