@@ -1,6 +1,7 @@
 // Recomputes the totals of a year of daily files, in a pipeline and in DuckDB alone.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { duckdb, median, runTasks, scale, scratch } from './support.ts'
+import { getOrInsert } from '../../actors/shared/get-or-insert.ts'
 import type { Report } from '../standalone.ts'
 
 const totalsOf = (source: string): string =>
@@ -31,7 +32,7 @@ export async function yearOfFiles(report: Report): Promise<void> {
     for (const [peer, run] of Object.entries(peers)) {
       const startMs = performance.now()
       await run()
-      times.getOrInsert(peer, []).push(performance.now() - startMs)
+      getOrInsert(times, peer, []).push(performance.now() - startMs)
     }
   if (!readFileSync(`${folder.path}/troupe.csv`).equals(readFileSync(`${folder.path}/duckdb.csv`)))
     throw new Error('The totals differ')

@@ -5,6 +5,7 @@ import { fromDayNumbers, parseNumber, parseTime } from '../../shared/text/cells.
 import { decodeUnchecked } from '../../shared/text/encoding.ts'
 import { announcedDelimiter, parseRows, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, totalLabel } from '../../shared/text/layout.ts'
+import { decodeBytes } from '../../shared/text/decode-bytes.ts'
 import type { CsvRow } from '../../shared/text/csv.ts'
 import type { DateOrder, DecimalMark } from '../../shared/text/cells.ts'
 
@@ -90,7 +91,7 @@ function decode(bytes: Uint8Array): string {
   } catch {
     if (bytes.includes(0)) throw seriesInvalid('it is not a text file', 'Export it as CSV.')
     // Only times and numbers are used, so wrong letters do no harm.
-    return new TextDecoder('windows-1252').decode(bytes)
+    return decodeBytes(new TextDecoder('windows-1252'), bytes)
   }
 }
 

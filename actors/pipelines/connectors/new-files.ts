@@ -4,6 +4,7 @@ import { Fault } from 'troupe'
 import { isNamedAsCopy, periodsAmong, relativesOf } from '../definition/file-names.ts'
 import { digestOf } from './series/copies.ts'
 import { warnOfPossibleCopies } from './series/possible-copies.ts'
+import { getOrInsert } from '../../shared/get-or-insert.ts'
 import type { ReadContext } from './connector.ts'
 
 /** Files that the pattern of a source with `onlyNew` may match. */
@@ -88,7 +89,7 @@ export async function withoutCopies(
           if (isStrict) throw error
         })
       if (digest === undefined) continue
-      const original = originals.getOrInsert(digest, name)
+      const original = getOrInsert(originals, digest, name)
       // `compareFiles` warns of the copies that one run reads together.
       if (original !== name && fresh.has(name) && (isStrict || !fresh.has(original)))
         copies.set(name, original)

@@ -1,6 +1,7 @@
 // Chooses the encoding of a source file, and converts it to UTF-8.
 import { writeFile } from 'node:fs/promises'
 import { decodeFile, detectEncoding } from '../../shared/text/encoding.ts'
+import { decodeBytes } from '../../shared/text/decode-bytes.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { FormatOptions } from './format.ts'
 
@@ -43,7 +44,7 @@ export async function restoreWindows1252(workspace: Workspace, file: string, hea
   const decoder = new TextDecoder('windows-1252')
   async function* pieces(): AsyncGenerator<string> {
     for await (const text of decodeFile(file, 'utf-8'))
-      yield text.replaceAll(controls, (each) => decoder.decode(Buffer.from(each, 'latin1')))
+      yield text.replaceAll(controls, (each) => decodeBytes(decoder, Buffer.from(each, 'latin1')))
   }
   const copy = workspace.file('csv')
   await writeFile(copy, pieces(), { signal: workspace.signal })

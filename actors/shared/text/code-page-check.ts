@@ -1,6 +1,7 @@
 // Recognizes text that was read as Windows-1252 but is in another Latin code page.
 import { isAscii } from 'node:buffer'
 import { Fault } from 'troupe'
+import { decodeBytes } from './decode-bytes.ts'
 
 const windows1252 = new TextDecoder('windows-1252')
 const lower = '[a-zß-öø-ÿšžœ]'
@@ -39,7 +40,7 @@ export class CodePageCheck {
 
   add(bytes: Uint8Array): this {
     if (this.hasEnough || isAscii(bytes)) return this
-    const text = windows1252.decode(bytes)
+    const text = decodeBytes(windows1252, bytes)
     for (const { index } of text.matchAll(/\P{ASCII}/gu).take(sampleSize)) {
       this.#examined++
       misplaced.lastIndex = index

@@ -5,6 +5,7 @@ import { Fault } from 'troupe'
 import { CodePageCheck } from './code-page-check.ts'
 import { isBinaryFormat, unicodeEncoding } from './unicode.ts'
 import { isAccentedLetters, Utf8Evidence } from './western.ts'
+import { decodeBytes } from './decode-bytes.ts'
 
 /** Distinguishes UTF-8, UTF-16, Windows-1251 and Windows-1252 by the first `byteCount` bytes. Throws `file-invalid`. */
 export async function detectEncoding(file: string, byteCount = Infinity): Promise<string> {
@@ -71,7 +72,7 @@ function strictDecoder(encoding: string): (bytes?: Uint8Array, hasMore?: boolean
   return (bytes, hasMore = false) => {
     try {
       decoder ??= new TextDecoder(encoding, { fatal: true })
-      return decoder.decode(bytes, { stream: hasMore })
+      return hasMore ? decoder.decode(bytes, { stream: true }) : decodeBytes(decoder, bytes)
     } catch {
       throw undecodable(encoding)
     }
@@ -82,7 +83,10 @@ function strictDecoder(encoding: string): (bytes?: Uint8Array, hasMore?: boolean
 export function encodeLike(file: Buffer, text: string): Buffer | undefined {
   const encoding = unicodeEncoding(file) ?? (isUtf8(file) ? encodingOfValid(file) : checkedCodePage(file))
   if (!encoding.startsWith('windows')) return undefined
-  const page = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte))
+  const page = decodeBytes(
+    new TextDecoder(encoding),
+    Uint8Array.from({ length: 256 }, (_, byte) => byte),
+  )
   const bytes = Buffer.from(Array.from(text, (character) => page.indexOf(character)))
   try {
     return decodeUnchecked(bytes) === text ? bytes : undefined

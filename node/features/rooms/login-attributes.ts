@@ -15,7 +15,8 @@ export class LoginAttributes {
   readonly #path: string
 
   constructor({ host, path }: Cell) {
-    this.#rooms = byHost.getOrInsertComputed(host, () => new Map())
+    this.#rooms = byHost.get(host) ?? new Map<string, Map<string, Attributes>>()
+    byHost.set(host, this.#rooms)
     this.#path = path
     this.all = this.#rooms.get(path) ?? new Map<string, Attributes>()
   }

@@ -68,7 +68,9 @@ export class TransientState {
   }
 
   failed({ name, call, origin }: Envelope, fault: Fault): ReturnType<RoomContext['failed']> {
-    const streak = (this.#streaks ??= new Map<string, Streak>()).getOrInsert(name, { count: 0 })
+    this.#streaks ??= new Map<string, Streak>()
+    const streak = this.#streaks.get(name) ?? { count: 0 }
+    this.#streaks.set(name, streak)
     if (++streak.count < roomBugsMax) return 'log'
     const isTick = origin?.isAsk === false && origin.receipt === undefined && call?.isExternal !== true
     // The digest does not cover the functions that a handler calls. A tick has no input that could be at fault instead.

@@ -13,7 +13,10 @@ import { project } from '../pipelines/fixtures.ts'
 
 /** Encodes with a single-byte code page, by inverting its decoder. */
 function encode(text: string, encoding: string): Buffer {
-  const characters = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte))
+  const characters = new TextDecoder(encoding).decode(
+    Uint8Array.from({ length: 256 }, (_, byte) => byte),
+    { stream: true },
+  )
   return Buffer.from(Array.from(text, (character) => characters.indexOf(character)))
 }
 

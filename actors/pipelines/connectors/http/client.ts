@@ -5,6 +5,7 @@ import { Fault } from 'troupe'
 import { isRecord } from '../../data/json.ts'
 import { documentBytesMax } from '../../formats/format.ts'
 import { quotaDelayMs, retryAfterMs } from './rate-limit.ts'
+import { decodeBytes } from '../../../shared/text/decode-bytes.ts'
 
 export interface ClientOptions {
   readonly url: string
@@ -150,7 +151,7 @@ export class ApiClient {
       headers.get('content-type') ?? '',
     )
     const bytes = Buffer.concat(chunks)
-    const text = new TextDecoder(isUtf8(bytes) ? 'utf-8' : charset?.[1]).decode(bytes)
+    const text = decodeBytes(new TextDecoder(isUtf8(bytes) ? 'utf-8' : charset?.[1]), bytes)
     return {
       url,
       status,

@@ -8,6 +8,7 @@ import { Workspace } from '../../data/workspace.ts'
 import { periodsAmong, stemOf } from '../../definition/file-names.ts'
 import { alertOfLostFiles, alertOfOverlaps, headId } from './file-alerts.ts'
 import { warnOfPossibleCopies } from './possible-copies.ts'
+import { getOrInsert } from '../../../shared/get-or-insert.ts'
 import type { Table } from '../../data/columns.ts'
 import type { LocalFile, ReadFile } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
@@ -180,7 +181,7 @@ async function findCopies(
     if (alike.length === 1) continue
     const originals = new Map<string, Content>()
     for (const file of alike.toSorted((a, b) => a.name.length - b.name.length)) {
-      const original = originals.getOrInsert(await digest(file), file)
+      const original = getOrInsert(originals, await digest(file), file)
       if (original !== file) copies.set(file, original)
     }
   }
@@ -217,7 +218,7 @@ function refuseRivals(
   const byStem = new Map(files.map((file) => [stemOf(file.name), file]))
   const named = [...byStem]
   // Two downloads are rivals even if the first one is gone.
-  for (const [stem, file] of named) byStem.getOrInsert(stem.replace(/ ?\(\d+\)$/, ''), file)
+  for (const [stem, file] of named) getOrInsert(byStem, stem.replace(/ ?\(\d+\)$/, ''), file)
   const originalOf = (file: Content): Content => copies.get(file) ?? file
   for (const [stem, file] of named) {
     for (const { index } of stem.matchAll(/(?<=\d.*)\D/g)) {

@@ -2,6 +2,7 @@
 import { Fault } from 'troupe'
 import { nameList, quoteName, scan } from '../../data/columns.ts'
 import { fileList } from '../../definition/file-names.ts'
+import { getOrInsert } from '../../../shared/get-or-insert.ts'
 import type { Column, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { FileTable } from '../combine-files.ts'
@@ -53,7 +54,7 @@ export function checkUsedColumns(
       throw new Fault('column-unknown', `${problem}, but ${nameList(table.columns)}`, {
         hint: 'Upload a corrected file, or set rename on the source, as {NAME IN THE FILE: USUAL NAME}. "drift: warn" reads a missing column as empty.',
       })
-    gaps.getOrInsert(nameList(lacking), []).push(name)
+    getOrInsert(gaps, nameList(lacking), []).push(name)
   }
   for (const [columns, [first, ...others]] of gaps) {
     const more = others.length === 0 ? '' : `. The same applies to ${fileList(others)}`

@@ -56,9 +56,9 @@ export class SqliteFile {
       if ('onConflict' in request) return this.#putRows(database, request)
       const { sql, rows } = request
       const statement = this.#prepare(database, sql)
-      if (rows.length === 1) return statement.all(...(rows[0] ?? []))
+      if (rows.length === 1) return statement.all(...bindable(rows[0] ?? []))
       database.exec('begin')
-      for (const row of rows) statement.run(...row)
+      for (const row of rows) statement.run(...bindable(row))
       database.exec('commit')
       this.#analyze(database, rows.length)
       return []
@@ -79,7 +79,7 @@ export class SqliteFile {
 
   #scan({ scan, values }: SqliteScan): unknown[] {
     using database = new DatabaseSync(this.#path, { readOnly: true, timeout: busyTimeoutMs })
-    return database.prepare(scan.replaceAll('$', '?')).all(...values)
+    return database.prepare(scan.replaceAll('$', '?')).all(...bindable(values))
   }
 
   #putRows(database: DatabaseSync, { name, columns, rows, onConflict }: RowWrite): string[] {
@@ -97,10 +97,11 @@ export class SqliteFile {
     const written: string[] = []
     database.exec('begin')
     for (const { id, seq, items, values: row } of rows) {
-      if ((items === undefined && find.get(id) === undefined) || upsert.run(...row).changes === 0) continue
+      if ((items === undefined && find.get(id) === undefined) || upsert.run(...bindable(row)).changes === 0)
+        continue
       written.push(id)
       if (items !== undefined) dropItems.run(name, id)
-      for (const [place, key] of items ?? []) addItem.run(name, id, seq, place, key)
+      for (const [place, key] of items ?? []) addItem.run(...bindable([name, id, seq, place, key]))
     }
     database.exec('commit')
     this.#analyze(database, rows.length)
@@ -154,4 +155,12 @@ export class SqliteFile {
     // The bit 0x10 samples each SQL index. Reading all of it would block queries for a time that grows with the table.
     database.exec('pragma optimize = 0x10012')
   }
+}
+
+const noBytes = new Uint8Array(new ArrayBuffer(1), 0, 0)
+
+/** Node.js 24.7 binds an empty array without memory behind it, such as one from another thread, as NULL. */
+function bindable(values: readonly SqlValue[]): readonly SqlValue[] {
+  const isEmpty = (value: SqlValue): boolean => value instanceof Uint8Array && value.length === 0
+  return values.some(isEmpty) ? values.map((value) => (isEmpty(value) ? noBytes : value)) : values
 }
