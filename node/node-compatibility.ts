@@ -2,6 +2,7 @@
 // A node without a cluster stores the value in its journal's `identity.json`, and a cluster stores it as a setting.
 import { clusterCompatibility, setCompatibility } from '../runtime/cluster/state/compatibility-setting.ts'
 import { chosenCompatibility } from './platform/compatibility-option.ts'
+import { unpinnedCompatibility } from '../runtime/compatibility.ts'
 import type { Host } from '../runtime/cell.ts'
 import type { Compatibility } from '../runtime/compatibility.ts'
 import type { Cluster } from './cluster/cluster.ts'
@@ -31,7 +32,8 @@ export class NodeCompatibility {
     this.#ofJournal = ofJournal
     this.#opened = opened
     // A cluster replaces `storedCompatibility` before it runs any actor.
-    host.storedCompatibility = () => ofJournal ?? 'current'
+    const stored = ofJournal ?? unpinnedCompatibility()
+    host.storedCompatibility = () => stored
     host.compatibility = () => this.#chosen ?? host.storedCompatibility()
   }
 

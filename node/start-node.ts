@@ -29,7 +29,7 @@ type Upgrade = (decided: Compatibility) => Promise<void>
  * @throws {Fault} `trust-missing` `passphrase-wrong` `address-unusable` `cluster-unreachable` `name-taken` from `cluster`
  * @throws {Fault} `store-invalid` `store-unavailable` `store-denied` `store-newer` `cluster-secret-wrong` from `store`
  * @example
- * await using node = await startNode({ compatibility: '0.7', name: 'amsterdam' })
+ * await using node = await startNode({ compatibility: '0.8', name: 'amsterdam' })
  */
 export async function startNode(options: NodeOptions = {}): Promise<Node> {
   return await startObservedNode(options, () => undefined)

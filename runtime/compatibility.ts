@@ -1,10 +1,19 @@
 // The defaults in which releases contradict each other. docs/reference/compatibility.md describes the same table.
 
 /** The release whose defaults apply. `current` means `0.4`, also in later releases. */
-export type Compatibility = '0.2' | '0.3' | '0.4' | 'current' | '0.5' | '0.6' | '0.7'
+export type Compatibility = '0.2' | '0.3' | '0.4' | 'current' | '0.5' | '0.6' | '0.7' | '0.8'
 
 /** Oldest first. */
-export const compatibilities: readonly Compatibility[] = ['0.2', '0.3', '0.4', 'current', '0.5', '0.6', '0.7']
+export const compatibilities: readonly Compatibility[] = [
+  '0.2',
+  '0.3',
+  '0.4',
+  'current',
+  '0.5',
+  '0.6',
+  '0.7',
+  '0.8',
+]
 
 /** A behaviour applies `until` a value or `since` a value, including that value. A changed default needs a new row. */
 const table = {
@@ -153,6 +162,37 @@ const table = {
   stopsChildrenTogether: { since: '0.7' },
   /** The `directives` of a child in a supervisor's list apply. */
   appliesListedDirectives: { since: '0.7' },
+
+  /** A journal whose only fault is a torn last write keeps its copies after a crash. */
+  keepsCopiesAfterTornWrite: { since: '0.8' },
+  /** An operator's drain and a shrink last through a restart of the node. */
+  keepsDrains: { since: '0.8' },
+  /** A continuous backup goes on while some roots are unavailable, and a restore takes its newest cut. */
+  backsUpWithoutAbsentRoots: { since: '0.8' },
+  /** A restored backup of only a journal never counts as current either. */
+  distrustsRestoredJournals: { since: '0.8' },
+  /** A move aborts `self.signal` before the resources close, as a restart does. */
+  abortsSignalBeforeMove: { since: '0.8' },
+  /** What a resource's callbacks tell their own actor is dropped once Troupe has begun to close the resource. */
+  dropsTellsOfClosingResources: { since: '0.8' },
+  /** A declared root with a backoff, or its child, retries a failed start while the rest of the node serves. */
+  retriesRootStarts: { since: '0.8' },
+  /** A hung handler makes `doctor` fail. */
+  failsDoctorOnHungHandler: { since: '0.8' },
+  /** An actor that still crashes on a bug after a simulation's faults have ended fails the seed. */
+  failsSimulatedCrashLoop: { since: '0.8' },
+  /** A scenario in the mode `sim` opens no real connection. */
+  guardsSimulatedScenarios: { since: '0.8' },
+  /** A transaction's body sees its caller's `AsyncLocalStorage` stores, and actors start from an empty context. */
+  isolatesAsyncContext: { since: '0.8' },
+  /** A run that would empty its target, or whose source has none of its columns, fails and keeps the last result. */
+  keepsLastGoodResult: { since: '0.8' },
+  /** A member's proposal sends the notice that a vote on a repair sends. */
+  announcesProposals: { since: '0.8' },
+  /** A shared child run is cancelled only when the last parent that waits for it gives up. */
+  keepsSharedChildren: { since: '0.8' },
+  /** A `schedule` that changes nothing is answered at once, also while its job runs. */
+  answersUnchangedSchedule: { since: '0.8' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */
@@ -172,6 +212,14 @@ export function behaviourOf(host: { compatibility(): Compatibility }): Behaviour
   const value = host.compatibility()
   if (value !== last.value) Object.assign(last, { value, behaviour: behaviours.get(value) })
   return last.behaviour as Behaviour
+}
+
+/** Set by `test/support/unpinned.ts`, so that this repository's tests and benchmarks run with the newest defaults. */
+const unpinnedKey = Symbol.for('troupe.unpinned-compatibility')
+
+/** What new data gets without a setting. For every program outside this repository, that is `0.4`. */
+export function unpinnedCompatibility(): Compatibility {
+  return (globalThis as { [unpinnedKey]?: Compatibility })[unpinnedKey] ?? 'current'
 }
 
 export function isCompatibility(value: unknown): value is Compatibility {

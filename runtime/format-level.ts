@@ -4,12 +4,12 @@ import { Fault } from './fault.ts'
 /** The oldest level that this release can write, that of 0.2.0. */
 export const oldestFormatLevel = 3
 /** The level of this release. A lone node and a new cluster have it, and `cluster finalize` raises a cluster to it. */
-export const newestFormatLevel = 8
+export const newestFormatLevel = 9
 
 /**
  * The format level from which each feature of Troupe may store its data. Level 4 came with release 0.3.0, level 5 with
- * 0.4.0, level 6 with 0.5.0, level 7 with 0.6.0, and level 8 with 0.7.0. Compare `node.formatLevel` with an entry,
- * or pass the entry to `requireFormatLevel`.
+ * 0.4.0, level 6 with 0.5.0, level 7 with 0.6.0, level 8 with 0.7.0, and level 9 with 0.8.0. Compare
+ * `node.formatLevel` with an entry, or pass the entry to `requireFormatLevel`.
  */
 export const formatLevels = {
   // Cluster
@@ -37,9 +37,12 @@ export const formatLevels = {
   markedRewrites: 8,
   cursorArchives: 8,
   releaseBatches: 8,
+  retiredNodes: 9,
+  copiesOfStoppedActors: 9,
 
   // Backup
   backupPassphraseChange: 5,
+  partialCuts: 9,
 
   // Durable actors
   initialStates: 4,
@@ -66,6 +69,7 @@ export const formatLevels = {
   // Workflows and queries
   workflowParentReports: 4,
   workflowRefusedDelays: 6,
+  workflowWaitingParents: 9,
   queryContains: 4,
   queryContainsAny: 6,
   ownerChecks: 6,
@@ -116,6 +120,7 @@ export const formatLevels = {
   pipelineSupervisedReplicas: 4,
   pipelineReports: 7,
   pipelineSourceOptions: 8,
+  pipelineDelivery: 9,
   appFoldersInBackups: 7,
 } as const
 

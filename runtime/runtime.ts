@@ -31,6 +31,7 @@ import { RefTable } from './messaging/ref-table.ts'
 import { behaviourOf } from './compatibility.ts'
 import { copyFault } from './faults/copy-fault.ts'
 import { GivenUpActors } from './diagnostics/given-up.ts'
+import { unpinnedCompatibility } from './compatibility.ts'
 import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
 import type { Host, Supervision } from './cell.ts'
@@ -96,6 +97,7 @@ export class Runtime {
       },
       deps.shuffle,
     )
+    const compatibility = unpinnedCompatibility()
     this.host = {
       name: deps.name,
       clock,
@@ -116,8 +118,8 @@ export class Runtime {
       durability: deps.durability,
       isInCluster: false,
       formatLevel: () => newestFormatLevel,
-      compatibility: () => 'current',
-      storedCompatibility: () => 'current',
+      compatibility: () => compatibility,
+      storedCompatibility: () => compatibility,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],

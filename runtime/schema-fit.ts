@@ -5,7 +5,7 @@ import type { Definition } from './actor.ts'
 export type Unwrapped<E> = E extends { readonly definition: infer D } ? D : E
 
 /** The compatibilities with which schemas type a client, and are compared with their handlers. */
-export type Checked = '0.6' | '0.7'
+export type Checked = '0.6' | '0.7' | '0.8'
 
 /** Those with which the same holds for a workflow's input, and a client may pass only JSON to a command or a read. */
 export type FullyChecked = Exclude<Checked, '0.6'>

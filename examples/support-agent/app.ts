@@ -14,7 +14,7 @@ const support = defineAgent('support', {
 
 export const app = defineApp({
   name: 'support',
-  compatibility: '0.7',
+  compatibility: '0.8',
   requires: ['agents'],
   entities: [support],
   roles: { supervisor: { summary: 'approves refunds' } },

@@ -228,7 +228,7 @@ export class App<E = unknown, K = unknown, V = unknown> extends LoadableApp {
  * Defines an app. Export it, and run the module with `troupe serve --app FILE`, `--load FILE` or `startNode`.
  * @throws {Fault} `app-invalid` `definition-invalid` `name-invalid`
  * @example
- * export const app = defineApp({ name: 'bank', compatibility: '0.7', entities: [account] })
+ * export const app = defineApp({ name: 'bank', compatibility: '0.8', entities: [account] })
  */
 export function defineApp<
   D extends ConfigSpec = ParameterTable,
@@ -250,7 +250,7 @@ export function defineApp<
   if (unknown !== undefined)
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
   if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
-    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.7".')
+    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.8".')
   for (const [path, endpoint] of Object.entries(spec.sockets ?? {})) {
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)

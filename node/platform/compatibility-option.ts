@@ -4,6 +4,7 @@ import {
   canonicalCompatibility,
   isCompatibility,
   compatibilities,
+  unpinnedCompatibility,
 } from '../../runtime/compatibility.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -19,7 +20,7 @@ export function chosenCompatibility(option: string | undefined): Compatibility |
   if (isCompatibility(value)) return canonicalCompatibility(value)
   const shown = escapeText(JSON.stringify(value), 40)
   throw new Fault('argument-invalid', `Cannot start a node: the compatibility ${shown} is unknown`, {
-    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5", "0.6" or "0.7".',
+    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5", "0.6", "0.7" or "0.8".',
   })
 }
 
@@ -28,7 +29,7 @@ export function chosenCompatibility(option: string | undefined): Compatibility |
  * @throws {Fault} `argument-invalid`
  */
 export function standaloneBehaviour(compatibility?: Compatibility): Behaviour {
-  return behaviourOf({ compatibility: () => chosenCompatibility(compatibility) ?? 'current' })
+  return behaviourOf({ compatibility: () => chosenCompatibility(compatibility) ?? unpinnedCompatibility() })
 }
 
 /** For a node whose data may already exist. */

@@ -22,7 +22,7 @@ const on = (node: string, name: string) => ({ name, place: { node } })
 
 export const app = defineApp({
   name: 'demo',
-  compatibility: '0.7',
+  compatibility: '0.8',
   summary: 'Run a sample shop.',
   actors: [shop, payments, inventory, ...departments],
   entities: [customer, wallet, transfer, release],

@@ -135,7 +135,7 @@ export function withPowerCut(plan: Plan): Plan {
  */
 export function withSecondFaults(plan: Plan): Plan {
   const random = seededRandom(`second faults ${plan.seed}`)
-  const base = { ...plan, journal: 'disk', compatibility: '0.7' } as const
+  const base = { ...plan, journal: 'disk', compatibility: '0.8' } as const
   const variant = random.integer(3)
   if (variant === 0) return withPowerCut(base)
   const draw = (atMs: number): InjectedFault => ({

@@ -57,7 +57,7 @@ export class Scenario {
  * Defines a scenario. Export it to run it with `troupe scenario run FILE`.
  * @throws {Fault} `scenario-invalid`
  * @example
- * export const hello = defineScenario({ compatibility: '0.7', summary: 'Says hello.', promise: 'hello', play: async () => 'hello' })
+ * export const hello = defineScenario({ compatibility: '0.8', summary: 'Says hello.', promise: 'hello', play: async () => 'hello' })
  */
 export function defineScenario(spec: ScenarioSpec): Scenario {
   const { summary, promise, play, nodes = 0 } = spec

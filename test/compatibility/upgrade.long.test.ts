@@ -116,7 +116,7 @@ describe.skipIf(older === undefined || postgresBin() === undefined).each(['disks
         expect(await advice()).toContain('cluster finalize')
         if (previousLevel === 3)
           await expect(newFeature()).rejects.toMatchObject({ code: 'cluster-unfinalized' })
-        expect(await finalize()).toEqual({ previousLevel, formatLevel: 8 })
+        expect(await finalize()).toEqual({ previousLevel, formatLevel: 9 })
         expect((await newFeature()).rows).not.toEqual([])
         expect(await advice()).not.toContain('cluster finalize')
         await cluster.stop('c')
@@ -162,7 +162,7 @@ describe.skipIf(older === undefined || postgresBin() === undefined).each(['disks
       await ask('account/ada', 'deposit', 5)
       await Promise.all(names.map((name) => cluster.stop(name)))
       await Promise.all(names.map((name) => cluster.start(name, 'current')))
-      expect(await cluster.post('commands/cluster/finalize', {})).toMatchObject({ formatLevel: 8 })
+      expect(await cluster.post('commands/cluster/finalize', {})).toMatchObject({ formatLevel: 9 })
       expect(await ask('account/ada', 'get')).toBe(105)
     })
   },
@@ -196,14 +196,14 @@ describe.skipIf(older === undefined).each(releases)(
         await cluster.stop(name)
         await cluster.start(name, 'current')
       }
-      await expect.poll(listed).toEqual({ a: '0.7.0', b: '0.7.0', c: version })
+      await expect.poll(listed).toEqual({ a: '0.8.0', b: '0.8.0', c: version })
       await expect.poll(async () => (await run('cluster')).voters).toHaveLength(3)
       await cluster.stop('c', 'SIGKILL')
       await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
       await expect.poll(listed).not.toHaveProperty('c')
       await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
       await cluster.start('c', 'current')
-      expect(await run('cluster/finalize')).toEqual({ previousLevel, formatLevel: 8 })
+      expect(await run('cluster/finalize')).toEqual({ previousLevel, formatLevel: 9 })
     })
 
     test('refuses the folder of an upgraded node without a cluster', async () => {

@@ -1,5 +1,5 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
-import { isCompatibility } from '../../../runtime/compatibility.ts'
+import { isCompatibility, unpinnedCompatibility } from '../../../runtime/compatibility.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
 import { writeAll } from './write-all.ts'
@@ -13,8 +13,8 @@ const name = 'identity.json'
 const copyHint =
   'If only this file is affected, copy it from a restored backup of this node, which loses no writes.'
 const firstFormat = 1
-/** Formats 2 to 6 are the same files, with records of format levels 4 to 8. Earlier releases refuse them. */
-const newestFormat = 6
+/** Formats 2 to 7 are the same files, with records of format levels 4 to 9. Earlier releases refuse them. */
+const newestFormat = 7
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
@@ -34,7 +34,7 @@ export async function checkIdentity(
     return
   }
   if (hasSegments) throw identityMissing(folder)
-  await writeIdentity(disk, folder, own, { format: firstFormat, compatibility: 'current' })
+  await writeIdentity(disk, folder, own, { format: firstFormat, compatibility: unpinnedCompatibility() })
 }
 
 export function identityMissing(folder: string): Fault {

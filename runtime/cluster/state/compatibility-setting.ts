@@ -1,6 +1,6 @@
 // The cluster setting that holds the compatibility of nodes that do not choose their own.
 import { expulsionSilenceMs, silenceMsMin } from '../failure/timing.ts'
-import { behaviourOf, isCompatibility } from '../../compatibility.ts'
+import { behaviourOf, isCompatibility, unpinnedCompatibility } from '../../compatibility.ts'
 import type { Behaviour, Compatibility } from '../../compatibility.ts'
 import type { SetSetting } from '../commands/command.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -15,7 +15,7 @@ export function clusterCompatibility(facts: ClusterFacts, fallback?: Compatibili
   const stored = facts.setting(key)
   if (isCompatibility(stored)) return stored
   if (fallback !== undefined) return fallback
-  if (facts.formatLevel > level03) return 'current'
+  if (facts.formatLevel > level03) return unpinnedCompatibility()
   return facts.formatLevel === level03 ? '0.3' : '0.2'
 }
 
