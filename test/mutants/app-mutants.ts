@@ -35,6 +35,13 @@ export const appMutants = [
     seenAs: /a query for seat|deep-equal/,
   },
   {
+    name: 'a repeated key is applied again',
+    file: 'runtime/durable/keys/idempotent-ask.ts',
+    find: '    return lookUpKey(cell, durable, request)\n',
+    plant: '    return []\n',
+    seenAs: /applied the key .* twice/,
+  },
+  {
     name: 'a queued run acts as the one before it',
     file: 'node/features/workflows/steps/step-runner.ts',
     find: 'withMetadata(history.metadata && metadata, () => task(signal))',

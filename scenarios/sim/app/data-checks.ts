@@ -11,6 +11,7 @@ import { commitOf, journalSource } from '../../../runtime/durable/state/replay.t
 import { entityPath } from '../../../runtime/entity-key.ts'
 import { entityAt, readLive, readStored, storedEntities } from './stored-entities.ts'
 import { brief } from './timeline.ts'
+import type { Commit } from '../../../runtime/contracts/commit.ts'
 import type { ClientFrame } from '../../../node/client/protocol.ts'
 import type { Caller } from '../../../node/commands/framework/access.ts'
 import type { Node } from '../../../node/node.ts'
@@ -127,18 +128,25 @@ export async function checkKeys(arena: Arena, users: SimulatedUsers): Promise<vo
     if (!definition.isAtomic || definition.spec.keepKeysMs !== undefined) continue
     const applied = new Map<string | undefined, number>()
     await journalSource(journal, path)('start', (record) => {
-      for (const row of commitOf(codec, record).replies ?? []) {
+      const commit = commitOf(codec, record)
+      for (const row of commit.replies ?? []) {
         const entry = entryOf(row)
         if (entry === undefined || !('reply' in entry)) continue
         const { expiresMs = Infinity } = entry
         const earlierMs = applied.get(entry.id)
+        // A completed step releases its key, by storing it again as a brief one.
+        const isApplied = record.kind === 'commit' && (entry.isBrief !== true || hasEffect(commit))
         // After a skip, a key may have expired before its second use.
-        if (record.kind === 'commit' && earlierMs !== undefined && expiresMs - keepKeysMsDefault <= earlierMs)
+        if (isApplied && earlierMs !== undefined && expiresMs - keepKeysMsDefault <= earlierMs)
           arena.flaw(`${path} applied the key ${row[0]} twice`)
         applied.set(entry.id, expiresMs)
       }
     })
   }
+}
+
+function hasEffect({ events = [], sent = [], cause }: Commit): boolean {
+  return events.length > 0 || sent.length > 0 || cause !== undefined
 }
 
 /** An index does not tell null from undefined. */
