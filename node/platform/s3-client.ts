@@ -99,7 +99,7 @@ export class S3Client {
     await using handle = await open(file)
     const { size } = await handle.stat()
     if (size <= partBytesMin) {
-      await this.#text('PUT', key, {}, await handle.readFile())
+      await this.#text('PUT', key, {}, (await handle.readFile()) as Buffer<ArrayBuffer>)
       return
     }
     const [uploadId = ''] = xmlElements(await this.#text('POST', key, { uploads: '' }), 'UploadId')

@@ -4,23 +4,33 @@ interface NodeBuffer {
   from(text: string, encoding: string): Uint8Array
 }
 
+interface NewerBytes extends Uint8Array {
+  toHex(): string
+  toBase64(options: { alphabet: string; omitPadding: boolean }): string
+}
+
+interface NewerConstructor extends Uint8ArrayConstructor {
+  fromHex(text: string): Uint8Array<ArrayBuffer>
+  fromBase64(text: string, options: { alphabet: string }): Uint8Array<ArrayBuffer>
+}
+
 const hasMethods = 'fromHex' in Uint8Array
 const nodeBuffer = Reflect.get(globalThis, 'Buffer') as NodeBuffer | undefined
 
 export function toHex(bytes: Uint8Array): string {
-  return hasMethods ? bytes.toHex() : encode(bytes, 'hex')
+  return hasMethods ? (bytes as NewerBytes).toHex() : encode(bytes, 'hex')
 }
 
 /** Only base64 is padded, not base64url. */
 export function toBase64(bytes: Uint8Array, alphabet: 'base64' | 'base64url' = 'base64'): string {
   return hasMethods
-    ? bytes.toBase64({ alphabet, omitPadding: alphabet === 'base64url' })
+    ? (bytes as NewerBytes).toBase64({ alphabet, omitPadding: alphabet === 'base64url' })
     : encode(bytes, alphabet)
 }
 
 /** @throws {SyntaxError} */
 export function fromHex(text: string): Uint8Array {
-  if (hasMethods) return Uint8Array.fromHex(text)
+  if (hasMethods) return (Uint8Array as NewerConstructor).fromHex(text)
   const bytes = decode(text, 'hex')
   if (toHex(bytes) !== text.toLowerCase()) throw new SyntaxError('The text is not hexadecimal')
   return bytes
@@ -31,7 +41,7 @@ export function fromBase64(
   text: string,
   alphabet: 'base64' | 'base64url' = 'base64',
 ): Uint8Array<ArrayBuffer> {
-  return hasMethods ? Uint8Array.fromBase64(text, { alphabet }) : decode(text, alphabet)
+  return hasMethods ? (Uint8Array as NewerConstructor).fromBase64(text, { alphabet }) : decode(text, alphabet)
 }
 
 function encode(bytes: Uint8Array, encoding: string): string {

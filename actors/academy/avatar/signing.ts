@@ -39,7 +39,7 @@ export class Signer {
       format: 'der',
       type: 'pkcs8',
     })
-    this.publicKey = createPublicKey(this.#key).export({ format: 'pem', type: 'spki' })
+    this.publicKey = createPublicKey(this.#key).export({ format: 'pem', type: 'spki' }).toString()
   }
 
   sign(target: Target, request: unknown): SignedRequest {

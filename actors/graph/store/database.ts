@@ -5,11 +5,17 @@ import type { SQLInputValue, StatementSync } from 'node:sqlite'
 
 const cachedStatements = 256
 
+/** Early releases of Node.js 24 lack these methods. */
+export interface Serializable extends DatabaseSync {
+  serialize(): Uint8Array
+  deserialize(image: Uint8Array): void
+}
+
 /** `image` is the initial content of an in-memory database. */
 export function connect(path: string, image?: Uint8Array): DatabaseSync {
   const connection = new DatabaseSync(path, { allowExtension: true })
   try {
-    if (image !== undefined) connection.deserialize(image)
+    if (image !== undefined) (connection as Serializable).deserialize(image)
     return connection
   } catch (error) {
     connection.close()

@@ -9,6 +9,7 @@ import { messageOf } from '../validation.ts'
 import { Database, connect } from './database.ts'
 import { encryptionPackage, loadEncryption } from './encrypted-connection.ts'
 import { countsSchema } from './node-counts.ts'
+import type { Serializable } from './database.ts'
 
 // A node that is deleted, or only known as the target of an edge, has no type.
 const schema = `
@@ -147,14 +148,18 @@ export class IndexFile {
   source(): IndexSource | undefined {
     if (!this.#isInMemory)
       return { kind: 'file', path: `${this.#path}.${this.#key ? 'encrypted.' : ''}sqlite`, key: this.#key }
-    return canSerialize ? { kind: 'image', bytes: this.database.connection.serialize() } : undefined
+    return canSerialize ? { kind: 'image', bytes: this.#image() } : undefined
+  }
+
+  #image(): Uint8Array {
+    return (this.database.connection as Serializable).serialize()
   }
 
   close(): void {
     try {
       this.#shrink()
       if (this.#key !== undefined && this.#isInMemory && canSerialize)
-        replaceFile(`${this.#path}.${imageFile}`, encrypt(this.#key, this.database.connection.serialize()))
+        replaceFile(`${this.#path}.${imageFile}`, encrypt(this.#key, this.#image()))
     } finally {
       this.database.close()
     }

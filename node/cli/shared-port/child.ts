@@ -52,7 +52,7 @@ export function sharedPortStarter(
 function untilSiblingsDrained(): Promise<void> {
   return new Promise((resolve) => {
     process.on('message', (message) => void (message === 'proceed' && resolve())).once('disconnect', resolve)
-    process.send?.('drained', (error) => void (error && resolve()))
+    process.send?.('drained', (error: Error | null) => void (error && resolve()))
   })
 }
 

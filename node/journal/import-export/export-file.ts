@@ -174,7 +174,7 @@ export class ExportReader {
   }
 }
 
-function decoded(decoder: TextDecoder, bytes: Buffer, number: number): string {
+function decoded(decoder: InstanceType<typeof TextDecoder>, bytes: Buffer, number: number): string {
   try {
     return decoder.decode(bytes)
   } catch {

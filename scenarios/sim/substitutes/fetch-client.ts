@@ -3,7 +3,7 @@ import { brotliDecompressSync, unzipSync } from 'node:zlib'
 
 const redirectsMost = 20
 const redirects = new Set([301, 302, 303, 307, 308])
-const decoders = new Map<string | null, (bytes: ArrayBuffer) => Uint8Array<ArrayBuffer>>([
+const decoders = new Map<string | null, (bytes: ArrayBuffer) => Uint8Array>([
   ['gzip', unzipSync],
   ['deflate', unzipSync],
   ['br', brotliDecompressSync],

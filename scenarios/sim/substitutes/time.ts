@@ -80,12 +80,19 @@ export class VirtualTimer {
   }
 }
 
+type ZonedDateTime = Record<'toPlainDateTime' | 'toPlainDate' | 'toPlainTime', () => object>
+type Instant = { toZonedDateTimeISO(zone: string): ZonedDateTime }
+/** Node.js 24 has none, and then nothing calls its substitutes. */
+declare const Temporal: {
+  Instant: { fromEpochMilliseconds(ms: number): Instant }
+  Now: { timeZoneId(): string }
+}
+
 export function dateSubstitutes(clock: () => Clock): SubstituteTable {
   const wallMs = (): number => Math.floor(clock().wall())
   const nanoseconds = (): number => Math.round(clock().now() * 1e6)
-  const instant = (): Temporal.Instant => Temporal.Instant.fromEpochMilliseconds(wallMs())
-  const zoned = (zone = Temporal.Now.timeZoneId()): Temporal.ZonedDateTime =>
-    instant().toZonedDateTimeISO(zone)
+  const instant = (): Instant => Temporal.Instant.fromEpochMilliseconds(wallMs())
+  const zoned = (zone = Temporal.Now.timeZoneId()): ZonedDateTime => instant().toZonedDateTimeISO(zone)
   return {
     Date: () => new Date(wallMs()).toString(),
     'new Date': wallMs,
