@@ -4,12 +4,12 @@ interface NodeBuffer {
   from(text: string, encoding: string): Uint8Array
 }
 
-interface NewerBytes extends Uint8Array {
+type NewerBytes = Uint8Array & {
   toHex(): string
   toBase64(options: { alphabet: string; omitPadding: boolean }): string
 }
 
-interface NewerConstructor extends Uint8ArrayConstructor {
+type NewerConstructor = Uint8ArrayConstructor & {
   fromHex(text: string): Uint8Array<ArrayBuffer>
   fromBase64(text: string, options: { alphabet: string }): Uint8Array<ArrayBuffer>
 }

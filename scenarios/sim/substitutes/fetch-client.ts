@@ -19,7 +19,7 @@ export async function fetchThrough(
     if (!redirects.has(response.status) || location === null || request.redirect === 'manual') {
       const decode = decoders.get(response.headers.get('content-encoding'))
       if (decode !== undefined && response.body !== null)
-        response = new Response(decode(await response.arrayBuffer()), response)
+        response = new Response(new Uint8Array(decode(await response.arrayBuffer())), response)
       if (response.body !== null) response = new Response(abortable(response.body, request), response)
       return Object.defineProperties(response, {
         url: { value: request.url, configurable: true },
