@@ -15,6 +15,9 @@ export const compatibilities: readonly Compatibility[] = [
   '0.8',
 ]
 
+/** What new projects pin. */
+export const newestCompatibility: Compatibility = '0.8'
+
 /** A behaviour applies `until` a value or `since` a value, including that value. A changed default needs a new row. */
 const table = {
   /** Any error of a workflow step means that the step had no effect. Otherwise only a refusal does. */
@@ -214,7 +217,7 @@ export function behaviourOf(host: { compatibility(): Compatibility }): Behaviour
   return last.behaviour as Behaviour
 }
 
-/** Set by `test/support/unpinned.ts`, so that this repository's tests and benchmarks run with the newest defaults. */
+/** Set by `scripts/unpinned.ts`, so that this repository's tests and benchmarks run with the newest defaults. */
 const unpinnedKey = Symbol.for('troupe.unpinned-compatibility')
 
 /** What new data gets without a setting. For every program outside this repository, that is `0.4`. */

@@ -3,7 +3,7 @@ import {
   behaviourOf,
   canonicalCompatibility,
   isCompatibility,
-  compatibilities,
+  newestCompatibility,
   unpinnedCompatibility,
 } from '../../runtime/compatibility.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
@@ -35,5 +35,5 @@ export function standaloneBehaviour(compatibility?: Compatibility): Behaviour {
 /** For a node whose data may already exist. */
 export const unpinned: { readonly message: string; readonly hint: string } = {
   message: 'The compatibility is not pinned, so the defaults of Troupe 0.4.0 apply',
-  hint: `Read docs/reference/compatibility.md, then pass --compatibility ${compatibilities.at(-1)}, or set it in defineApp.`,
+  hint: `Read docs/reference/compatibility.md, then pass --compatibility ${newestCompatibility}, or set it in defineApp.`,
 }

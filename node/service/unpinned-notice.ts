@@ -1,7 +1,7 @@
 // Tells the user of `troupe dev` or `troupe serve` when the defaults of an earlier release apply, and what a backup then omits.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { compatibilities } from '../../runtime/compatibility.ts'
+import { newestCompatibility } from '../../runtime/compatibility.ts'
 import { logOf } from '../apps/apps.ts'
 import { omittedFolders } from '../stores/backup/app-folders.ts'
 import { unpinned } from '../platform/compatibility-option.ts'
@@ -22,7 +22,7 @@ export function prepareUnpinnedNotice({ data, store, backup }: ServiceOptions): 
     if (!node.compatibility.isDefault) return
     if (!isFresh) return logOf(node, 'service').info(`${unpinned.message}. ${unpinned.hint}`)
     logOf(node, 'service').info(
-      `No compatibility is set, so this new data gets the defaults of Troupe 0.4.0. For the newest, add compatibility: '${compatibilities.at(-1)}' to defineApp, or pass --compatibility.`,
+      `No compatibility is set, so this new data gets the defaults of Troupe 0.4.0. For the newest, add compatibility: '${newestCompatibility}' to defineApp, or pass --compatibility.`,
     )
   }
 }

@@ -1,14 +1,17 @@
 // Parses the arguments of `npm run sim`.
 import { parseArgs } from 'node:util'
+import { isCompatibility } from '../../runtime/compatibility.ts'
+import type { Compatibility } from '../../runtime/compatibility.ts'
 
 export const usage = `npm run sim -- [--seeds N] [--from N]     runs N seeds (default 100), from the first one (default 1)
 npm run sim -- --replay SEED [--only N,…] runs one seed, with only these faults, and writes its history
 
   --busy           all clients use the same few actors, three times as often: provokes routing races
   --sick           adds slow syncs and links, repeated pauses and saturation, and checks that the other nodes stay fast
-  --margin         compatibility 0.7, second faults during recoveries and disks that return old; checks copies and votes
+  --margin         second faults during recoveries and disks that return old; checks copies and votes
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
+  --compatibility VALUE  of the nodes; default: the newest
   --no-shrink      does not minimize the faults of a failing seed
   --cores N        how many seeds run at once; default: as many as there are cores
   --first          runs seeds sequentially and stops at the first failure
@@ -33,6 +36,7 @@ export interface SimRequest {
   readonly hasTransactions?: boolean
   readonly hasSickNodes?: boolean
   readonly checksMargin?: boolean
+  readonly compatibility?: Compatibility
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
   readonly isFirst: boolean
@@ -55,6 +59,7 @@ export function readArguments(args: readonly string[]): Arguments {
   const options = {
     ...numbers,
     folder: text,
+    compatibility: text,
     busy: flag,
     database: flag,
     transactions: flag,
@@ -69,7 +74,9 @@ export function readArguments(args: readonly string[]): Arguments {
   try {
     const { values } = parseArgs({ args: [...args], options })
     if (values.help) return { type: 'help' }
-    const { replay, only, folder, cores } = values
+    const { replay, only, folder, cores, compatibility } = values
+    if (compatibility !== undefined && !isCompatibility(compatibility))
+      throw new Error(`"${compatibility}" is not a compatibility`)
     return {
       type: 'run',
       from: wholeNumber(replay ?? values.from ?? '1'),
@@ -82,6 +89,7 @@ export function readArguments(args: readonly string[]): Arguments {
       ...(values.transactions && { hasTransactions: true }),
       ...(values.sick && { hasSickNodes: true }),
       ...(values.margin && { checksMargin: true }),
+      ...(compatibility && { compatibility }),
       isTwice: values.twice,
       isFirst: values.first,
       shrinks: !values['no-shrink'] && !values.database,

@@ -41,6 +41,8 @@ export interface Plan {
   readonly outage?: InjectedFault | undefined
   /** The nodes' compatibility, unless the story sets one. @internal */
   readonly compatibility?: Compatibility
+  /** Whether the copies and votes are checked too. @internal */
+  readonly checksMargin?: boolean
 }
 
 export interface PlanOptions {
@@ -135,7 +137,7 @@ export function withPowerCut(plan: Plan): Plan {
  */
 export function withSecondFaults(plan: Plan): Plan {
   const random = seededRandom(`second faults ${plan.seed}`)
-  const base = { ...plan, journal: 'disk', compatibility: '0.8' } as const
+  const base = { ...plan, journal: 'disk', checksMargin: true } as const
   const variant = random.integer(3)
   if (variant === 0) return withPowerCut(base)
   const draw = (atMs: number): InjectedFault => ({

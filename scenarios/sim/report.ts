@@ -14,6 +14,7 @@ type ReportOptions = Pick<
   | 'hasTransactions'
   | 'hasSickNodes'
   | 'checksMargin'
+  | 'compatibility'
 >
 
 /** Violations printed per seed. */
@@ -101,7 +102,8 @@ export class Report {
     return (
       this.#workload +
       (this.#options.hasSickNodes === true ? '--sick ' : '') +
-      (this.#options.checksMargin === true ? '--margin ' : '')
+      (this.#options.checksMargin === true ? '--margin ' : '') +
+      (this.#options.compatibility === undefined ? '' : `--compatibility ${this.#options.compatibility} `)
     )
   }
 

@@ -11,6 +11,7 @@ import { containRejection } from '../../node/platform/stray-errors.ts'
 import { runLineText } from '../testing/history/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
+import { newestCompatibility } from '../../runtime/compatibility.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan, PlanOptions } from './plan.ts'
 import type { SimRequest } from './arguments.ts'
@@ -26,6 +27,7 @@ export interface SeedOptions extends Partial<
     | 'hasTransactions'
     | 'hasSickNodes'
     | 'checksMargin'
+    | 'compatibility'
     | 'isTwice'
     | 'isFirst'
     | 'isReplay'
@@ -64,7 +66,11 @@ export async function minimalFaults(
   return numbersOf(plan, (await shrinkRun(outcome, (fewer) => run(fewer, options))).plan)
 }
 
-function planOf(seed: number, { wishes: overrides, only, hasSickNodes, checksMargin }: SeedOptions): Plan {
+function planOf(seed: number, options: SeedOptions): Plan {
+  return { ...faultsOf(seed, options), compatibility: options.compatibility ?? newestCompatibility }
+}
+
+function faultsOf(seed: number, { wishes: overrides, only, hasSickNodes, checksMargin }: SeedOptions): Plan {
   if (checksMargin === true) return selectFaults(withSecondFaults(generatePlan(seed, overrides)), only)
   const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
   return selectFaults(hasSickNodes === true ? withSickNodes(plan) : withPowerCut(plan), only)

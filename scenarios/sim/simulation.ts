@@ -96,7 +96,7 @@ class Simulation implements Arena {
     this.plan = plan
     this.#story = story
     this.random = seededRandom(`story ${plan.seed}`)
-    if (plan.compatibility !== undefined) this.#margin = new MarginChecker((what) => this.flaw(what))
+    if (plan.checksMargin === true) this.#margin = new MarginChecker((what) => this.flaw(what))
     this.cluster = new TestCluster({
       seed: plan.seed,
       shape: plan.shape,

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { compatibilities } from '../../runtime/compatibility.ts'
+import { newestCompatibility } from '../../runtime/compatibility.ts'
 import { root } from '../../scripts/source-tree.ts'
 
 test('each app, node, service and scenario of the manual pins the newest compatibility', () => {
@@ -16,7 +16,7 @@ test('each app, node, service and scenario of the manual pins the newest compati
     /(defineApp|startService|defineScenario)\(\{|await start(Test)?Node\(/.test(code),
   )
   expect(apps.length).toBeGreaterThan(20)
-  const pin = `compatibility: '${compatibilities.at(-1)}'`
+  const pin = `compatibility: '${newestCompatibility}'`
   expect(apps.filter(({ code }) => !code.includes(pin)).map(({ page }) => page)).toEqual([])
 })
 
@@ -32,7 +32,7 @@ test('each command that starts a bundled app by itself pins it too', () => {
     // The user's app has the pin, and a node that joins takes the cluster's.
     .filter((command) => !/--app \.\/|--cluster/.test(command))
   expect(commands.length).toBeGreaterThan(4)
-  expect(
-    commands.filter((command) => !command.includes(`--compatibility ${compatibilities.at(-1)}`)),
-  ).toEqual([])
+  expect(commands.filter((command) => !command.includes(`--compatibility ${newestCompatibility}`))).toEqual(
+    [],
+  )
 })

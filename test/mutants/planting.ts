@@ -15,6 +15,7 @@ const copied = [
   'actors',
   'node',
   'scenarios',
+  'scripts',
   'examples',
   'test',
 ]

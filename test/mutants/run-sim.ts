@@ -30,7 +30,8 @@ function runSeeds(folder: string, from: number, count: number, mutant: Mutant): 
     String(from),
     '--seeds',
     String(count),
-    ...(marginMutants.includes(mutant) ? ['--margin'] : []),
+    // The other bugs' likely seeds were found with these defaults.
+    ...(marginMutants.includes(mutant) ? ['--margin'] : ['--compatibility', '0.4']),
   ]
   const args = ['--conditions=troupe-source', 'scenarios/sim/run.ts', '--first', '--json', ...numbers]
   const options = { cwd: folder, timeout: mutantMsMax, encoding: 'utf8', maxBuffer: 1 << 28 } as const

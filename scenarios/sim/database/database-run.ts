@@ -153,7 +153,9 @@ class DatabaseRun {
     while (!this.#isOver) {
       // A node on a database has a new identity at each start.
       if (this.cluster.names.includes(name)) this.cluster.reformat(name)
-      const started = await this.cluster.begin(name, { load }).catch(() => undefined)
+      const { compatibility } = this.#plan
+      const options = { load, ...(compatibility && { compatibility }) }
+      const started = await this.cluster.begin(name, options).catch(() => undefined)
       if (started === undefined) {
         await pause(this.cluster.clock, 500)
         continue
