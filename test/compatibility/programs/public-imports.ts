@@ -11,18 +11,22 @@ export const implementation =
 
 /**
  * Internal modules that only provide a test's surroundings, such as a simulated cluster. Without them, most tests of
- * workflows, queries and services would be left out.
+ * workflows, queries and services would be left out. Each path of a release leads to today's.
  */
-const harnessModules = [
-  'node/cluster/local/local-nodes.ts',
-  'node/cluster/local/local-process.ts',
-  'node/journal/memory-journal.ts',
-  'node/platform/system-clock.ts',
-  'node/platform/system/system-clock.ts',
-  'runtime/contracts/random.ts',
-  'runtime/entity-key.ts',
-  'scenarios/testing/test-cluster.ts',
-]
+export const harnessModules: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    [
+      'node/cluster/local/local-nodes.ts',
+      'node/cluster/local/local-process.ts',
+      'node/journal/memory-journal.ts',
+      'node/platform/system/system-clock.ts',
+      'runtime/contracts/random.ts',
+      'runtime/entity-key.ts',
+      'scenarios/testing/test-cluster.ts',
+    ].map((path) => [path, path]),
+  ),
+  'node/platform/system-clock.ts': 'node/platform/system/system-clock.ts',
+}
 
 export class PublicImports {
   /** For each module, the entry point that exports each of its public values. */
@@ -51,7 +55,7 @@ export class PublicImports {
     return (
       imports.every(({ target, isTypeOnly, node }) => {
         if (target === undefined || isTypeOnly) return true
-        if (this.entries.includes(target) || harnessModules.includes(target)) return true
+        if (this.entries.includes(target) || target in harnessModules) return true
         if (!isImplementation(target)) return this.needsOnlyPublic(target, seen)
         const names = node['specifiers'] as any[] | undefined
         return names?.every(({ imported }) => this.exported.get(target)?.has(imported?.name)) === true

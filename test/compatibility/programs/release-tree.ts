@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { root } from '../../../scripts/source-tree.ts'
 import { userEnvironment } from '../../docs/program.ts'
-import { implementation, PublicImports } from './public-imports.ts'
+import { harnessModules, implementation, PublicImports } from './public-imports.ts'
 import { editTests } from './test-edits.ts'
-import { TodaysModules } from './todays-modules.ts'
 
 export interface Release {
   readonly version: string
@@ -22,6 +21,7 @@ export const releases: readonly Release[] = [
   { version: '0.4.0', commit: '5cc15380', compatibility: '' },
   { version: '0.5.0', commit: 'b5fe44e1', compatibility: '' },
   { version: '0.6.0', commit: '70f0c378', compatibility: '' },
+  { version: '0.7.0', commit: '252c4515', compatibility: '' },
 ]
 
 export const hasHistory = releases.every(
@@ -75,7 +75,7 @@ export class ReleaseTree implements Disposable {
     )
   }
 
-  /** Uses today's source, because the internal modules are not in the package. */
+  /** Uses today's source, because the harness modules are not in the package. */
   useSource(): void {
     // Tests that compare with an earlier release take it from the history, and would otherwise skip themselves.
     execFileSync('git', ['clone', '--quiet', '--bare', '--shared', root, this.at('.git')])
@@ -86,22 +86,13 @@ export class ReleaseTree implements Disposable {
       'test/support/resolve-source.ts',
       `import ${JSON.stringify(join(root, 'test/support/resolve-source.ts'))}`,
     )
-    const today = new TodaysModules(this.#release.commit)
-    const modules = fs.globSync(
-      implementation.map((part) => `${part}/**/*.ts`),
-      { cwd: this.folder },
-    )
-    const internal = modules.map((path) => {
-      const isPublic = (name: string) => this.#imports.exported.get(path)?.has(name) === true
-      return [path, today.statementsFor(path, fs.readFileSync(this.at(path), 'utf8'), isPublic)] as const
-    })
+    const harness = Object.entries(harnessModules).filter(([path]) => fs.existsSync(this.at(path)))
     this.#replaceImplementation((path) => join(root, path))
     editTests(this.folder)
     for (const path of fs.globSync('actors/*/assets/*.json', { cwd: root }))
       fs.cpSync(join(root, path), this.at(path))
-    // An entry point gets no help, since a name that has left it is a break.
-    for (const [path, statements] of internal)
-      if (!this.#imports.entries.includes(path)) this.#write(path, statements.join('\n'), 'a')
+    for (const [path, today] of harness)
+      this.#write(path, `export * from ${JSON.stringify(join(root, today))}`)
   }
 
   /** Resolves with the program's output if it fails. */
@@ -162,8 +153,8 @@ export class ReleaseTree implements Disposable {
     fs.symlinkSync(locate('troupe.ts'), this.at('troupe.ts'))
   }
 
-  #write(path: string, text: string, flag = 'w'): void {
+  #write(path: string, text: string): void {
     fs.mkdirSync(dirname(this.at(path)), { recursive: true })
-    fs.writeFileSync(this.at(path), `${text}\n`, { flag })
+    fs.writeFileSync(this.at(path), `${text}\n`)
   }
 }

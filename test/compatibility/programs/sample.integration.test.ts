@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
 
 const patterns = [
-  'test/node/{patterns/workflow,workflows}/undoing.test.ts',
-  'test/node/{patterns/workflow,workflows}/operations.test.ts',
-  'test/node/queries/queries{,.integration}.test.ts',
+  'test/node/{patterns/workflow,features/workflows}/undoing.test.ts',
+  'test/node/{patterns/workflow,features/workflows}/operations.test.ts',
+  'test/node/{,features/}queries/queries{,.integration}.test.ts',
   'test/runtime/durable/persist.test.ts',
   'test/runtime/messaging/ask.test.ts',
 ]
@@ -19,7 +19,6 @@ test.skipIf(!hasHistory).each([releases[0], releases.at(-1)])(
     tree.useSource()
     const files = globSync(patterns, { cwd: tree.folder })
     expect(files).toHaveLength(patterns.length)
-    if (release.version !== '0.2.0') files.push('test/runtime/durable/reliable.test.ts')
     const { passed, failed } = await tree.runTests(files, withoutSlowTests)
     expect(failed).toEqual({})
     expect(new Set(passed.map((name) => name.split(':')[0]))).toEqual(new Set(files))

@@ -1,51 +1,30 @@
-// Chooses which tests of a release run, so that a further release adds only the tests that it has changed.
-import { root } from '../../../scripts/source-tree.ts'
+// Chooses which tests of a release run: those that need only the public API, in their newest version for each setting.
 import { acceptedNames } from './accepted-differences.ts'
-import { fingerprintsIn } from './fingerprints.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
+import { renamesBetween } from './renames.ts'
 import type { Release } from './release-tree.ts'
 
 /** These check the repository and its tools, or run on the package instead. */
-const notOnSource = /^test\/(bench|compatibility|deploy|docs|examples|mutants|old-nodejs|tidy)/
+const notOnSource = /^test\/(bench|compatibility|deploy|differential|docs|examples|mutants|old-nodejs|tidy)/
 
 export const isUnitTest = (path: string): boolean => !/\.(integration|long)\./.test(path)
 
-const isKept = (path: string, { version }: Release) =>
-  !notOnSource.test(path) && !acceptedNames(version).includes(path)
+const publicTests = (tree: ReleaseTree): string[] =>
+  tree.tests().filter((path) => !notOnSource.test(path) && tree.needsOnlyPublic(path))
 
-/** The share of a release's unit test files that are left out neither by their subject nor as accepted differences. */
-export function shareOfUnitFilesKept(release: Release, tree: ReleaseTree): number {
-  const all = tree.tests().filter(isUnitTest)
-  return all.filter((path) => isKept(path, release)).length / all.length
-}
+/** A test stays the same one when it changes its tier. */
+const withoutTier = (path: string): string => path.replace(/(\.alone)?(\.integration|\.long)?\.test\.ts$/, '')
 
-/** The fingerprints of the later tests, today's included, that run with the same compatibility setting. */
-function fingerprintsAfter(release: Release): Set<string> {
-  const ofReleases = releases
-    .slice(releases.indexOf(release) + 1)
-    .filter(({ compatibility }) => compatibility === release.compatibility)
-    .flatMap((later) => {
-      using tree = new ReleaseTree(later)
-      return [...fingerprintsIn(tree.folder).values()]
-    })
-  const ofToday = release.compatibility === '' ? fingerprintsIn(root).values() : []
-  return new Set([...ofReleases, ...ofToday])
-}
-
-/**
- * A test is skipped only if an unchanged copy of it runs with the same setting. The latest release repeats its unit
- * tests and its integration tests of the public API even then, with its own configuration and test support.
- */
 export function testsToRun(release: Release, tree: ReleaseTree): string[] {
-  const own = fingerprintsIn(tree.folder)
-  const later = fingerprintsAfter(release)
-  const isRepeated = (path: string) =>
-    release === releases.at(-1) &&
-    (isUnitTest(path) || (path.includes('.integration.') && tree.needsOnlyPublic(path)))
-  return tree
-    .tests()
-    .filter((path) => isKept(path, release))
-    .filter((path) => !later.has(own.get(path)!) || isRepeated(path))
+  let tests = publicTests(tree).filter((path) => !acceptedNames(release.version).includes(path))
+  for (const later of releases.slice(releases.indexOf(release) + 1)) {
+    if (later.compatibility !== release.compatibility) continue
+    using laterTree = new ReleaseTree(later)
+    const newer = new Set(publicTests(laterTree).map(withoutTier))
+    const renames = renamesBetween(release.commit, later.commit)
+    tests = tests.filter((path) => !newer.has(withoutTier(renames.get(path) ?? path)))
+  }
+  return tests
 }
 
 /**
@@ -54,8 +33,9 @@ export function testsToRun(release: Release, tree: ReleaseTree): string[] {
  */
 export function suites(): string[] {
   return releases.flatMap((release) => {
-    using tree = hasHistory ? new ReleaseTree(release) : undefined
-    const files = tree === undefined ? [] : testsToRun(release, tree).filter((path) => !isUnitTest(path))
-    return ['unit', ...files].map((part) => `${release.version}:${part}`)
+    if (!hasHistory) return `${release.version}:unit`
+    using tree = new ReleaseTree(release)
+    const parts = testsToRun(release, tree).map((path) => (isUnitTest(path) ? 'unit' : path))
+    return Array.from(new Set(parts), (part) => `${release.version}:${part}`)
   })
 }

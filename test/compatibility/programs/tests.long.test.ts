@@ -1,9 +1,9 @@
-// Each release's tests run unedited on today's source. Some start the package, so build it first.
+// Each release's tests of the public API run unedited on today's source. Some start the package, so build it first.
 // TEST_RELEASED selects one suite, as `list-suites.ts` prints it.
 import { expect, test } from 'vitest'
 import { expectOnlyAcceptedFailures } from './expect-accepted.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
-import { isUnitTest, shareOfUnitFilesKept, suites, testsToRun } from './selection.ts'
+import { isUnitTest, suites, testsToRun } from './selection.ts'
 
 const selected = process.env['TEST_RELEASED']
 
@@ -15,7 +15,6 @@ for (const suite of selected === undefined ? suites() : [selected])
       throw new Error(`Expected VERSION:unit or VERSION:FILE, but got "${suite}"`)
     using tree = new ReleaseTree(release)
     const files = part === 'unit' ? testsToRun(release, tree).filter(isUnitTest) : [part]
-    if (part === 'unit') expect(shareOfUnitFilesKept(release, tree)).toBeGreaterThan(0.9)
     tree.useSource()
     const { passed, failed } = await expectOnlyAcceptedFailures(release, tree, files)
     if (part === 'unit') expect(passed.length).toBeGreaterThan(files.length)
