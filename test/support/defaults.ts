@@ -1,12 +1,11 @@
 // Chooses the compatibility that a test gets without a setting.
 import { onTestFinished } from 'vitest'
-import { behaviourOf, compatibilities } from '../../runtime/compatibility.ts'
-import { setUnpinned } from './unpinned.ts'
+import { behaviourOf, compatibilities, newestCompatibility as newest } from '../../runtime/compatibility.ts'
+import { setUnpinned } from '../../scripts/unpinned.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 
 type Row = keyof Behaviour
 
-const newest = compatibilities.at(-1)!
 /** Released programs, their data and the comparisons with them get what a user gets. */
 const asReleased = /\/test\/(compatibility|differential)\//
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import './unpinned.ts'
+import '../../scripts/unpinned.ts'
 import type { ResolveHookSync } from 'node:module'
 
 const root = new URL('../../', import.meta.url).href
