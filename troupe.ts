@@ -64,6 +64,8 @@ if ('bun' in process.versions || 'deno' in process.versions) {
 } else {
   // Cache compiled modules to speed up the next start.
   module.enableCompileCache()
+  const { hideSqliteWarning } = await import('./node/platform/sqlite-warning.ts')
+  hideSqliteWarning()
   const { runCommandLine } = await import('./node/cli/main.ts')
   await runCommandLine(process.argv.slice(2), groups)
 }

@@ -1,5 +1,5 @@
 // A worker thread that holds one object, and runs its methods one at a time. The thread starts on first use.
-import { MessageChannel, Worker } from 'node:worker_threads'
+import { getEnvironmentData, MessageChannel, Worker } from 'node:worker_threads'
 import { Fault, Mutex } from 'troupe'
 import { outcomeOf, valueOf } from './messages.ts'
 import type { MessagePort } from 'node:worker_threads'
@@ -61,9 +61,10 @@ export class GraphThread<T> {
 
   #start(): Channel {
     // A worker inherits `--input-type`, which Node.js refuses for an entry file but not for an import.
-    const source = new URL(
-      `data:text/javascript,${encodeURIComponent(`import ${JSON.stringify(entry.href)}`)}`,
-    )
+    // Troupe's commands have a prelude that hides the warning about SQLite.
+    const prelude = (getEnvironmentData('troupe.thread-prelude') as string | undefined) ?? ''
+    const script = `${prelude}; await import(${JSON.stringify(entry.href)})`
+    const source = new URL(`data:text/javascript,${encodeURIComponent(script)}`)
     // Under `--watch`, Node.js posts its own messages to `parentPort`, so the thread gets a private channel.
     const { port1: port, port2 } = new MessageChannel()
     const answered = new Int32Array(new SharedArrayBuffer(4))

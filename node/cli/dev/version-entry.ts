@@ -16,6 +16,7 @@ import { listenForDebugger } from './debug-address.ts'
 import { stampOf } from './file-watcher.ts'
 import { findingLines } from '../../apps/release-check/findings.ts'
 import { preventExitDeadlock } from '../../platform/system/garbage-collector.ts'
+import { hideSqliteWarning } from '../../platform/sqlite-warning.ts'
 import type { Socket } from 'node:net'
 import type { Service, ServiceOptions } from '../../service/service-options.ts'
 import type { DevSession, Report, Request, Started } from './protocol.ts'
@@ -25,6 +26,7 @@ let running: { readonly service: Service; readonly listener: Listener } | undefi
 let closeDebugPort: (() => void) | undefined
 
 enableCompileCache()
+hideSqliteWarning()
 registerModuleHooks()
 const preloaded = Promise.all([
   import('../../service/service.ts'),

@@ -22,6 +22,7 @@ import {
 } from './recovery/thread-faults.ts'
 import { setTimeout } from 'node:timers/promises'
 import { shareLateImports } from '../../platform/modules/pinned-code.ts'
+import { workerUrl } from '../../platform/sqlite-warning.ts'
 import type { Interrupt } from '../../platform/interrupts.ts'
 import { nodesOnMachine } from '../../platform/system/machine-share.ts'
 import type { MessagePort } from 'node:worker_threads'
@@ -228,9 +229,7 @@ class SystemThread implements Thread, MonitoredHeap {
 
 function startWorker(start: ThreadStart): Worker {
   shareLateImports()
-  // A worker inherits `--input-type`, which Node.js refuses for an entry file but not for an import.
-  const source = `import ${JSON.stringify(entry.href)}`
-  return new Worker(new URL(`data:text/javascript,${encodeURIComponent(source)}`), {
+  return new Worker(workerUrl(entry), {
     name: `troupe-${start.request.id}`,
     env: cachedEnvironment(),
     workerData: start,

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { startWithChannel } from '../../../platform/worker-channel.ts'
+import { workerUrl } from '../../../platform/sqlite-warning.ts'
 import type { WorkerChannel } from '../../../platform/worker-channel.ts'
 import type { SqliteReply, SqliteRequest } from './sqlite-file.ts'
 
@@ -41,11 +42,9 @@ export class SqliteThread {
   }
 
   #start(): WorkerChannel {
-    // A worker inherits `--input-type`, which Node.js refuses for an entry file but not for an import.
-    const source = `import ${JSON.stringify(entry.href)}`
     const { worker, port } = startWithChannel(
       (workerPort) =>
-        new Worker(new URL(`data:text/javascript,${encodeURIComponent(source)}`), {
+        new Worker(workerUrl(entry), {
           name: 'troupe-indexes',
           workerData: { path: this.#path, port: workerPort },
           transferList: [workerPort],
