@@ -165,6 +165,14 @@ const table = {
   stopsChildrenTogether: { since: '0.7' },
   /** The `directives` of a child in a supervisor's list apply. */
   appliesListedDirectives: { since: '0.7' },
+  /** A cursor stays while an API's records are edited or deleted during each reading, as that of a strict pipeline does. */
+  holdsCursorAfterEdits: { since: '0.7' },
+  /** A wait for an API's rate limit does not count against an explicit `timeoutMs`, as in a strict pipeline. */
+  pausesExplicitTimeouts: { since: '0.7' },
+  /** A client's change also stores the text and objects with which its unanswered asks without effect were answered. */
+  storesRepliesOfReads: { since: '0.7' },
+  /** A state whose factory returns an object without a prototype gains the factory's new entries. */
+  addsDictionaryEntries: { since: '0.7' },
 
   /** A journal whose only fault is a torn last write keeps its copies after a crash. */
   keepsCopiesAfterTornWrite: { since: '0.8' },
@@ -174,6 +182,8 @@ const table = {
   backsUpWithoutAbsentRoots: { since: '0.8' },
   /** A restored backup of only a journal never counts as current either. */
   distrustsRestoredJournals: { since: '0.8' },
+  /** `doctor` fails, instead of warning, if the records of stopped actors lack their copies. */
+  failsDoctorOnStoppedActors: { since: '0.8' },
   /** A move aborts `self.signal` before the resources close, as a restart does. */
   abortsSignalBeforeMove: { since: '0.8' },
   /** What a resource's callbacks tell their own actor is dropped once Troupe has begun to close the resource. */
