@@ -24,6 +24,7 @@ test.each([
   ['5cc15380', 'current'],
   ['b5fe44e1', 'current'],
   ['70f0c378', 'current'],
+  ['252c4515', 'current'],
 ])('the journal of %s and its export start with %s', async (release, expected) => {
   const folder = temporaryFolder()
   unpackFiles(loadFixture(`${release}.json.br`).files, folder)

@@ -35,7 +35,7 @@ async function expectResumed({ files = {}, observed }, ...args: string[]) {
   })
 }
 
-describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378'])(
+describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378', '252c4515'])(
   'commit %s',
   (release) => {
     const { disk, postgres } = loadFixture(`${release}-apps.json.br`)

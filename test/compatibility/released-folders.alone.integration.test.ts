@@ -15,7 +15,7 @@ function unpack(release: string, part: 'single' | 'cluster') {
   return cluster
 }
 
-describe.each(['2ccfbac', 'ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378'])(
+describe.each(['2ccfbac', 'ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378', '252c4515'])(
   'commit %s',
   (release) => {
     test.each(['journal', 'export'])("a single node's %s has every root and entity", async (source) => {

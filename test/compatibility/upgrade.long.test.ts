@@ -17,6 +17,7 @@ const releases = [
   { version: '0.4.0', previous: releaseFolder('5cc15380')!, previousLevel: 5, declinedStatus: 'paused' },
   { version: '0.5.0', previous: releaseFolder('b5fe44e1')!, previousLevel: 6, declinedStatus: 'paused' },
   { version: '0.6.0', previous: releaseFolder('70f0c378')!, previousLevel: 7, declinedStatus: 'paused' },
+  { version: '0.7.0', previous: releaseFolder('252c4515')!, previousLevel: 8, declinedStatus: 'paused' },
 ]
 const names = ['a', 'b', 'c']
 

@@ -1,6 +1,5 @@
 // A node in a child process, controlled over IPC by `NodeProcess`.
 import { startNode } from 'troupe'
-import { findMissingData } from '../../../../node/stores/backup/missing-data.ts'
 import { entityList, rootList } from './list-actors.ts'
 
 process.on('disconnect', () => process.exit(0))
@@ -20,7 +19,10 @@ async function handle(method: string, [path, message, payload]: any[]) {
     case 'accept-loss':
       return await node.cluster!.councilClient.proposals.order({ type: 'accept-loss', node: path })
     case 'awaited':
-      return findMissingData(node.cluster!.facts).map((missing) => missing.node)
+      // Loaded on use, because this file also runs in the packages that write the fixtures.
+      return (await import('../../../../node/stores/backup/missing-data.ts'))
+        .findMissingData(node.cluster!.facts)
+        .map((missing) => missing.node)
     case 'status':
       return {
         voters: node.cluster!.councilClient.council.voters.length,
