@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { sourceNodeOptions } from './test/support/programs.ts'
 import { SlowFirstSequencer } from './test/support/sequencer.ts'
+import { ProgressReporter } from './test/support/progress.ts'
 
 /** Where to write a JSON report; `.ci/run` adds up the counts. */
 const report = process.env['TEST_REPORT']
@@ -50,7 +51,11 @@ export default defineConfig({
       reportOnFailure: true,
       thresholds: { lines: 75 },
     },
-    reporters: report === undefined ? ['minimal'] : ['minimal', ['json', { outputFile: report }]],
+    reporters: [
+      'minimal',
+      new ProgressReporter(),
+      ...(report === undefined ? [] : [['json', { outputFile: report }] as ['json', object]]),
+    ],
     projects: [
       // Unit test files share a worker's modules, because importing the runtime takes longer than most of them run.
       {

@@ -1,6 +1,6 @@
 // Runs a command from the repository root with the project's Node.js and captures its output.
 import { spawn } from 'node:child_process'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { root } from '../../scripts/source-tree.ts'
 import { sourceNodeOptions } from '../support/programs.ts'
 
@@ -41,10 +41,13 @@ async function textFrom(stream: NodeJS.ReadableStream): Promise<string> {
 /** Removes the test runner's variables and selects uncoloured UTF-8 output. */
 export function userEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
-    ([name]) => !/^(VITEST|NODE_ENV|NODE_OPTIONS|FORCE_COLOR|TEST)/.test(name),
+    ([name]) => !/^(VITEST|NODE_ENV|NODE_OPTIONS|FORCE_COLOR|TEST|npm_config_script_shell)/.test(name),
   )
-  const path = [join(root, 'test/docs/bin'), join(root, 'node_modules/.bin'), process.env['PATH']].join(
-    delimiter,
-  )
+  const path = [
+    join(root, 'test/docs/bin'),
+    dirname(process.execPath),
+    join(root, 'node_modules/.bin'),
+    process.env['PATH'],
+  ].join(delimiter)
   return { ...Object.fromEntries(kept), PATH: path, NO_COLOR: '1', LC_ALL: 'C.UTF-8' }
 }
