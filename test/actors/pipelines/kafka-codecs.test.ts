@@ -1,4 +1,5 @@
 // Kafka's codecs without a broker.
+import { constants, zstdCompressSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { codecs, decompressBatch } from '../../../actors/pipelines/connectors/brokers/kafka-codecs.ts'
 import type { CodecName } from '../../../actors/pipelines/connectors/brokers/kafka-codecs.ts'
@@ -32,4 +33,18 @@ describe.each(Object.keys(fromJava) as CodecName[])('%s', (name) => {
 test('reads concatenated xerial streams', async () => {
   const bytes = Buffer.from(fromJava.snappy, 'base64')
   expect(String(await decompressBatch('snappy', Buffer.concat([bytes, bytes])))).toBe(text + text)
+})
+
+test('reads whole zstd frames, and refuses every shorter part of one', async () => {
+  const inputs = [Buffer.from(text), Buffer.alloc(300_000, 7), Buffer.from('x')]
+  for (const [index, input] of inputs.entries()) {
+    const frame = zstdCompressSync(input, { params: { [constants.ZSTD_c_checksumFlag]: index % 2 } })
+    expect(await decompressBatch('zstd', Buffer.concat([frame, frame]))).toEqual(
+      Buffer.concat([input, input]),
+    )
+    for (let length = 0; length < frame.length; length++)
+      await expect(decompressBatch('zstd', frame.subarray(0, length))).rejects.toMatchObject({
+        code: 'value-invalid',
+      })
+  }
 })

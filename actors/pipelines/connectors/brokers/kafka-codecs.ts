@@ -3,6 +3,7 @@ import { promisify } from 'node:util'
 import { gzip, unzip, zstdCompress, zstdDecompress } from 'node:zlib'
 import { Fault } from 'troupe'
 import { loadLibrary, messageOf } from '../../data/libraries.ts'
+import { zstdFrames } from './zstd-frames.ts'
 
 export type CodecName = 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
@@ -47,7 +48,16 @@ export const codecs: Readonly<Record<CodecName, Codec>> = {
   zstd: {
     id: 4,
     compress: (bytes) => promisify(zstdCompress)(bytes),
-    decompress: (bytes) => promisify(zstdDecompress)(bytes, zlibOptions),
+    async decompress(bytes) {
+      const parts = []
+      let room = kafkaBatchBytesMax
+      for (const frame of zstdFrames(bytes)) {
+        const part = await promisify(zstdDecompress)(frame, { maxOutputLength: room })
+        parts.push(part)
+        room -= part.length
+      }
+      return Buffer.concat(parts)
+    },
   },
 }
 
