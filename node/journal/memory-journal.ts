@@ -3,6 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
 import { MemoryRecords } from './memory-records.ts'
 import { claimFenced, closed, fenced, describeRecord, tooLarge } from './append-faults.ts'
+import { markAsTroupes } from '../../runtime/faults/fault-source.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type {
   Append,
@@ -221,7 +222,7 @@ export class MemoryJournal implements Journal {
 
   /** For tests: the next append fails. @param isKept whether its record is found all the same, where the fault's outcome is unknown */
   failNext(fault: Fault, isKept = false): void {
-    this.#failures.push({ fault, isKept: isKept && fault.outcome === 'unknown' })
+    this.#failures.push({ fault: markAsTroupes(fault), isKept: isKept && fault.outcome === 'unknown' })
   }
 
   /** For tests: simulates a process crash. Drops pending appends without callbacks and releases all claims. */

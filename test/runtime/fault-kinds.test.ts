@@ -7,6 +7,7 @@ import { Fault as TroupeFault } from '../../runtime/fault.ts'
 import { declaredKindOf } from '../../runtime/faults/declaration.ts'
 import { faultTable } from '../../runtime/faults/fault-table.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
+import { useDefaultsBefore } from '../support/defaults.ts'
 
 const codes = Object.keys(faultTable)
 const codesOf = (kind) => codes.filter((code) => faultTable[code][0] === kind)
@@ -72,6 +73,7 @@ test("an app's fault is never a bug", async () => {
 })
 
 test('a look-alike stays an outage without the setting, with one warning', async () => {
+  useDefaultsBefore('appsDeclareOutages')
   const lines = []
   await using node = await startTestNode({ log: { level: 'warn', sink: (line) => void lines.push(line) } })
   expect(await blocking(node, (ms) => node.advance(ms), ['offer-expired', 'offer-ended'])).toEqual([

@@ -5,6 +5,9 @@ import { startNode } from 'troupe'
 import { app } from 'troupe/graph'
 import { describe, expect, test, vi } from 'vitest'
 import { contents, fault, folderWith, open, trio } from './support.ts'
+import { fileUsesDefaultsBefore } from '../../support/defaults.ts'
+
+fileUsesDefaultsBefore('tracksGraphTables')
 
 function tablesOf(device) {
   const folder = folderWith()

@@ -2,6 +2,9 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith, open } from './support.ts'
+import { fileUsesDefaultsBefore } from '../../support/defaults.ts'
+
+fileUsesDefaultsBefore('tracksGraphTables')
 
 const byFile = { type: '{file}' }
 const overlapping = {

@@ -1,9 +1,10 @@
 // The breaker, the concurrency limit, messages that are set aside, and profiles.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault, defineActor } from 'troupe'
+import { defineActor } from 'troupe'
 import { expect, test } from 'vitest'
 import { ConcurrencyLimiter } from '../../../node/commands/admin/repair/concurrency-limiter.ts'
 import { eventually, scratch, startHealing } from './support.ts'
+import { Fault } from '../../../runtime/fault.ts'
 
 test('a breaker refuses only the asks of the failing handler, and closes when that works again', async () => {
   await using loop = await startHealing()

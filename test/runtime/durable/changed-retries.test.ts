@@ -6,6 +6,7 @@ import { startTestNode } from 'troupe/testing'
 import { Definitions } from '../../../node/platform/modules/definitions.ts'
 import { checkRelease } from '../../../node/apps/release-check/check-release.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 let isClosed = false
 const invoice = defineEntity('invoice', {
@@ -247,6 +248,7 @@ describe.each([false, true])('a message that makes index throw, with events: %s'
   })
 
   test('is stored with a warning by default', async () => {
+    useDefaultsBefore('undoesUnindexedChange')
     await using node = await startTestNode()
     const warnings = warningsOf(node)
     await node.entity(bookmark, 'a').ask('save', 'typo')

@@ -4,6 +4,7 @@ import { quiesce } from '../../../runtime/migration/quiesce.ts'
 import { describe, expect, test } from 'vitest'
 import { defineActor, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const told: string[] = []
 const handlers = (change) => ({
@@ -280,6 +281,7 @@ test('a handler that goes on after the abort sends nothing', async () => {
 })
 
 test('a workflow does not repeat a transaction whose handler hangs', async () => {
+  useDefaultsBefore('pausesSlowTransaction')
   await using at = await bank()
   const run = at.node.entity(
     defineWorkflow('stuck', (flow) => flow.transact('hang', [[account, 'ada']], (one) => one.ask('hang'))),

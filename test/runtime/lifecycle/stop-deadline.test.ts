@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from '../../supervisors/tree/fixtures.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
@@ -31,6 +32,7 @@ test('a stop that times out does not restart the actor as a kill would', async (
 })
 
 test('every child has its own deadline, by default five seconds', async () => {
+  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const stuck = family.member({ stops: never })
@@ -52,6 +54,7 @@ test('every child has its own deadline, by default five seconds', async () => {
 })
 
 test("a parent's timeout covers its descendants", async () => {
+  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const stuck = family.member({ stops: never })

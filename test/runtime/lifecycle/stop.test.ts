@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from '../../supervisors/tree/fixtures.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
@@ -73,6 +74,7 @@ test('children stop depth-first in reverse order', async () => {
 })
 
 test("awaits a child's async hook before stopping the previous sibling", async () => {
+  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const slow = family.member({ stops: () => gate('slow-child').promise })

@@ -1,7 +1,8 @@
 // The `retry` option of an ask: outages are waited for, and permanent failures are reported at once.
 import { expect, test } from 'vitest'
-import { defineActor, Fault, startNode } from 'troupe'
+import { defineActor, startNode } from 'troupe'
 import { caller, durableCounter } from './retry-actors.ts'
+import { Fault } from '../../../runtime/fault.ts'
 
 const load = [new URL('retry-actors.ts', import.meta.url).href]
 

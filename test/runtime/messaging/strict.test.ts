@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Fault, Ref } from 'troupe'
 
 const keeper = defineActor('keeper', {
@@ -74,6 +75,7 @@ test('an unserializable send fails the sending actor', async () => {
 })
 
 test('deeply freezes a payload for both sender and receiver', async () => {
+  useDefaultsBefore('deliversCopies')
   await using node = await startTestNode()
   const ref = await node.spawn(keeper)
   const payload = { list: [1, 2], deep: { map: new Map([['k', { n: 1 }]]) } }
@@ -92,6 +94,7 @@ test('a payload stays as it is where strict is off', async () => {
 })
 
 test('accepts refs, faults, maps, sets, dates and bytes', async () => {
+  useDefaultsBefore('deliversCopies')
   await using node = await startTestNode()
   const ref = await node.spawn(keeper)
   const payload = {

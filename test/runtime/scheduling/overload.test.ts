@@ -1,6 +1,6 @@
 // Open-loop load in simulated time, on handlers and transactions that take 50 ms.
 import { expect, test, vi } from 'vitest'
-import { defineActor, defineEntity, Fault } from 'troupe'
+import { defineActor, defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { faultHeaders, statusOf } from '../../../node/server/http/fault-status.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
@@ -8,6 +8,7 @@ import { Node } from '../../../node/node.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemRandom } from '../../../node/platform/system/system-random.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
+import { Fault } from '../../../runtime/fault.ts'
 
 /** The id of a request that takes no time. */
 const quick = -2

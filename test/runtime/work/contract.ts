@@ -1,6 +1,7 @@
 // What the handler API guarantees wherever the actor runs.
 import { expect, test } from 'vitest'
 import { cart, recorder, store, worker } from './actors.ts'
+import { standaloneBehaviour } from '../../../node/platform/compatibility-option.ts'
 
 export const load = [new URL('actors.ts', import.meta.url).href]
 
@@ -140,8 +141,9 @@ export function handlerApiContract(open, { moves, isRemote = false }) {
 
   check('applies accepts only to external payloads', async ({ ref }) => {
     expect(await codeOf(ref.ask('add', 'x', { isExternal: true }))).toBe('payload-refused')
-    expect(await codeOf(ref.ask('add', 'x'))).toBe(isRemote ? 'payload-refused' : '0x')
-    expect(await codeOf(ref.ask('add', 'x', { metadata: {} }))).toBe(isRemote ? 'payload-refused' : '0xx')
+    const isParsed = isRemote && !standaloneBehaviour().parsesOnlyExternal
+    expect(await codeOf(ref.ask('add', 'x'))).toBe(isParsed ? 'payload-refused' : '0x')
+    expect(await codeOf(ref.ask('add', 'x', { metadata: {} }))).toBe(isParsed ? 'payload-refused' : '0xx')
   })
 
   if (!moves) return

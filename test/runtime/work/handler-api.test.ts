@@ -4,6 +4,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { startTestNode } from '../../../scenarios/testing/test-node.ts'
 import { recorder, worker } from './actors.ts'
 import { handlerApiContract, load } from './contract.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 async function openNode(threads) {
   const node = await startTestNode({ threads, load })
@@ -58,6 +59,7 @@ test('a handler drains another node, and hears it drain and leave', async () => 
 })
 
 test('accepts applies to a remote payload that was queued during a move', async () => {
+  useDefaultsBefore('parsesOnlyExternal')
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'], { load, threads: 1 })
   const ref = await cluster.through(b.node.spawn(worker, { name: 'worker', place: 'main' }))

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from './fixtures.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { AutoShutdown, RestartType, Strategy } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 
@@ -143,6 +144,7 @@ test('a permanent supervisor restarts after auto-shutdown, as in OTP', async () 
 })
 
 test("a significant child's exit during a parent's restart does not stop the new incarnation", async () => {
+  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const parent = family.member({

@@ -90,7 +90,9 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
     const lane = new Trip()
     for (let frame = 0; frame < 4; frame++) {
       const [arrived] = send(lane, value)
-      expect(isDeepStrictEqual(arrived, value)).toBe(true)
+      // Node.js 24.7 finds no two invalid dates equal.
+      if (value instanceof Date) expect(arrived).toStrictEqual(value)
+      else expect(isDeepStrictEqual(arrived, value)).toBe(true)
       expect(Object.is(arrived, value) && typeof value === 'object' && value !== null).toBe(false)
     }
   })

@@ -5,6 +5,7 @@ import { visitorLabel } from '../../../../runtime/cluster/state/member.ts'
 import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { account } from '../../../../scenarios/stories/hello/account.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 const load = [new URL('../../../../scenarios/stories/hello/account.ts', import.meta.url).href]
 const visiting = { load, labels: [visitorLabel], mirrors: 0 }
@@ -105,6 +106,7 @@ test('a visitor names a root that it cannot stop in time, and stops it after a f
 })
 
 test("a visitor's compatibility applies only to itself, whereas a member's is stored", async () => {
+  useDefaultsBefore('guardsRooms')
   await using cluster = new TestCluster()
   const { node } = await cluster.start('a', { load })
   const visitor = await cluster.start('v', { ...visiting, compatibility: '0.7' })

@@ -5,6 +5,7 @@ import { aloneMsMax } from '../../../../node/cluster/membership/membership.ts'
 import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { drainNode } from '../../../../node/cluster/moves/drain.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { useDefaults, useDefaultsBefore } from '../../../support/defaults.ts'
 
 const fileOf = (name: string): string =>
   new URL(`../../../../scenarios/stories/hello/${name}.ts`, import.meta.url).pathname
@@ -75,6 +76,7 @@ test.each([
   ['that is alone', ['a']],
   ['whose others have died a moment ago', ['a', 'b', 'c']],
 ] as const)('a node %s stops immediately without draining', async (_what, names) => {
+  if (names.length > 1) useDefaultsBefore('drainsThoroughly')
   await using cluster = new TestCluster()
   await cluster.startAll(names, { load: [counterFile] })
   const { node, cluster: own } = cluster.node('a')
@@ -88,7 +90,11 @@ test.each([
   expect(cluster.clock.now() - startMs).toBeLessThanOrEqual(aloneMsMax)
 })
 
-test('a node without a quorum ends in time, and moves nothing', async () => {
+test.each([
+  ['0.5', 8_000],
+  ['0.8', 25_000],
+])('with %s, a node without a quorum ends in time, and moves nothing', async (compatibility, stopMs) => {
+  useDefaults(compatibility)
   await using cluster = await openTown()
   const { node } = cluster.node('c')
   await cluster.through(node.spawn(counter, { name: 'clicks', place: { node: 'c' } }))
@@ -96,7 +102,7 @@ test('a node without a quorum ends in time, and moves nothing', async () => {
   await cluster.advance(5_000)
   const startMs = cluster.clock.now()
   await cluster.through(node.stop())
-  expect(cluster.clock.now() - startMs).toBeLessThan(8_000)
+  expect(cluster.clock.now() - startMs).toBeLessThan(stopMs)
   heal()
 })
 

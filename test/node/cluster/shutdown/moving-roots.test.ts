@@ -4,6 +4,7 @@ import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
 import { delayTransfer } from './slow-transfer.ts'
+import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 const load = [new URL('clerk.ts', import.meta.url).pathname]
 
@@ -95,6 +96,7 @@ test.for([
   [1, 1_400, 'actor-stopped'],
   [0, 8_000, 'move-busy'],
 ])('on thread %i, a move that waits for a handler of %i ms fails with %s', async ([thread, busyMs, code]) => {
+  if (code === 'actor-stopped') useDefaultsBefore('drainsThoroughly')
   await using cluster = new Bank()
   let result
   await stopDuringMove(cluster, { thread, busyMs, count: 0 }, 'booked', (moving) => (result = moving))

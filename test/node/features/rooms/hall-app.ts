@@ -100,7 +100,14 @@ export const app = defineApp({
   entities: [{ definition: hall, idleMs: 4_000 }, { definition: race, idleMs: 4_000 }, narrow, club],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
   access: {
-    hall: { ...open, watch: true, events: ['said'], topic: true, messages: ['say', 'whoAmI', 'connected'] },
+    hall: {
+      ...open,
+      seats: true,
+      watch: true,
+      events: ['said'],
+      topic: true,
+      messages: ['say', 'whoAmI', 'connected'],
+    },
     race: { ...open, watch: true, messages: ['draw'] },
     narrow: open,
     club: {

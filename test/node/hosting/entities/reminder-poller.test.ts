@@ -2,9 +2,10 @@
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, test } from 'vitest'
-import { defineActor, Fault, startNode } from '../../../../index.ts'
+import { defineActor, startNode } from '../../../../index.ts'
 import { ManualClock, startTestNode } from '../../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../../node/journal/memory-journal.ts'
+import { Fault } from '../../../../runtime/fault.ts'
 
 const rung: string[] = []
 

@@ -9,6 +9,7 @@ import { Runtime } from '../../../../runtime/runtime.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { threadStallMsDefault, threadStartMsMax } from '../../../../node/hosting/threads/stall-detector.ts'
 import { SupervisionTree } from '../../../../supervisors/tree.ts'
+import { useDefaultsBefore } from '../../../support/defaults.ts'
 import type { RunThread } from '../../../../scenarios/testing/memory-threads.ts'
 
 const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Fix it.' })
@@ -73,6 +74,7 @@ class Camp {
 }
 
 test('starts the requested workers and a spare, fully connected', async () => {
+  useDefaultsBefore('omitsSpareThread')
   const camp = new Camp()
   await camp.open(2)
   expect(camp.slots).toEqual([
@@ -87,6 +89,7 @@ test('starts the requested workers and a spare, fully connected', async () => {
 
 describe('the successor of a lost thread', () => {
   test('is the spare one, at once and in its slot; another becomes the spare', async () => {
+    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(2)
     camp.threads.kill(1)
@@ -103,6 +106,7 @@ describe('the successor of a lost thread', () => {
   })
 
   test('is a new one where the spare one is lost as well', async () => {
+    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(1)
     camp.threads.kill(2)
@@ -124,6 +128,7 @@ describe('the successor of a lost thread', () => {
   })
 
   test('of a spare one is a spare one, unless that was never ready', async () => {
+    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(1)
     camp.threads.kill(2)
@@ -140,6 +145,7 @@ describe('the successor of a lost thread', () => {
 
 describe('an unresponsive thread', () => {
   test('is pinged and then terminated, without affecting others', async () => {
+    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(2)
     await camp.clock.advance(5_000)
@@ -195,6 +201,7 @@ test('reports a startup failure to callers awaiting readiness', async () => {
 })
 
 test('a thread that fails to load modules is neither used nor restarted in a loop', async () => {
+  useDefaultsBefore('omitsSpareThread')
   const camp = new Camp()
   await camp.open(1)
   camp.threads.kill(1)
@@ -213,6 +220,7 @@ test('a thread that fails to load modules is neither used nor restarted in a loo
 })
 
 test('enforces the thread limit', async () => {
+  useDefaultsBefore('omitsSpareThread')
   const camp = new Camp()
   await camp.open(threadsMax - 1)
   expect(() => camp.workerPool.add('dedicated')).toThrow(expect.objectContaining({ code: 'threads-full' }))
@@ -231,6 +239,7 @@ describe('a thread whose wire is closed', () => {
   })
 
   test('is ended if it does not', async () => {
+    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(1)
     camp.workerPool.expectEnd(camp.workerPool.inSlot(1)!)
