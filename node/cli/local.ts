@@ -16,6 +16,9 @@ import { dataFolderFor, runWithoutFolder } from './data-folder.ts'
 import { noteOtherCommands } from './unknown-command.ts'
 import { runShell } from './shell.ts'
 import { withOwnOptions } from './target-options.ts'
+import { completion } from '../console/parser/completion.ts'
+import { SystemDisk } from '../platform/system/system-disk.ts'
+import type { Completion } from '../console/parser/completion.ts'
 import type { App } from '../apps/app.ts'
 import type { CommandContext } from '../commands/framework/context.ts'
 import type { CliCommand } from '../apps/app-command.ts'
@@ -55,7 +58,9 @@ export async function runOnTemporaryNode(
   const [first] = options.words
   if (first !== undefined)
     noteOtherCommands(first.text, firstWords([...commands, ...shellCommands]), options.input.config)
-  return await runShell(options, { name: node.name, commands }, signal)
+  const sources = { node, disk: new SystemDisk(), commands: [...commands, ...shellCommands] }
+  const complete = (line: string): Promise<Completion> => completion(line, sources)
+  return await runShell(options, { name: node.name, commands, complete, ownsNode: true }, signal)
 }
 
 /** Reads the apps of modules without starting a node. */

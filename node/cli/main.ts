@@ -45,7 +45,11 @@ export async function runCommandLine(
   groups: readonly OfflineGroup[],
 ): Promise<void> {
   const [word, topic = ''] = given
-  const args = word === 'help' && Object.hasOwn(programCommands, topic) ? [topic, '--help'] : given
+  // A group with a `nodeOption` shares its name with commands of a node, which "help" describes.
+  const isGroup = groups.some(({ name, nodeOption }) => name === topic && nodeOption === undefined)
+  let args = given
+  if (word === 'help' && Object.hasOwn(programCommands, topic)) args = [topic, '--help']
+  else if (word === 'help' && isGroup) args = [...given.slice(1), '--help']
   preventExitDeadlock()
   stdout.on('error', () => onOutputClosed())
   stderr.on('error', () => {})

@@ -15,6 +15,8 @@ import type { RemoteTarget } from '../console/shell/console.ts'
 
 export interface ShellTarget extends Partial<Omit<RemoteTarget, 'clock'>> {
   readonly commands: readonly Command[]
+  /** Whether the node runs in this process, and so stops with the console. */
+  readonly ownsNode?: boolean
 }
 
 /** Returns the exit code. */
@@ -50,9 +52,11 @@ export async function runShell(
   // Keeps the event loop alive while a command waits.
   const alive = clock.alarm(Infinity, () => {})
   try {
-    terminal?.write(
-      style.paint('faint', `Attached to ${name}. "help" lists commands; "exit" leaves the node running.`),
-    )
+    const greeting =
+      target.ownsNode === true
+        ? `Started the node ${name}. "help" lists commands, Tab completes, and "exit" stops the node.`
+        : `Attached to ${name}. "help" lists commands; "exit" leaves the node running.`
+    terminal?.write(style.paint('faint', greeting))
     const finished =
       terminal?.open(shell, new History(disk, historyPath(env))) ??
       runLines(shell, lines.length > 0 ? lines : linesOf(stdin))

@@ -94,7 +94,7 @@ function durabilityOf(cell: Cell): Durability {
 
 export function journalMissing(path: string): Fault {
   return new Fault('journal-missing', `Cannot start "${path}": it is durable, and the node has no journal`, {
-    hint: 'Start the node with the option `journal`, a folder for it.',
+    hint: 'Give the node a folder for it: --journal FOLDER on the command line, or the option `journal` of startNode.',
   })
 }
 
