@@ -49,11 +49,13 @@ export const replying = 262144
 export const enlisted = 524288
 /** A remote child, which takes orders from its parent's proxy. */
 export const remotelySupervised = 4194304
-/** Its current start is not the first of its tree. This flag and the next two belong to `start-order.ts`. */
+/** Its current start is not the first of its tree. This flag and the next three belong to `start-order.ts`. */
 export const recovering = 8388608
 /** It or a descendant has yet to start, so queued siblings wait for it. */
 export const unready = 16777216
 /** Starts when no earlier sibling is unready; implies `unready` and `down`. */
 export const queued = 33554432
+/** The first start of an app's declared root, or of a child in it. It implies `recovering`. */
+export const booting = 67108864
 /** Any of these prevents direct local delivery. */
 export const absent: number = ended | detached | settling

@@ -114,12 +114,20 @@ export class CellExtras {
   work: Work | undefined = undefined
   /** The open resources, by name. */
   resources: Record<string, unknown> | undefined = undefined
+  /** Set while resources are being flushed. */
+  endFlush: (() => void) | undefined = undefined
+  /** When the running stop or halt exceeds its shutdown timeout. */
+  killDueMs: number | undefined = undefined
+  /** How many messages had been accepted at some times; see `mailbox-age.ts`. */
+  backlogNotes: { readonly accepted: number; readonly atMs: number }[] | undefined = undefined
   /** Created by the first incoming reliable message. */
   inbox: ReliableInbox | undefined = undefined
   /** This incarnation's exit, once decided. */
   exit: Exit | undefined = undefined
   failing: { readonly envelope: Envelope; tries: number } | undefined = undefined
   restarts = 0
+  /** When it last failed in this runtime, and how many failures have followed each other closely. */
+  failures: { readonly atMs: number; readonly inRow: number } | undefined = undefined
   /** Asks answered with a fault; they also count as handled. */
   faults = 0
   /** Successful and failed messages of terminated children. */
@@ -248,6 +256,8 @@ export interface Host {
   hooks: number
   /** Whether an actor with an output gate has started in this thread. */
   hasGates: boolean
+  /** Whether a tell may come from a resource that is being closed; see `ResourceOwner`. */
+  dropsResourceTells: boolean
   /** Number of actions deferred until the running actor code returns. */
   deferred: number
   /** Undefined while no subtree is quiescing. */

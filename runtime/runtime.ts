@@ -137,6 +137,7 @@ export class Runtime {
       current: undefined,
       hooks: 0,
       hasGates: false,
+      dropsResourceTells: false,
       deferred: 0,
       quiescence: undefined,
       postpones: undefined,

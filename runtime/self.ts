@@ -28,6 +28,7 @@ import { warnOnce } from './diagnostics/warn-once.ts'
 import { noteEntityType } from './durable/keys/handler-asks.ts'
 import { uuidOf } from './durable/keys/digest.ts'
 import { strictReply } from './messaging/delivered-value.ts'
+import { runningResource } from './lifecycle/resource-owner.ts'
 import type { BroadcastOptions, Connection } from './connections.ts'
 import type { RoomContext } from './durable/room-context.ts'
 import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
@@ -55,7 +56,9 @@ export class ActorSelf implements Self {
   }
 
   get ref(): Ref {
-    return refOf(this.#cell)
+    const cell = this.#cell
+    if (cell.host.dropsResourceTells) runningResource()?.noteSelf(cell, this)
+    return refOf(cell)
   }
 
   get path(): string {

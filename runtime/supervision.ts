@@ -72,6 +72,9 @@ export interface ChildOptions extends Partial<Omit<ChildSpec, 'backoff'>> {
 
 /** The options that Troupe itself gives a root. */
 export interface RespawnOptions extends ChildOptions {
-  /** The root replaces one that has run, so its backoffs also cover this start. */
-  readonly hasRun?: boolean
+  /**
+   * The root replaces one that has run, so its backoffs also cover this start. For an app's `declared` root, they cover
+   * all but bugs and invalid settings.
+   */
+  readonly hasRun?: boolean | 'declared'
 }

@@ -14,6 +14,7 @@ import { restarts } from './restart-type.ts'
 import { shutsDown } from './significance.ts'
 import { affected } from './strategy.ts'
 import { behaviourOf } from '../runtime/compatibility.ts'
+import { noteFailure } from '../runtime/diagnostics/crash-loop.ts'
 import type { Cell } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { Halted } from '../runtime/diagnostics/event-log.ts'
@@ -78,6 +79,7 @@ export class Supervisor {
   /** Restarts a failed child according to the strategy, or terminates it. */
   failed(cell: Cell, fault: Fault): void {
     const exit = failedExit(fault)
+    noteFailure(cell)
     if (!shouldRestart(cell, exit)) this.end(cell, exit)
     else if (cell.definition.hasOutputGate && refusedWrites.has(fault.code))
       this.#restart({ cell, exit, by: 'failure' }, cell.spec.backoff ?? refusedWriteBackoff)

@@ -5,6 +5,8 @@ import { isVisitor } from '../../runtime/cluster/state/member.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { readClusterPlace } from '../cluster/roots/cluster-place.ts'
+import { behaviourOf } from '../../runtime/compatibility.ts'
+import type { RespawnOptions } from '../../runtime/supervision.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { AppNode } from './app-node.ts'
 import type { RootOptions } from '../node-options.ts'
@@ -67,8 +69,9 @@ function isLeftToOthers({ definition }: RootDeclaration, { cluster }: AppNode): 
 }
 
 async function spawn(node: AppNode, { definition, args = [], ...options }: Root): Promise<void> {
+  const start: RespawnOptions = behaviourOf(node.runtime.host).retriesRootStarts ? { hasRun: 'declared' } : {}
   try {
-    await node.spawnRoot({ definition, options, args })
+    await node.spawnRoot({ definition, options: { ...options, ...start }, args })
   } catch (error) {
     // The cluster restarts a root that waited for this node.
     if (!Fault.is(error) || error.code !== 'name-taken' || options.onNodeLoss !== 'wait') throw error

@@ -12,8 +12,8 @@ import { isThenable, whenSettled } from '../thenable.ts'
 import { cancelAllTimers } from '../scheduling/actor-timer.ts'
 import { unwatchAll, whenEnded } from './watches.ts'
 import { KILLED } from './exit.ts'
-import { disposeResources } from './resources.ts'
-import { abortActivities } from '../work/activities.ts'
+import { destroyResources, disposeResources } from './resources.ts'
+import { abortActivities, abortSignalForDisposal } from '../work/activities.ts'
 import { behaviourOf } from '../compatibility.ts'
 import { descendants } from '../lookup.ts'
 import type { Cell } from '../cell.ts'
@@ -78,9 +78,11 @@ export class Halt {
   }
 
   #startDeadline(): void {
-    const { host, spec } = this.#cell
+    const { host, spec, extras } = this.#cell
     if (this.#deadline.heapIndex >= 0 || spec.shutdownMs === Infinity) return
-    host.timers.add(this.#deadline, host.clock.now() + spec.shutdownMs)
+    const dueMs = host.clock.now() + spec.shutdownMs
+    extras.killDueMs ??= dueMs
+    host.timers.add(this.#deadline, dueMs)
   }
 
   #whenIdle(next: () => void): void {
@@ -199,6 +201,7 @@ export class Halt {
     else {
       this.#startDeadline()
       abortActivities(cell)
+      abortSignalForDisposal(cell)
       whenSettled(disposeResources(cell), complete, complete)
     }
   }
@@ -254,7 +257,8 @@ export function clearIncarnation(cell: Cell): void {
   const extras = cell.extrasIfAny
   if (extras !== undefined) {
     abortActivities(cell)
-    if (extras.resources !== undefined) void disposeResources(cell)
+    destroyResources(cell)
+    extras.killDueMs = undefined
     cancelAllTimers(cell)
     unwatchAll(cell)
     unstashAll(cell)

@@ -2,7 +2,7 @@
 // `supervisors/remote-child.ts` describes how the two restart together.
 import { checkPath } from '../path.ts'
 import { compiled, defineActor } from '../definition.ts'
-import { down, halting, recovering, starting } from '../cell-flags.ts'
+import { booting, down, halting, recovering, starting } from '../cell-flags.ts'
 import { afterActorCode } from './hook.ts'
 import { Fault } from '../fault.ts'
 import { invariant } from '../invariant.ts'
@@ -65,7 +65,9 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
     if (result?.startFault !== undefined) throw Fault.from(result.startFault)
     if (progress !== undefined) progress.isHalted = false
     const hasRun = (cell.flags & recovering) !== 0 && host.formatLevel() >= formatLevels.queuedStarts
-    const options = hasRun ? { ...child.options, hasRun } : child.options
+    const options: typeof child.options = hasRun
+      ? { ...child.options, hasRun: (cell.flags & booting) === 0 || 'declared' }
+      : child.options
     if (result === undefined) await host.remoteSpawner.start({ ...child, options }, path)
     else self.state.restarts = result.restarts
     self.watch(refAt(host, child.path))

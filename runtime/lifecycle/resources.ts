@@ -1,26 +1,41 @@
 // Opens and disposes an incarnation's declared resources.
-import { Fault } from '../fault.ts'
+import { withOwner } from '../context.ts'
 import { isThenable } from '../thenable.ts'
-import { runHook, runOwnedHook } from './hook.ts'
+import { runHook } from './hook.ts'
+import { ResourceOwner } from './resource-owner.ts'
+import { disposeStream, hasNodeDisposer } from './stream-disposal.ts'
 import type { Cell } from '../cell.ts'
+import type { Flush } from './stream-disposal.ts'
 
 /** The first of these methods that a resource has disposes it. */
 const disposers = [Symbol.asyncDispose, Symbol.dispose, 'close', 'end'] as const
 
+/** The share of the remaining time that a flush may take. The rest lets the stop or move complete. */
+const flushShare = 0.9
+
+/** The owners of an incarnation's resources, by the object that `self.resources` returns. */
+const ownersOf = new WeakMap<object, Map<string, ResourceOwner>>()
+
+type Opened = readonly [owner: ResourceOwner, resource: unknown]
+
 /** Opens the resources in declaration order. If one fails, the halt that follows disposes the earlier ones. */
 export async function openResources(cell: Cell): Promise<void> {
-  const { host, self, definition, extras } = cell
+  const { self, definition, extras } = cell
   if (self === undefined || definition.resources.length === 0) return
   const resources: Record<string, unknown> = {}
+  const owners = new Map<string, ResourceOwner>()
   extras.resources = resources
+  ownersOf.set(resources, owners)
   for (const [name, open] of definition.resources) {
-    const resource: unknown = await runHook(host, () => open(self))
+    const owner = new ResourceOwner(cell, name)
+    const resource: unknown = await runAs(cell, owner, () => open(self))
     if (extras.resources !== resources) {
       // The actor was killed while this resource was opening.
-      await dispose(cell, [[name, resource]])
+      await dispose(cell, [[owner, resource]], undefined)
       return
     }
     resources[name] = resource
+    owners.set(name, owner)
   }
 }
 
@@ -28,38 +43,96 @@ export async function openResources(cell: Cell): Promise<void> {
 export async function reopenAfterUndo(cell: Cell): Promise<void> {
   const { self, definition, extras } = cell
   const { resources } = extras
+  const owners = resources && ownersOf.get(resources)
+  if (self === undefined || resources === undefined || owners === undefined) return
   for (const [name, open] of definition.resources) {
-    if (
-      self === undefined ||
-      resources === undefined ||
-      definition.spec.reopensOnUndo?.includes(name) !== true
-    )
-      continue
-    const outdated = resources[name]
+    if (definition.spec.reopensOnUndo?.includes(name) !== true) continue
+    const owner = new ResourceOwner(cell, name)
+    const outdated: Opened = [owners.get(name) ?? owner, resources[name]]
     resources[name] = undefined
-    await dispose(cell, [[name, outdated]])
-    resources[name] = await runOwnedHook(cell, () => open(self))
-    if (extras.resources !== resources) return await dispose(cell, [[name, resources[name]]])
+    owners.set(name, owner)
+    await dispose(cell, [outdated], Infinity)
+    resources[name] = await runAs(cell, owner, () => open(self))
+    if (extras.resources !== resources) return await dispose(cell, [[owner, resources[name]]], undefined)
   }
 }
 
-/** Disposes the resources in reverse order. Failures are reported as events; never rejects. */
-export function disposeResources(cell: Cell): Promise<void> {
-  const resources = Object.entries(cell.extras.resources ?? {})
-  cell.extras.resources = undefined
-  return dispose(cell, resources.toReversed())
+/**
+ * Disposes the resources in reverse order, and flushes the sockets and files among them. Failures are reported as
+ * events; never rejects.
+ * @param dueMs a deadline besides the shutdown timeouts, such as that of a move
+ */
+export function disposeResources(cell: Cell, dueMs: number = Infinity): Promise<void> {
+  return dispose(cell, takeResources(cell), dueMs)
 }
 
-async function dispose(cell: Cell, resources: readonly (readonly [string, unknown])[]): Promise<void> {
-  for (const [name, resource] of resources) {
+/** Disposes the resources without a flush, and ends a flush that is under way. */
+export function destroyResources(cell: Cell): void {
+  cell.extras.endFlush?.()
+  if (cell.extras.resources !== undefined) void dispose(cell, takeResources(cell), undefined)
+}
+
+function takeResources({ extras }: Cell): Opened[] {
+  const { resources = {} } = extras
+  extras.resources = undefined
+  return Array.from(ownersOf.get(resources) ?? [], ([name, owner]): Opened => [
+    owner,
+    resources[name],
+  ]).toReversed()
+}
+
+/** @param dueMs undefined if nothing is to be flushed */
+async function dispose(cell: Cell, opened: readonly Opened[], dueMs: number | undefined): Promise<void> {
+  const { host, extras, spec } = cell
+  const killed = Promise.withResolvers<void>()
+  let limitMs = dueMs === undefined ? undefined : Math.min(dueMs, host.clock.now() + spec.shutdownMs)
+  const endFlush = (): void => {
+    limitMs = undefined
+    killed.resolve()
+  }
+  if (dueMs !== undefined) extras.endFlush = endFlush
+  for (const [owner, resource] of opened) {
+    const methods = Object(resource) as Partial<Record<PropertyKey, () => unknown>>
     try {
-      const methods = Object(resource) as Partial<Record<PropertyKey, () => unknown>>
       const method = disposers.find((key) => typeof methods[key] === 'function')
-      const result = method === undefined ? undefined : runOwnedHook(cell, () => methods[method]?.())
+      if (method === undefined) continue
+      owner.beginClosing()
+      const flush = limitMs === undefined ? undefined : flushOf(cell, owner, limitMs, killed.promise)
+      const result = runAs(cell, owner, () =>
+        hasNodeDisposer(resource)
+          ? disposeStream(resource, flush, (emit) => guarded(owner, emit))
+          : methods[method]?.(),
+      )
       if (isThenable(result)) await result
     } catch (error) {
-      const fault = Fault.wrap(error, 'hook-failed', `Cannot dispose resource "${name}" of "${cell.path}"`)
-      cell.host.events.emit('hook-failed', cell, fault)
+      owner.report(error)
     }
+    owner.endClosing(resource)
+  }
+  if (extras.endFlush === endFlush) extras.endFlush = undefined
+}
+
+function flushOf(cell: Cell, { name }: ResourceOwner, limitMs: number, killed: Promise<void>): Flush {
+  const { clock, timers, events } = cell.host
+  for (let above: Cell | undefined = cell; above !== undefined; above = above.parent)
+    limitMs = Math.min(limitMs, above.extrasIfAny?.killDueMs ?? Infinity)
+  const lost = (bytes: number, reason: string): void => {
+    const message = `The resource "${name}" was closed with up to ${bytes} bytes unwritten: ${reason}`
+    events.emit('log', cell, { level: 'warn', message, details: { resource: name, bytes } })
+  }
+  return { timers, dueMs: clock.now() + flushShare * (limitMs - clock.now()), killed, lost }
+}
+
+function runAs<T>(cell: Cell, owner: ResourceOwner, run: () => T): T {
+  return runHook(cell.host, () => withOwner(owner, run))
+}
+
+/** A listener such as that of `readline` passes an error on to an emitter that has no listener for it. */
+function guarded(owner: ResourceOwner, emit: () => boolean): boolean {
+  try {
+    return withOwner(owner, emit)
+  } catch (error) {
+    owner.report(error)
+    return true
   }
 }

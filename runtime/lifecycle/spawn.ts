@@ -2,6 +2,7 @@
 import { startIncarnation } from './start.ts'
 import { Cell } from '../cell.ts'
 import {
+  booting,
   closed,
   detached,
   down,
@@ -54,13 +55,10 @@ export interface SpawnRequest {
  */
 export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
   const cell = createCell(parent, request)
-  if (retriesFailedStart(cell)) {
-    withoutMessageContext(cell.host, () => startIncarnation(cell))
-    return refOf(cell)
-  }
   const { spec, resources, isDurable } = cell.definition
   const isSynchronous = spec.started === undefined && resources.length === 0 && !isDurable
-  const fault = isSynchronous ? startWithoutHook(cell) : startWithHook(cell)
+  const fault =
+    isSynchronous && (cell.flags & recovering) === 0 ? startWithoutHook(cell) : startWithHook(cell)
   if (fault === undefined) return refOf(cell)
   halt(cell, failedExit(fault), (exit) => finish(cell, exit))
   throw fault
@@ -79,8 +77,9 @@ function startWithHook(cell: Cell): Fault | undefined {
   let thrown: Fault | undefined
   withoutMessageContext(cell.host, () =>
     startIncarnation(cell, (result) => {
-      if (isNow && typeof result !== 'string') thrown = result
-      return isNow
+      if (!isNow || typeof result === 'string' || retriesFailedStart(cell, result)) return false
+      thrown = result
+      return true
     }),
   )
   isNow = false
@@ -96,7 +95,8 @@ export function spawnAndWait(parent: Cell, request: SpawnRequest): Promise<Local
   if ((cell.flags & recovering) !== 0 && queueBehindUnready(cell)) return Promise.resolve(refOf(cell))
   return new Promise((resolve, reject) => {
     startIncarnation(cell, (result, directive) => {
-      if (directive === 'restart' && (cell.flags & closed) === 0 && retriesFailedStart(cell)) {
+      const mayRestart = directive === 'restart' && (cell.flags & closed) === 0
+      if (mayRestart && typeof result !== 'string' && retriesFailedStart(cell, result)) {
         markUnready(cell)
         resolve(refOf(cell))
         return false
@@ -165,8 +165,9 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   parent.link(cell)
   host.totals.actors++
   cell.flags |= parent.flags & settling
-  if (recoversChildren(parent) || (options as RespawnOptions | undefined)?.hasRun === true)
-    cell.flags |= recovering
+  const hasRun = (options as RespawnOptions | undefined)?.hasRun
+  if (recoversChildren(parent) || hasRun === true) cell.flags |= recovering | (parent.flags & booting)
+  else if (hasRun === 'declared') cell.flags |= recovering | booting
   if (spec.remoteParent !== undefined) cell.flags |= remotelySupervised
   if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)
   host.events.emit(kind, cell)

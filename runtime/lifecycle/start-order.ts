@@ -4,11 +4,16 @@
 // with a backoff retries instead. The child and its ancestors are then `unready`, and their later siblings are
 // `queued`: they have a mailbox but no incarnation. Whenever an actor becomes ready, the next queued sibling starts.
 //
+// The first start of an app's declared root counts as a later one, unless it fails on a bug or an invalid setting.
+//
 // No hook waits for any of this, so a waiting tree can stop and move like any other.
-import { down, ended, halting, queued, recovering, starting, unready } from '../cell-flags.ts'
+import { booting, down, ended, halting, queued, recovering, starting, unready } from '../cell-flags.ts'
 import { behaviourOf } from '../compatibility.ts'
 import { formatLevels } from '../format-level.ts'
+import { isBug } from '../faults/app-faults.ts'
+import { hasTrait } from '../faults/declaration.ts'
 import type { Cell } from '../cell.ts'
+import type { Fault } from '../fault.ts'
 
 /** Whether the children that `parent` starts now belong to a tree that has run before. */
 export function recoversChildren({ flags, definition, host }: Cell): boolean {
@@ -19,8 +24,13 @@ export function recoversChildren({ flags, definition, host }: Cell): boolean {
 }
 
 /** Whether a failed start of this new cell goes to its supervisor instead of its spawner. */
-export function retriesFailedStart(cell: Cell): boolean {
+export function retriesFailedStart(cell: Cell, fault: Fault): boolean {
+  if ((cell.flags & booting) !== 0 && needsFix(fault)) return false
   return (cell.flags & recovering) !== 0 && cell.host.supervision.retriesIndefinitely(cell)
+}
+
+function needsFix(fault: Fault): boolean {
+  return fault.code === 'start-failed' ? isBug(fault.cause) : hasTrait(fault, 'unstartable')
 }
 
 export function markUnready(cell: Cell): void {

@@ -1,5 +1,6 @@
 // Starts an incarnation: state factory, `started` hook, then message processing.
 import {
+  booting,
   busy,
   closed,
   committing,
@@ -19,6 +20,7 @@ import { runHook } from './hook.ts'
 import { disposeResources, openResources } from './resources.ts'
 import { warnIfUnmovable } from './strict-spawn.ts'
 import { continueStarts } from './start-order.ts'
+import { abortSignalForDisposal, renewSignal } from '../work/activities.ts'
 import type { Self } from '../actor.ts'
 import type { Cell, StartCallback } from '../cell.ts'
 import type { Directive } from '../supervision.ts'
@@ -30,7 +32,8 @@ export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   cell.incarnation++
   cell.behaviour = cell.definition.on
   cell.flags &= ~(down | closed | committing)
-  if ((cell.flags & unready) !== 0 || (cell.extrasIfAny?.restarts ?? 0) > 0) cell.flags |= recovering
+  if ((cell.extrasIfAny?.restarts ?? 0) > 0) cell.flags = (cell.flags | recovering) & ~booting
+  else if ((cell.flags & unready) !== 0) cell.flags |= recovering
   // The actor outlives the request that starts it, so its hooks do not inherit that request's context.
   if (cell.definition.isDurable) {
     awaitStart(
@@ -68,13 +71,15 @@ async function openAndStart(cell: Cell, self: Self): Promise<void> {
 }
 
 /** Disposes the resources before a move. They are reopened wherever the actor next runs. */
-export function closeResources(cell: Cell): void {
+export function closeResources(cell: Cell, dueMs: number): void {
   cell.flags |= resourcesClosed
-  awaitResources(cell, disposeResources(cell))
+  abortSignalForDisposal(cell)
+  awaitResources(cell, disposeResources(cell, dueMs))
 }
 
 export function reopenResources(cell: Cell): void {
   cell.flags &= ~resourcesClosed
+  renewSignal(cell)
   const { incarnation } = cell
   const reopen = async (): Promise<void> => {
     // Those of a forgotten room are still open.
@@ -138,7 +143,7 @@ export function failStart(cell: Cell, error: unknown): void {
 function startSucceeded(cell: Cell, onStarted: StartCallback | undefined): void {
   if (cell.definition.spec.started !== undefined) cell.host.events.emit('started', cell)
   if (cell.host.isStrict && cell.incarnation === 1) warnIfUnmovable(cell)
-  cell.flags &= ~recovering
+  cell.flags &= ~(recovering | booting)
   continueStarts(cell)
   cell.wake()
   onStarted?.('begun')

@@ -173,7 +173,8 @@ function startShutdown(cell: Cell): void {
   const { host, spec } = cell
   if (spec.shutdownMs === Infinity) return
   const deadline = new Deadline(() => killOverdue(cell))
-  host.timers.add(deadline, host.clock.now() + spec.shutdownMs)
+  cell.extras.killDueMs = host.clock.now() + spec.shutdownMs
+  host.timers.add(deadline, cell.extras.killDueMs)
   whenEnded(cell, () => host.timers.remove(deadline))
 }
 

@@ -25,6 +25,7 @@ import { checkPath, isPath } from '../path.ts'
 import { Operation } from '../diagnostics/operations.ts'
 import { behaviourOf } from '../compatibility.ts'
 import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
+import { runningResource } from '../lifecycle/resource-owner.ts'
 import type { SendVerb } from './delivered-value.ts'
 import type { CallHeader, Message } from './call-message.ts'
 import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../actor.ts'
@@ -98,6 +99,8 @@ export class LocalRef implements Ref {
     const host = this.#host
     const cell = this.#cell
     const cause = host.current ?? contextMessage()
+    if (cause === undefined && host.dropsResourceTells && runningResource()?.dropsTellTo(this) === true)
+      return
     if (
       options !== undefined ||
       host.isStrict ||

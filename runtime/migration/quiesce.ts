@@ -117,6 +117,7 @@ class Quiescence {
   readonly #root: Cell
   readonly #deps: QuiescenceDeps
   readonly #deadline: Deadline
+  readonly #dueMs: number
   /** Number of cells flagged `quiescePending`. */
   #pendingCount = 0
   #isChecking = false
@@ -126,12 +127,13 @@ class Quiescence {
   constructor(root: Cell, deps: QuiescenceDeps) {
     this.#root = root
     this.#deps = deps
+    this.#dueMs = root.host.clock.now() + deps.deadlineMs
     this.#deadline = new Deadline(() => this.#expire())
   }
 
   start(): void {
     const { host } = this.#root
-    host.timers.add(this.#deadline, host.clock.now() + this.#deps.deadlineMs)
+    host.timers.add(this.#deadline, this.#dueMs)
     const cells = subtree(this.#root)
     for (const cell of cells) this.#pause(cell)
     if (this.#pendingCount > 0) this.#unpauseAwaited(cells)
@@ -261,7 +263,8 @@ class Quiescence {
     for (const cell of subtree(this.#root).toReversed()) {
       if (cell.extrasIfAny === undefined) continue
       handOverActivities(cell)
-      if (cell.extras.resources !== undefined && this.#deps.keepsResources !== true) closeResources(cell)
+      if (cell.extras.resources !== undefined && this.#deps.keepsResources !== true)
+        closeResources(cell, this.#dueMs)
       this.#pause(cell)
     }
   }

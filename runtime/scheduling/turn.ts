@@ -36,6 +36,7 @@ import { flushReplies, undoDeferral } from '../work/replies.ts'
 import { logFailure } from '../diagnostics/log-failure.ts'
 import { discardCheckReplies } from '../work/access-check.ts'
 import { warnOnce } from '../diagnostics/warn-once.ts'
+import { noteBacklog } from '../diagnostics/mailbox-age.ts'
 import type { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
@@ -43,6 +44,7 @@ import { holdsForOtherCode } from '../messaging/unknown-message.ts'
 import type { Cell } from '../cell.ts'
 import type { Outcome, Postponed } from '../messaging/envelope.ts'
 
+const slowTurnMessages = 4
 const afterHandlerFlags = stashing | traced | committing | replying
 
 /** Processes up to `budget` signals and messages and returns the count. */
@@ -71,6 +73,8 @@ export function takeTurn(cell: Cell, budget: number): number {
     if (envelope.origin !== undefined) cell.host.shedder.taken(cell, envelope)
     handle(cell, envelope)
   }
+  // Quick handlers fill their turns, and leave no old backlog.
+  if (count < slowTurnMessages && cell.mailbox.count > 1) noteBacklog(cell, cell.host.scheduler.recordMs)
   if (cell.extrasIfAny?.offers !== undefined) admitOffers(cell)
   if ((cell.flags & quiescePending) !== 0) cell.host.quiescence?.stateChanged(cell)
   return count

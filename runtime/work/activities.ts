@@ -1,5 +1,6 @@
 // Tracks an incarnation's work outside its running handler: tasks, deferred replies, calls and subscriptions.
 import { quiescePending, replying, working } from '../cell-flags.ts'
+import { behaviourOf } from '../compatibility.ts'
 import { contextMessage } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { runOwnedHook } from '../lifecycle/hook.ts'
@@ -74,19 +75,35 @@ export function abortActivities(cell: Cell): void {
     const { activities, lifetime } = work
     cell.extras.work = undefined
     cell.flags &= ~(working | replying)
-    const fault = new Fault(
-      'handler-abandoned',
-      `Cannot continue in "${cell.path}": the actor stopped, restarted or moved`,
-      {
-        hint: 'Treat the outcome as unknown.',
-        outcome: 'unknown',
-      },
-    )
+    const fault = abandonedFault(cell)
     runOwnedHook(cell, () => {
       for (const activity of activities.values()) activity.abort(fault)
       lifetime?.abort(fault)
     })
   }
+}
+
+/** Keeps `self.signal` aborted while the resources close, until the incarnation ends or they reopen. */
+export function abortSignalForDisposal(cell: Cell): void {
+  if (!behaviourOf(cell.host).abortsSignalBeforeMove) return
+  const lifetime = (workOf(cell).lifetime ??= new AbortController())
+  runOwnedHook(cell, () => lifetime.abort(abandonedFault(cell)))
+}
+
+/** Gives resources that reopen after a failed move a fresh `self.signal`. */
+export function renewSignal({ extrasIfAny }: Cell): void {
+  if (extrasIfAny?.work?.lifetime?.signal.aborted === true) extrasIfAny.work.lifetime = undefined
+}
+
+function abandonedFault({ path }: Cell): Fault {
+  return new Fault(
+    'handler-abandoned',
+    `Cannot continue in "${path}": the actor stopped, restarted or moved`,
+    {
+      hint: 'Treat the outcome as unknown.',
+      outcome: 'unknown',
+    },
+  )
 }
 
 /** Replaces all work with messages at the front of the mailbox, which take effect whether or not the move succeeds. */

@@ -1,0 +1,60 @@
+// A declared root whose dependency is down when its node starts.
+import { defineActor, defineApp, defineSupervisor, Fault } from 'troupe'
+import { expect, test } from 'vitest'
+import { diagnose } from '../../../node/service/doctor/cluster-checks.ts'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+
+const backoff = { minMs: 100, maxMs: 500 }
+
+function appWith(shape: string, site: { error?: Error | undefined }, compatibility: '0.7' | '0.8' = '0.8') {
+  const link = defineActor('link', {
+    ...(shape !== 'no backoff' && { child: { backoff } }),
+    started() {
+      if (site.error !== undefined) throw site.error
+    },
+    on: { ping: () => 'pong' },
+  })
+  const parent = defineActor('parent', { started: (self) => void self.spawn(link, 'link'), on: {} })
+  const tree = defineSupervisor('tree', { children: [{ name: 'link', actor: link, backoff }] })
+  const north = shape === 'listed' ? tree : shape === 'spawned' ? parent : link
+  const path = north === link ? 'north' : 'north/link'
+  return { path, apps: [defineApp({ name: 'fleet', compatibility, actors: [link], singletons: { north } })] }
+}
+
+function startOne({ apps }) {
+  return new TestCluster().start('a', { apps })
+}
+
+test.each(['root', 'listed', 'spawned'])(
+  'a %s actor retries, and doctor names it meanwhile',
+  async (shape) => {
+    const site: { error?: Error | undefined } = { error: new Error('ECONNREFUSED') }
+    const { path, apps } = appWith(shape, site)
+    await using cluster = new TestCluster()
+    const [{ node }] = (await cluster.startAll(['a', 'b', 'c'], { apps })).slice(-1) as any
+    const findings = async () =>
+      diagnose({
+        atMs: 0,
+        nodes: await cluster.through(node.admin.nodes()),
+        mostRestarted: [],
+        mostWaiting: [],
+        unplacedRoots: 0,
+      }).filter(({ check }) => check === 'restarts')
+    expect(await findings()).toMatchObject([{ message: expect.stringMatching(`^${path} .*ECONNREFUSED`) }])
+    site.error = undefined
+    await cluster.advance(16_000)
+    expect(await cluster.through(node.lookup(path).ask('ping'))).toBe('pong')
+    expect(await findings()).toEqual([])
+  },
+)
+
+test.each([
+  ['root', new TypeError('url is undefined'), '0.8'],
+  ['listed', new TypeError('url is undefined'), '0.8'],
+  ['spawned', new TypeError('url is undefined'), '0.8'],
+  ['listed', new Fault('port-invalid', 'No such port'), '0.8'],
+  ['no backoff', new Error('ECONNREFUSED'), '0.8'],
+  ['listed', new Error('ECONNREFUSED'), '0.7'],
+] as const)('the start still fails for a %s actor with %s and %s', async (shape, error, compatibility) => {
+  await expect(startOne(appWith(shape, { error }, compatibility))).rejects.toThrow(error.message)
+})

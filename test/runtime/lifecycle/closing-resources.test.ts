@@ -1,0 +1,60 @@
+// What the callbacks of a resource see and send once Troupe closes it.
+import { AsyncResource } from 'node:async_hooks'
+import { EventEmitter } from 'node:events'
+import { expect, test } from 'vitest'
+import { quiesce } from '../../../runtime/migration/quiesce.ts'
+import { startTestNode } from '../../../scenarios/testing/test-node.ts'
+import { holder, openers } from './holder.ts'
+
+test.each([
+  ['0.8', 1],
+  ['0.7', 3],
+] as const)('with %s, %i of the tells around a restart arrive', async (compatibility, closes) => {
+  await using node = await startTestNode({ compatibility })
+  const callbacks: (() => void)[] = []
+  openers.set('late', (self) => {
+    const tell = AsyncResource.bind(() => self.ref.tell('closed'))
+    callbacks.push(tell)
+    return { close: tell }
+  })
+  const ref = await node.spawn(holder, 'holder', 'late')
+  ref.kill()
+  await node.advance(10)
+  for (const tell of callbacks) tell()
+  expect(await ref.ask('closes')).toBe(closes)
+})
+
+test('a shared connection that the old resource has opened still reaches the new incarnation', async () => {
+  await using node = await startTestNode()
+  const shared = new EventEmitter()
+  let receive: (() => void) | undefined
+  openers.set('shared', ({ ref }) => {
+    receive ??= AsyncResource.bind(() => void shared.emit('message'))
+    const listener = () => ref.tell('closed')
+    shared.on('message', listener)
+    return { close: () => shared.off('message', listener) }
+  })
+  const ref = await node.spawn(holder, 'holder', 'shared')
+  ref.kill()
+  await node.advance(10)
+  receive?.()
+  expect(await ref.ask('closes')).toBe(1)
+})
+
+test.each([
+  ['0.8', ['open false', 'close true', 'open false']],
+  ['0.7', ['open false', 'close false', 'open false']],
+] as const)('with %s, a move that fails shows the signal as %j', async (compatibility, expected) => {
+  await using node = await startTestNode({ compatibility })
+  const seen: string[] = []
+  openers.set('signal', (self) => {
+    seen.push(`open ${self.signal.aborted}`)
+    return { close: () => seen.push(`close ${self.signal.aborted}`) }
+  })
+  const ref = await node.spawn(holder, 'holder', 'signal')
+  const resume = quiesce(node.runtime.cellAt('holder')!, { deadlineMs: 1_000 }, () => {})
+  await node.advance(10)
+  resume()
+  await ref.ask('closes')
+  expect(seen).toEqual(expected)
+})
