@@ -1,5 +1,5 @@
 // Computes per-actor rates between successive samples. Has no overhead when unused.
-import { busy } from '../../runtime/cell-flags.ts'
+import { mailboxAgeMs } from '../../runtime/diagnostics/mailbox-age.ts'
 import { describe } from '../../runtime/diagnostics/inspect.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { ActorView } from '../../runtime/diagnostics/inspect.ts'
@@ -13,18 +13,16 @@ export interface Sample extends ActorView {
   readonly rate: number
   /** Fraction of its thread's time, from 0 to 1. */
   readonly cpuShare: number
-  /** Lower bound on the age of its oldest queued message; 0 if there is none. */
+  /** Estimated age of its oldest queued message; 0 if there is none. */
   readonly waitMs: number
 }
 
 interface Seen {
   handled: number
   cpuMs: number
-  /** Since when it has had queued messages without making progress. */
-  stuckSinceMs: number
 }
 
-/** Keeps three numbers per actor. Stopped actors are dropped at the next sample. */
+/** Keeps two numbers per actor. Stopped actors are dropped at the next sample. */
 export class Sampler {
   #seen = new Map<Cell, Seen>()
   #sampledMs: number | undefined = undefined
@@ -53,12 +51,10 @@ export class Sampler {
       actors++
       const before = this.#seen.get(cell)
       const handled = before === undefined ? 0 : cell.handled - before.handled
-      const stuckSinceMs =
-        before === undefined || handled > 0 || cell.waiting === 0 ? nowMs : before.stuckSinceMs
       const cpuMs = before === undefined ? 0 : cell.cpuMs - before.cpuMs
-      seen.set(cell, { handled: cell.handled, cpuMs: cell.cpuMs, stuckSinceMs })
+      seen.set(cell, { handled: cell.handled, cpuMs: cell.cpuMs })
       handledSum += handled
-      const waitMs = waitOf(cell, nowMs, stuckSinceMs)
+      const waitMs = mailboxAgeMs(cell, nowMs)
       const key = keyOf(cell, wanted.order, { handled, cpuMs, waitMs })
       if (key > 0 || found.length < wanted.limit) found.push({ cell, handled, cpuMs, waitMs, key })
     }
@@ -84,12 +80,6 @@ export interface SampleResult {
   readonly actors: number
   /** Total messages handled per second. */
   readonly rate: number
-}
-
-function waitOf(cell: Cell, nowMs: number, stuckSinceMs: number): number {
-  if (cell.waiting === 0) return 0
-  const busySinceMs = (cell.flags & busy) === 0 ? undefined : cell.busySinceMs
-  return Math.max(0, Math.round(nowMs - Math.min(stuckSinceMs, busySinceMs ?? stuckSinceMs)))
 }
 
 function keyOf(

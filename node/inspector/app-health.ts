@@ -12,7 +12,7 @@ import { LastReadings } from './last-readings.ts'
 const windowMs = 30_000
 /** An operation is failing if at least this many, and this share, of its recent calls have ended in errors. */
 const [failingCalls, failingShare] = [3, 0.2]
-const busiestRows = 5
+export const busiestRows = 5
 
 export interface FailingOperation {
   readonly operation: string
@@ -21,6 +21,8 @@ export interface FailingOperation {
 
 export interface AppHealth extends Load {
   readonly failing: readonly FailingOperation[]
+  /** Since the nodes started, by their 95th percentile. */
+  readonly slowest: readonly { readonly operation: string; readonly p95Ms: number | null }[]
 }
 
 interface Sample {

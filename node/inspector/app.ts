@@ -16,7 +16,7 @@ import { monitorCluster } from './cluster-monitor.ts'
 import { Timeline } from './timeline.ts'
 import { webRoutes } from './web-routes.ts'
 import { entityTypes } from '../commands/built-in/workflows/run-filter.ts'
-import { busiest } from './app-health.ts'
+import { busiest, busiestRows } from './app-health.ts'
 import { pathsOf } from './logs/log-store.ts'
 import { ClusterLog } from './logs/cluster-log.ts'
 import { entityDetails, listEntities, payloadSchema } from './entities.ts'
@@ -166,10 +166,14 @@ const commands = [
   defineCommand({
     ...read,
     name: 'inspector health',
-    summary: 'Show the failing operations, and the busiest callers and actors.',
+    summary: 'Show the failing and slowest operations, and the busiest callers and actors.',
     async run(_input, { app, node }: Context): Promise<AppHealth> {
-      const [load] = await Promise.all([busiest(node), app.state.latency.sample()])
-      return { ...load, failing: app.state.latency.failures.read() }
+      const { latency } = app.state
+      const [load, { slowest }] = await Promise.all([
+        busiest(node),
+        latency.read({ range: 0, definition: undefined, internals: false }),
+      ])
+      return { ...load, failing: latency.failures.read(), slowest: slowest.slice(0, busiestRows) }
     },
   }),
   defineCommand({

@@ -44,6 +44,8 @@ export interface ClusterSample {
   readonly untrusted?: readonly string[]
   /** Whether a PostgreSQL store coordinates the cluster, so that one surviving node is enough. */
   readonly usesStore?: boolean
+  /** Whether a hung handler is a problem instead of a warning. */
+  readonly failsOnHung?: boolean
 }
 
 export const serviceCheck: AppCommand = defineCommand({
@@ -61,7 +63,8 @@ export const serviceCheck: AppCommand = defineCommand({
     const unplacedRoots = cluster?.facts.homeCountOf(0)
     const members = [...(cluster?.facts.members() ?? [])]
     const untrusted = members.filter((member) => !isTrusted(member)).map(({ name }) => name)
-    const sample = { atMs, mostRestarted: restarted.actors, mostWaiting: waiting.actors }
+    const failsOnHung = node.behaviour.failsDoctorOnHungHandler
+    const sample = { atMs, failsOnHung, mostRestarted: restarted.actors, mostWaiting: waiting.actors }
     // An untrusted node may not ask the others.
     if (untrusted.includes(node.name))
       return diagnose({
@@ -112,11 +115,13 @@ export function diagnose({
   unplacedRoots,
   untrusted = [],
   usesStore = false,
+  failsOnHung = false,
 }: ClusterSample): Finding[] {
   const findings = nodes.flatMap((report) => [
     ...nodeFindings(report, atMs),
     ...leaseFindings(report, usesStore),
     ...supervisionFindings(report),
+    ...hungFindings(report, failsOnHung),
   ])
   const trustedCount = nodes.filter(({ name }) => !untrusted.includes(name)).length
   const needed = usesStore ? 2 : 3
@@ -132,6 +137,15 @@ export function diagnose({
     findings.push(
       problem('placement', `${unplacedRoots} roots have no node`, 'Run "homes" to see what they wait for.'),
     )
+  const threads = nodes.flatMap(({ statistics }) => statistics?.threads ?? [])
+  const named = new Set(
+    mostRestarted.filter((one) => one.restarts >= thresholds.restarts).map(({ path }) => path),
+  )
+  for (const { path, message } of threads.flatMap(({ failing = [] }) => failing))
+    if (!named.has(path))
+      findings.push(
+        warning('restarts', `${path} has failed, and waits to start again: ${message}`, `Run "why ${path}".`),
+      )
   for (const { path, restarts, lastFault } of mostRestarted.filter(
     (one) => one.restarts >= thresholds.restarts,
   )) {
@@ -145,6 +159,21 @@ export function diagnose({
         `${path} has ${waiting} waiting messages`,
         `Run "why ${path}" to see what holds it up.`,
       ),
+    )
+  return findings
+}
+
+function hungFindings({ name: node, statistics }: NodeReport, isProblem: boolean): Finding[] {
+  const { total = 0, items = [] } = statistics?.hung ?? {}
+  const hint = 'Run "stuck ls" to see or end it. If it needs that long, raise its stuckMs or timeoutMs.'
+  const findings = items.map(({ kind, name, path, sinceMs }) => {
+    const seconds = Math.round(((statistics?.atMs ?? sinceMs) - sinceMs) / 1_000)
+    const message = `the ${kind} "${name}" of ${path} has been hung for ${seconds} s`
+    return (isProblem ? problem : warning)('stuck work', message, hint)
+  })
+  if (total > items.length)
+    findings.push(
+      warning('stuck work', `${node} has ${total - items.length} more that are hung`, 'Run "stuck ls".'),
     )
   return findings
 }

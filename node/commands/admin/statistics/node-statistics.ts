@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8'
 import { queryNodes, threadTimeoutMs } from './node-query.ts'
 import { systemUsage } from '../../../platform/system/system-usage.ts'
 import { mirrorsOf } from './mirror-lines.ts'
+import { TroubledActors, troubledRows } from './troubled-actors.ts'
 import type { Cell } from '../../../../runtime/cell.ts'
 import type {
   DefinitionStatistics,
@@ -24,11 +25,13 @@ export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> =
     const definitions = new Map<string, DefinitionStatistics>()
     let handled = totals.handled - totals.handledElsewhere
     let waiting = 0
+    const troubled = new TroubledActors(runtime.host)
     const visit = (parent: Cell): void => {
       for (let cell = parent.firstChild; cell !== undefined; cell = cell.next) {
         handled += cell.handled
         waiting += cell.waiting
         addCell(definitions, cell)
+        troubled.add(cell)
         visit(cell)
       }
     }
@@ -41,6 +44,7 @@ export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> =
       restarts: totals.restarts,
       deadLetters: deadLetters.total,
       givenUp: { total: givenUp.total, actors: givenUp.list() },
+      ...troubled.read(),
       deadReasons: deadLetters.counts(),
       heapBytes: getHeapStatistics().used_heap_size,
       activeMs,
@@ -72,6 +76,7 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
     const sum = (key: keyof MessageCounters): number =>
       threads.reduce((total, thread) => total + thread[key], 0)
     const atMs = node.runtime.host.clock.wall()
+    const hung = node.entityManager.hung.list().toSorted((a, b) => a.sinceMs - b.sinceMs)
     const { user, system } = process.cpuUsage()
     return {
       node: node.name,
@@ -92,6 +97,7 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       failedProjections: node.projections.list.flatMap(({ fault }) =>
         fault === undefined ? [] : { message: fault.message, hint: fault.hint },
       ),
+      hung: { total: hung.length, items: hung.slice(0, troubledRows) },
       blockingSteps: node.entityManager.hung
         .list()
         .filter(({ queue }) => queue !== undefined)

@@ -43,6 +43,10 @@ export interface ThreadStatistics extends MessageCounters {
     readonly total: number
     readonly actors: readonly { readonly path: string; readonly message: string }[]
   }
+  /** Its longest mailboxes, with the age of their oldest message. Absent from a node before version 0.8.0. */
+  readonly backlogs?: readonly { readonly path: string; readonly waiting: number; readonly ageMs: number }[]
+  /** Up to five actors that wait for a backoff after a failure, or keep failing. Absent from a node before version 0.8.0. */
+  readonly failing?: readonly { readonly path: string; readonly restarts: number; readonly message: string }[]
   readonly deadReasons: Readonly<Record<string, number>>
   readonly definitions: readonly Readonly<DefinitionStatistics>[]
 }
@@ -66,6 +70,8 @@ export interface NodeStatistics extends MessageCounters {
   readonly stuckItems?: number
   /** The faults of the projections that have failed or cannot save. */
   readonly failedProjections?: readonly { readonly message: string; readonly hint: string }[]
+  /** How many handlers and steps are hung, and the five oldest. Absent from a node before version 0.8.0. */
+  readonly hung?: { readonly total: number; readonly items: readonly HungItem[] }
   /** The first hung steps that hold a slot of a queue. */
   readonly blockingSteps?: readonly HungItem[]
   /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */

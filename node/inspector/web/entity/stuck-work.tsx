@@ -1,4 +1,4 @@
-// Stored work that has met a bug, with its actions.
+// Stored work that has met a bug, and hung handlers and steps, with their actions.
 import { useState } from 'react'
 import {
   ActorLink,
@@ -22,7 +22,7 @@ import type { StuckList } from '../../../commands/built-in/stuck/stuck.ts'
 export function StuckWork({ path }: { path: string | undefined }): ReactNode {
   const { can } = useSession()
   const { nodes = [] } = useFeed<ClusterView>('inspector cluster').data ?? {}
-  const counts = nodes.map(({ statistics }) => statistics?.stuckItems ?? 0)
+  const counts = nodes.map(({ statistics }) => (statistics?.stuckItems ?? 0) + (statistics?.hung?.total ?? 0))
   return can('operate') && counts.some(Boolean) && <StuckItems path={path} counts={counts.join()} />
 }
 
@@ -33,14 +33,28 @@ function StuckItems({ path, counts }: { path: string | undefined; counts: string
     setReadCounts(counts)
     refresh()
   }
-  if (data === undefined || data.items.length === 0) return <ErrorNotice error={error} />
+  const { items = [], hung = [], total = 0 } = data ?? {}
+  const rows = [
+    ...hung.map(({ id, kind, name, path: of, sinceMs }) => ({
+      id,
+      kind,
+      path: of,
+      message: name,
+      payload: null,
+      since: sinceMs,
+      line: null,
+      error: 'Hung: it has not ended',
+    })),
+    ...items,
+  ]
+  if (rows.length === 0) return <ErrorNotice error={error} />
   const act = (action: string, selection: object): Promise<unknown> =>
     call(`stuck ${action}`, selection).finally(refresh)
   return (
-    <Card flush title={`Stuck work: ${data.total}`}>
+    <Card flush title={`Stuck work: ${total + hung.length}`}>
       <Table
         label="Stuck work"
-        rows={data.items}
+        rows={rows}
         rowKey={({ id }) => id}
         columns={[
           { title: 'Since', cell: ({ since }) => <time>{formatTime(since)}</time> },
@@ -66,7 +80,7 @@ function StuckItems({ path, counts }: { path: string | undefined; counts: string
             cell: ({ id, kind, message }) => (
               <Row>
                 <Button onClick={() => act('retry', { id })}>Retry</Button>
-                {kind !== 'run' && (
+                {kind !== 'run' && kind !== 'step' && (
                   <Button
                     danger
                     confirm={`The ${kind} "${message}" will never be handled.`}

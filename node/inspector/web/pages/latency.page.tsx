@@ -80,7 +80,13 @@ export default function Latency(): ReactNode {
                 The latest values lack {view.incomplete.join(', ')}, which did not respond.
               </Notice>
             )}
-            <History view={view} title="Latency percentiles" series={percentiles} format={formatDuration} />
+            <History
+              view={view}
+              title="Latency percentiles"
+              note="Asks include their time in the mailbox; tells and timers do not"
+              series={percentiles}
+              format={formatDuration}
+            />
             <Grid>
               <History
                 view={view}
@@ -172,16 +178,18 @@ function columnsOf(params: Record<string, string>): Column<Row>[] {
 function History({
   view: { points, markers },
   title,
+  note,
   series,
   format,
 }: {
   view: LatencyView
   title: string
+  note?: string
   series: Series
   format: (value: number) => string
 }): ReactNode {
   return (
-    <Card title={title}>
+    <Card title={title} actions={note && <small className="muted">{note}</small>}>
       <Chart
         label={title}
         times={points.map(({ atMs }) => atMs)}

@@ -1,11 +1,11 @@
 // Cluster health, charts, and the actors that need attention.
 import {
-  Notice,
   useCommand,
   ActorLink,
   Card,
   Chart,
   formatBytes,
+  formatDuration,
   formatNumber,
   formatPercent,
   Grid,
@@ -20,6 +20,8 @@ import { HealthNotice, StatusBadge, UpgradeNotice } from './status.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import { CallerLink } from '../entity/caller-link.tsx'
+import { StuckWork } from '../entity/stuck-work.tsx'
+import { FailureNotice, LongestMailboxes } from './trouble.tsx'
 import type { AppHealth } from '../../app-health.ts'
 import type { ActorWindow } from '../../actor-window.ts'
 import type { ClusterView, NodeSample } from '../../cluster-monitor.ts'
@@ -38,21 +40,24 @@ export default function Overview(): ReactNode {
             <HealthNotice view={view} />
             <UpgradeNotice view={view} />
             <Totals view={view} />
-            <Grid>
-              <NodeChart view={view} title="Messages per second" field="rate" format={formatNumber} />
-              <NodeChart view={view} title="Queued messages" field="waiting" format={formatNumber} />
-            </Grid>
-            <Grid>
-              <Busiest
-                title="Busiest callers"
-                rows={health?.callers}
-                link={(caller) => <CallerLink caller={caller} />}
-              />
+            <Grid min={320}>
+              <LongestMailboxes view={view} />
               <Busiest
                 title="Busiest entities and actors"
                 rows={health?.actors}
                 link={(path) => <ActorLink path={path} />}
               />
+              <Slowest rows={health?.slowest} />
+              <Busiest
+                title="Busiest callers"
+                rows={health?.callers}
+                link={(caller) => <CallerLink caller={caller} />}
+              />
+            </Grid>
+            <StuckWork path={undefined} />
+            <Grid>
+              <NodeChart view={view} title="Messages per second" field="rate" format={formatNumber} />
+              <NodeChart view={view} title="Queued messages" field="waiting" format={formatNumber} />
             </Grid>
             <Restarts />
             <Grid>
@@ -66,20 +71,6 @@ export default function Overview(): ReactNode {
   )
 }
 
-function FailureNotice({ view, failing }: { view: ClusterView; failing: AppHealth['failing'] }): ReactNode {
-  const stuck = view.nodes.reduce((sum, { statistics }) => sum + (statistics?.stuckItems ?? 0), 0)
-  const problems = [
-    ...failing.slice(0, 5).map(({ operation, share }) => `${formatPercent(share)} errors in ${operation}`),
-    ...(stuck > 0 ? [`${plural(stuck, 'item')} of stuck work`] : []),
-  ]
-  if (problems.length === 0) return null
-  return (
-    <Notice tone="bad">
-      <strong>The app is failing:</strong> {problems.join(', ')}. <Link page="logs">Show the errors</Link>
-    </Notice>
-  )
-}
-
 function Busiest({
   title,
   rows = [],
@@ -89,16 +80,33 @@ function Busiest({
   rows: AppHealth['callers'] | undefined
   link: (name: string) => ReactNode
 }): ReactNode {
+  if (rows.length === 0) return null
   return (
     <Card title={title} flush>
       <Table
         label={title}
         rows={rows}
         rowKey={([name]) => name}
-        empty="None in the last minute"
         columns={[
           { title: 'Name', cell: ([name]) => link(name) },
-          { title: 'Messages per second', numeric: true, cell: ([, rate]) => formatNumber(rate) },
+          { title: 'Per second', numeric: true, cell: ([, rate]) => formatNumber(rate) },
+        ]}
+      />
+    </Card>
+  )
+}
+
+function Slowest({ rows = [] }: { rows: AppHealth['slowest'] | undefined }): ReactNode {
+  if (rows.length === 0) return null
+  return (
+    <Card title="Slowest operations" flush actions={<Link page="latency">View all</Link>}>
+      <Table
+        label="Slowest operations"
+        rows={rows}
+        rowKey={({ operation }) => operation}
+        columns={[
+          { title: 'Operation', cell: ({ operation }) => operation },
+          { title: 'p95', numeric: true, cell: ({ p95Ms }) => formatDuration(p95Ms ?? 0) },
         ]}
       />
     </Card>

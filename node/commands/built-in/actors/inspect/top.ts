@@ -56,7 +56,7 @@ export const top: Command<TopInput, Frame> = defineCommand({
   name: 'top',
   summary: 'Show the busiest actors, refreshed every second.',
   details:
-    "Rates and CPU cover the last interval. CPU is an actor's share of its thread, excluding work after an await. Without a terminal, prints one sample.",
+    "Rates and CPU cover the last interval. CPU is an actor's share of its thread, excluding work after an await. WAIT is the age of its oldest queued message. Without a terminal, prints one sample.",
   risk: 'medium',
   role: 'view',
   answers: 'stream',

@@ -1,0 +1,35 @@
+// The statistics from which the overview and doctor name hung handlers, backlogs and crash loops.
+import { expect, test } from 'vitest'
+import { serviceCheck } from '../../../node/service/doctor/cluster-checks.ts'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+import { app, printer, twin } from './trouble-app.ts'
+
+test.each([
+  ['0.8', 'problem'],
+  ['0.7', 'warning'],
+] as const)('with %s, a hung handler is a %s for doctor', async (compatibility, level) => {
+  await using cluster = new TestCluster()
+  const { node } = await cluster.start('a', { apps: [app], compatibility })
+  const hung = node.entity(twin, 'pump')
+  hung.tell('probe')
+  await cluster.advance(5_000)
+  const check = (serviceCheck as any).run({}, { node, app: { state: { node } } })
+  const findings = (await cluster.through<any[]>(check)).filter((one) => one.check === 'stuck work')
+  expect(findings).toMatchObject([{ level, message: expect.stringContaining('"probe" of twin/pump') }])
+})
+
+test('the age of a backlog is known at its first reading, on any node, and a crash loop is named', async () => {
+  await using cluster = new TestCluster()
+  const { node } = (await cluster.startAll(['a', 'b', 'c'], { apps: [app] }))[2]!
+  const ref = node.lookup(printer, 'printer')
+  // Twice as many as it handles, so the oldest message has waited for half of the time.
+  for (let ms = 0; ms < 40_000; ms += 500) {
+    for (let count = 0; count < 10; count++) ref.tell('print')
+    await cluster.advance(500)
+  }
+  const threads = (await cluster.through(node.admin.nodes())).flatMap((one) => one.statistics!.threads)
+  const [backlog] = threads.flatMap(({ backlogs = [] }) => backlogs)
+  expect(backlog!.path).toBe('printer')
+  expect(Math.abs(backlog!.ageMs - 20_000)).toBeLessThan(1_000)
+  expect(threads.flatMap(({ failing = [] }) => failing)).toMatchObject([{ path: 'poller' }])
+})
