@@ -56,7 +56,6 @@ export class Workload {
   readonly #member: ReturnType<Workload['define']>
   readonly #refs = new Map<string, Ref>()
   readonly #handled = new Set<number>()
-  readonly #faults = new WeakSet<Fault>()
   #lastId = 0
 
   constructor(node: TestNode, options: WorkloadOptions) {
@@ -138,9 +137,8 @@ export class Workload {
   /** Propagates the fault of a nested ask. */
   #refused({ id, isAsk }: Message, fault: Fault, target: string): never {
     const { code, message } = fault
-    // A fault seen before belongs to a message that this handler sent.
-    const isOwn = !this.#faults.has(fault)
-    this.#faults.add(fault)
+    // A fault that was passed on belongs to a message that this handler sent.
+    const isOwn = fault.details?.['isPassedOn'] !== true
     // An unsent message leaves no dead letter.
     if (!isAsk || (isOwn && code === 'ask-cycle')) this.history.push({ type: 'dead', id, reason: code })
     const isRefusal =
@@ -149,7 +147,7 @@ export class Workload {
       /^Cannot deliver "[^"]*" to "([^"]*)"/.exec(message)?.[1] === target
     if (isAsk)
       this.#answered(id, isOwn && code === 'ask-expired' ? 'expired' : isRefusal ? 'refused' : 'fault')
-    throw fault
+    throw Fault.from({ ...fault.toJSON(), details: { ...fault.details, isPassedOn: true } })
   }
 
   #heard(watch: number, cause: ExitCause): void {

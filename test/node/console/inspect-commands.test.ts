@@ -1,6 +1,7 @@
 // Read-only inspection commands.
 import { expect, test } from 'vitest'
 import { openConsole } from './fixtures/test-console.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 test('ls shows parents before their children, at most --limit lines, and says how many are left out', async () => {
   await using harness = await openConsole()
@@ -193,6 +194,7 @@ test('definitions lists what is loaded with its messages', async () => {
 })
 
 test("tail streams a subtree's retained and live events up to its limit", async () => {
+  useDefaultsBefore('deliversCopies')
   await using harness = await openConsole()
   await harness.run('spawn family f 1', 'spawn counter clicks')
   const tailing = await harness.begin('tail f --since 1m --count 4')

@@ -3,6 +3,7 @@ import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { serveInProcess } from '../../support/serve.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const unknown = { code: 'entity-unknown' }
 
@@ -90,6 +91,7 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
   })
 
   test('a connection that ends after forget does not bring the entity back', async () => {
+    useDefaultsBefore('endsDeletedRooms')
     const left = Promise.withResolvers()
     const account = define(
       { creates: ['register'], connections: {} },

@@ -1,28 +1,36 @@
 // Tests that nodes leave promptly, alone or together.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { rebindMs } from '../../../../node/cluster/peers/member-links.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { useDefaults } from '../../../support/defaults.ts'
 
-test.for([
-  ['one that follows', ['c'], 20],
-  ['the one that leads', ['a'], 20],
-  ['two at once', ['b', 'c'], 20],
-  ['all at once, though the first takes the leader along and the last the quorum', ['a', 'b', 'c'], 1_000],
-] as const)('%s: notifies its peers and stops promptly', async ([_what, names, ms]) => {
-  await using cluster = new TestCluster()
-  const nodes = await cluster.startAll(['a', 'b', 'c'])
-  await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
-  await cluster.advance(1_000)
-  const beganMs = cluster.clock.now()
-  await cluster.through(Promise.all(names.map((name) => cluster.node(name).node.stop())))
-  expect(cluster.clock.now() - beganMs).toBeLessThan(ms)
-  const left = nodes.filter(({ name }) => !(names as readonly string[]).includes(name))
-  await cluster.advance(50)
-  for (const { cluster: own } of left) {
-    expect(own.facts.memberCount).toBe(left.length)
-    expect(own.facts.ended().every(({ end }) => end === 'left')).toBe(true)
-  }
+// From '0.6', a node also lingers for roots that may be on their way to it.
+describe.each([
+  ['0.5', 20],
+  ['0.8', 250],
+] as const)('with %s', (compatibility, promptMs) => {
+  test.for([
+    ['one that follows', ['c'], promptMs],
+    ['the one that leads', ['a'], promptMs],
+    ['two at once', ['b', 'c'], promptMs],
+    ['all at once, though the first takes the leader along and the last the quorum', ['a', 'b', 'c'], 1_000],
+  ] as const)('%s: notifies its peers and stops promptly', async ([_what, names, ms]) => {
+    useDefaults(compatibility)
+    await using cluster = new TestCluster()
+    const nodes = await cluster.startAll(['a', 'b', 'c'])
+    await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
+    await cluster.advance(1_000)
+    const beganMs = cluster.clock.now()
+    await cluster.through(Promise.all(names.map((name) => cluster.node(name).node.stop())))
+    expect(cluster.clock.now() - beganMs).toBeLessThan(ms)
+    const left = nodes.filter(({ name }) => !(names as readonly string[]).includes(name))
+    await cluster.advance(50)
+    for (const { cluster: own } of left) {
+      expect(own.facts.memberCount).toBe(left.length)
+      expect(own.facts.ended().every(({ end }) => end === 'left')).toBe(true)
+    }
+  })
 })
 
 test('a stopped node closes all connections, including unflushed ones', async () => {
