@@ -47,6 +47,12 @@ const groups: readonly OfflineGroup[] = [
     tells: 'covers fault injection and its checks',
     load: async () => (await import('./scenarios/chaos/chaos-tasks.ts')).chaosTasks,
   },
+  {
+    name: 'demo',
+    tells: 'covers trying the bundled systems',
+    yieldsToApps: true,
+    load: async () => [(await import('./scenarios/demo/demo-task.ts')).demoTask],
+  },
 ]
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)

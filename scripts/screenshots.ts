@@ -35,6 +35,7 @@ const images: Readonly<Record<string, { route: string; prepare?: (page: Page) =>
 
 const wanted = process.argv.slice(2)
 await using demo = await startDemo({
+  nodeCount: 3,
   port: 0,
   only: undefined,
   signal: new AbortController().signal,

@@ -20,7 +20,7 @@ export async function config({ signal }: Pick<DemoContext, 'signal'>): Promise<o
   return { providers, models: { echo: { targets } } }
 }
 
-export async function seed({ call, every }: DemoContext): Promise<void> {
+export async function start({ call, every }: DemoContext): Promise<void> {
   // The internal key has no budget, because a budget refuses the visitor's own model, whose price is unknown.
   const send = () =>
     call('gateway chat', {

@@ -1,7 +1,7 @@
 // Seeds the demo with a runbook and a cache. The tour makes the cache leak, and starts a crash loop that no move ends.
 import { randomBytes } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
-import { defineActor } from 'troupe'
+import { defineActor, Fault } from 'troupe'
 import type { DemoContext } from 'troupe'
 
 export const config = { budget: 20 }
@@ -40,6 +40,12 @@ export const priceFeed = defineActor('price-feed', {
 
 export async function seed({ call }: DemoContext): Promise<void> {
   await call('healing runbook add', { name: 'thumbnail-leak', file: runbook })
+}
+
+export async function start({ call }: DemoContext): Promise<void> {
   await call('load', { file: fileURLToPath(import.meta.url) })
-  await call('spawn', { definition: 'thumbnail-cache', path: 'thumbnails' })
+  await call('spawn', { definition: 'thumbnail-cache', path: 'thumbnails' }).catch((error: unknown) => {
+    // The cache has returned by itself after a crash.
+    if (!Fault.is(error) || error.code !== 'name-taken') throw error
+  })
 }

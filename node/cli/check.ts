@@ -87,7 +87,7 @@ export const check: CliCommand = defineCliCommand({
   exitCode: ({ findings }) => (findings.some(({ level }) => level === 'failure') ? 1 : 0),
 })
 
-/** Apps could name a command "check" before Troupe had one, and such a command keeps its meaning. */
+/** Apps could name a command "check" or "demo" before Troupe had one, and such a command keeps its meaning. */
 export async function isAppCommand(given: SessionOptions): Promise<boolean> {
   const has = (pattern: RegExp): boolean => given.words.some((word) => pattern.test(word.text))
   const { input } = await withTargetOptions(given, undefined)
@@ -101,7 +101,9 @@ export async function isAppCommand(given: SessionOptions): Promise<boolean> {
     process.env,
   )
   const apps = loadedApps(await loadDefinitions({ apps: settings.app, load: settings.load }))
-  const own = apps.flatMap(({ spec }) => spec.commands ?? []).filter(({ name }) => /^check( |$)/.test(name))
+  const own = apps
+    .flatMap(({ spec }) => spec.commands ?? [])
+    .filter(({ name }) => name.split(' ')[0] === given.words[0]?.text)
   if (has(/^--from(=|$)/)) return own.some(({ parameters }) => 'from' in parameters)
   if (settings.app.length + settings.load.length > 0) return own.length > 0
   // Only a running service knows its commands.

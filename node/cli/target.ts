@@ -21,6 +21,8 @@ export interface OfflineGroup {
   readonly nodeOption?: 'journal' | 'cluster'
   /** Second words that only a node's commands have. They need no option. */
   readonly nodeWords?: readonly string[]
+  /** Apps could use its name before Troupe did, and such a command keeps its meaning. */
+  readonly yieldsToApps?: boolean
   load(): Promise<readonly Command[]>
 }
 
@@ -37,7 +39,7 @@ export interface Lookups {
   /** None if the family's optional libraries are missing, unless it is needed. */
   appCommands(family: string, isNeeded: boolean): Promise<readonly Command[]>
   isFile(path: string): boolean
-  /** Whether a line that begins with "check" means a command of the app. */
+  /** Whether a line that begins with "check" or "demo" means a command of the app. */
   isAppCheck(options: SessionOptions): Promise<boolean>
   /** Whether a service runs on the default data folder. */
   hasDefaultService(): Promise<boolean>
@@ -79,8 +81,9 @@ export async function targetOf(options: SessionOptions, lookups: Lookups): Promi
   const group = lookups.groups.find(({ name }) => name === first)
   const isForNode = group?.nodeOption !== undefined && (namesService || input[group.nodeOption] !== undefined)
   const hasNodeWord = group?.nodeWords?.includes(words[1]?.text ?? '') ?? false
+  const mayBeOfApp = first === 'check' || group?.yieldsToApps === true
+  if (mayBeOfApp && (await lookups.isAppCheck(options))) return await commandTarget(options, lookups)
   if (group !== undefined && !isForNode && !hasNodeWord) return { kind: 'offline', group, options }
-  if (first === 'check' && (await lookups.isAppCheck(options))) return await commandTarget(options, lookups)
   const isProgram = first !== undefined && Object.hasOwn(programCommands, first)
   if (isProgram && (first !== 'up' || input.cluster === undefined))
     return { kind: 'program', name: first, options }

@@ -1,10 +1,10 @@
-// What `npm run demo` passes to the `seed` function in a family's demo.ts.
+// What the demo passes to the functions `seed` and `start` in a family's demo.ts.
 
 export interface DemoContext {
   /** The demo's address, which stays reachable when a node is killed, and an admin token. */
   readonly url: string
   readonly token: string
-  /** A folder for this family's files, deleted when the demo ends. */
+  /** A folder for this family's files, among the demo's data. */
   readonly dataDir: string
   /** Aborts when the demo ends. */
   readonly signal: AbortSignal

@@ -1,9 +1,8 @@
 // `npm run demo`: runs three nodes with a live workload until it is interrupted.
-import { once } from 'node:events'
-import { parseArgs, styleText } from 'node:util'
+import { parseArgs } from 'node:util'
 import { Fault } from 'troupe'
 import { keyVariable, parseModel } from './model.ts'
-import { startDemo } from './start-demo.ts'
+import { runDemo } from './run-demo.ts'
 import { preventExitDeadlock } from '../../node/platform/system/garbage-collector.ts'
 
 const usage = `Usage: npm run demo -- [--port N] [--only FAMILY]… [--model NAME --model-url URL]
@@ -28,30 +27,21 @@ async function main(): Promise<void> {
   })
   if (values.help === true) return console.log(usage)
   const model = parseModel(values.model, values['model-url'])
-  console.log('Starting three nodes…')
-  await using demo = await startDemo({
+  await runDemo({
+    nodeCount: 3,
     port: Number(values.port),
     only: values.only,
     model,
     signal,
     log: console.log,
   })
-  console.log(`\nOpen ${styleText(['bold', 'cyan'], demo.loginUrl)}`)
-  console.log(`The link works once. In another browser, sign in with the token ${demo.token}`)
-  if (model === undefined)
-    console.log(`To generate pipelines, add --model NAME --model-url URL, with any key in ${keyVariable}.`)
-  console.log('Press Ctrl-C to stop the nodes and delete their data.\n')
-  await demo.seeded
-  if (!signal.aborted) await once(signal, 'abort')
 }
 
 try {
   await main()
 } catch (error) {
-  if (!signal.aborted) {
-    console.error(`Cannot run the demo: ${(error as Error).message}\n${Fault.is(error) ? error.hint : usage}`)
-    process.exitCode = 1
-  }
+  console.error(`Cannot run the demo: ${(error as Error).message}\n${Fault.is(error) ? error.hint : usage}`)
+  process.exitCode = 1
 }
 // A family's mock servers may still be open.
 preventExitDeadlock()

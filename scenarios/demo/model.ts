@@ -1,4 +1,5 @@
 // Connects the demo's pipeline generation to the visitor's own model.
+import { Fault } from '../../runtime/fault.ts'
 import type { GatewayConfig } from 'troupe/gateway'
 import type { Family } from './families.ts'
 
@@ -13,10 +14,16 @@ export interface DemoModel {
 
 export function parseModel(name: string | undefined, url: string | undefined): DemoModel | undefined {
   if (name === undefined && url === undefined) return undefined
-  if (!name || !url) throw new Error('give both --model and --model-url')
+  if (!name || !url) throw modelInvalid('give both --model and --model-url')
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ''))
-    throw new Error('--model-url must be an http or https URL')
+    throw modelInvalid('--model-url must be an http or https URL')
   return { name, url }
+}
+
+function modelInvalid(problem: string): Fault {
+  return new Fault('argument-invalid', `Cannot use the model: ${problem}`, {
+    hint: 'For a local Ollama, add --model qwen3 --model-url http://localhost:11434/v1.',
+  })
 }
 
 /** Settings by app. */
@@ -28,7 +35,8 @@ export function settingsOf(
     families.flatMap(({ name, config }) => (config === undefined ? [] : [[name, config]])),
   )
   if (model === undefined) return settings
-  if (!families.some(({ name }) => name === 'agents')) throw new Error('--model needs the family "agents"')
+  if (!families.some(({ name }) => name === 'agents'))
+    throw modelInvalid('--model needs the family "agents" and its libraries')
   const gateway: GatewayConfig = settings['gateway'] ?? {}
   const own = {
     url: model.url,

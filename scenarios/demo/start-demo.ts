@@ -1,13 +1,14 @@
 // Starts the demo's nodes, restarts one that is killed, and seeds the families.
 import { join } from 'node:path'
-import { mkdtempDisposable } from 'node:fs/promises'
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { tmpdir } from 'node:os'
 import { connect } from 'troupe/client'
 import { loadFamilies } from './families.ts'
+import { fileURLToPath } from 'node:url'
+import { openFolder } from './demo-folder.ts'
+import { recordedRequest, startRecording } from './recording.ts'
 import { settingsOf } from './model.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import { startProxy } from './proxy.ts'
@@ -18,8 +19,11 @@ import type { DemoModel } from './model.ts'
 import type { Family } from './families.ts'
 
 export interface DemoOptions {
+  readonly nodeCount: 1 | 3
+  /** Default: a temporary folder, which is deleted at the end. */
+  readonly folder?: string | undefined
   readonly port: number
-  readonly only: readonly string[] | undefined
+  readonly only?: readonly string[] | undefined
   readonly model?: DemoModel | undefined
   readonly signal: AbortSignal
   readonly log: (line: string) => void
@@ -33,24 +37,31 @@ export interface Demo extends AsyncDisposable {
 }
 
 const restartDelayMs = 20_000
+const appFile = fileURLToPath(new URL(`./app-entry.${import.meta.url.slice(-2)}`, import.meta.url))
 
-export async function startDemo({ port, only, model, log, signal: interrupted }: DemoOptions): Promise<Demo> {
+export async function startDemo(options: DemoOptions): Promise<Demo> {
+  const { nodeCount, port, only, log, signal: interrupted } = options
   await using starting = new AsyncDisposableStack()
   const stopping = new AbortController()
   const signal = AbortSignal.any([interrupted, stopping.signal])
   setMaxListeners(0, signal)
-  const { path: folder } = starting.use(await mkdtempDisposable(join(tmpdir(), 'troupe-demo-')))
+  const { path: folder } = starting.use(await openFolder(options.folder))
   const token = process.env['TROUPE_ADMIN_TOKEN'] ?? randomBytes(16).toString('hex')
   const ports = new Map<string, number>()
   const url = await startProxy(port, () => ports.values().next().value, signal)
-  const [families] = await Promise.all([loadFamilies(only, folder, signal), webFolder()])
-  const settings = settingsOf(families, model)
+  const [{ families, missing }] = await Promise.all([loadFamilies(only, folder, signal), webFolder()])
+  for (const [name, command] of Object.entries(missing))
+    log(`${name} is left out. To add it, run: ${command}`)
+  const isRecorded = options.model === undefined && families.some(({ name }) => name === 'agents')
+  const model = isRecorded ? await startRecording(signal) : options.model
+  const demo = { tour: { nodeCount, missing, recorded: isRecorded ? recordedRequest : undefined } }
+  const settings = { ...settingsOf(families, model), demo }
 
   const restart = async (name: string): Promise<void> => {
     log(`${name} is down; restarting it in ${restartDelayMs / 1_000} s`)
     if (await pause(restartDelayMs, signal)) await nodes.start(name)
   }
-  const nodes = await startLocalNodes(3, {
+  const nodes = await startLocalNodes(nodeCount, {
     folder,
     signal,
     clock: new SystemClock(),
@@ -64,8 +75,11 @@ export async function startDemo({ port, only, model, log, signal: interrupted }:
       } else if (ports.delete(name)) restart(name).catch((error: unknown) => log(String(error)))
     },
   })
-  // The data is deleted next, so there is nothing to drain.
-  starting.defer(async () => void (await Promise.all(['n1', 'n2', 'n3'].map((name) => nodes.kill(name)))))
+  // Temporary data is deleted next, so there is nothing to drain.
+  starting.defer(async () => {
+    if (options.folder === undefined) await Promise.all(nodes.nodes.map(({ name }) => nodes.kill(name)))
+    else await nodes.stop()
+  })
   starting.defer(() => stopping.abort())
 
   const client = starting.use(connect(url, { token }))
@@ -94,7 +108,7 @@ function serveArguments(data: string, families: readonly Family[], settings: obj
     '--http=127.0.0.1:0',
     '--threads=1',
     '--history-keep=1h',
-    `--app=${join(import.meta.dirname, 'app.ts')}`,
+    `--app=${appFile}`,
     ...families.map(({ name }) => `--app=${name}`),
     ...Object.entries(settings).map(([name, config]) => `--set=${name}=${JSON.stringify(config)}`),
   ]
@@ -106,7 +120,7 @@ function httpPortOf(data: string): number {
 }
 
 async function seedFamily(
-  { name, dataDir, seed }: Family,
+  { name, dataDir, seed, start }: Family,
   context: Omit<DemoContext, 'dataDir' | 'every'>,
   log: DemoOptions['log'],
 ): Promise<void> {
@@ -114,12 +128,17 @@ async function seedFamily(
   const report = (what: string, error: unknown): void => {
     if (!signal.aborted) log(`${name}: ${what}: ${(error as Error).message}`)
   }
+  // A given folder keeps the samples, and what the visitor has made of them.
+  const marker = join(dataDir, 'seeded')
+  const own: DemoContext = {
+    ...context,
+    dataDir,
+    every: (pauseMs, task) => void repeat(pauseMs, signal, task, (error) => report('retrying', error)),
+  }
   try {
-    await seed?.({
-      ...context,
-      dataDir,
-      every: (pauseMs, task) => void repeat(pauseMs, signal, task, (error) => report('retrying', error)),
-    })
+    if (!existsSync(marker)) await seed?.(own)
+    writeFileSync(marker, '')
+    await start?.(own)
     log(`${name} is ready`)
   } catch (error) {
     report('seeding failed', error)

@@ -5,7 +5,7 @@ import { eventually } from '../support/readiness.ts'
 import { serveInProcess } from '../support/serve.ts'
 
 test('breaks and mends the bank', async () => {
-  const apps = [fileURLToPath(new URL('../../scenarios/demo/app.ts', import.meta.url))]
+  const apps = [fileURLToPath(new URL('../../scenarios/demo/app-entry.ts', import.meta.url))]
   await using service = await serveInProcess({ apps, threads: 1, log: { sink() {} } })
   const runs = async (status: string) =>
     (await service.call('query', { type: 'transfer', where: { status } })).rows.length

@@ -65,7 +65,7 @@ function ownManifest(): Manifest {
 }
 
 /** Looks for the folder, because a package need not export its root or its manifest. */
-function isResolvable(name: string): boolean {
+export function isResolvable(name: string): boolean {
   const folders = createRequire(import.meta.url).resolve.paths(name) ?? []
   return folders.some((folder) => existsSync(join(folder, name, 'package.json')))
 }

@@ -2,13 +2,14 @@
 
 /** @typedef {{ name: string, link: string }} NodeRow */
 /** @typedef {{ path: string, node: string, isSettled: boolean }} Home */
-/** @typedef {Record<'Page' | 'Card' | 'Grid' | 'Row' | 'Link' | 'Button' | 'ActorMap', unknown>} Components */
+/** @typedef {{ nodeCount: number, missing: Record<string, string>, recorded: { request: string } }} Run */
+/** @typedef {Record<'Code' | 'Page' | 'Card' | 'Grid' | 'Row' | 'Link' | 'Button' | 'ActorMap', unknown>} Components */
 /**
  * @typedef {object} Functions
  * @property {(type: unknown, props: object | null, ...children: unknown[]) => unknown} h
  * @property {() => { pages: { id: string, app: string, isListed: boolean }[] }} useSession
  * @property {(command: string, input: object) => Promise<unknown>} call
- * @property {(command: string, input: object, options: object) => { data?: { nodes?: NodeRow[], homes?: Home[] } }} useCommand
+ * @property {(command: string, input: object, options: object) => { data?: { nodes?: NodeRow[], homes?: Home[] } & Partial<Run> }} useCommand
  */
 
 /** @param {Components & Functions} kit */
@@ -16,6 +17,7 @@ export default function createTour({
   h,
   Page,
   Card,
+  Code,
   Grid,
   Row,
   Link,
@@ -26,8 +28,6 @@ export default function createTour({
   useCommand,
 }) {
   const live = { refreshMs: 1000 }
-  /** @type {(title: string, text: string, action: unknown) => unknown} */
-  const step = (title, text, action) => h(Card, { title }, h('p', null, text), h(Row, null, action))
   /** @type {(text: string, page: string, params: object) => unknown} */
   const link = (text, page, params) => h(Link, { page, params }, text)
 
@@ -57,15 +57,58 @@ export default function createTour({
   ]
 
   const systems = [
-    { app: 'healing', title: 'Self-healing mesh', action: 'See incidents and repairs' },
-    { app: 'academy', title: 'Academy of avatars', action: 'Program an avatar' },
-    { app: 'graph', title: 'Knowledge graph', action: 'Explore the notes' },
-    { app: 'pipelines', title: 'Data pipelines', action: 'Run a pipeline' },
+    {
+      app: 'healing',
+      title: 'Self-healing mesh',
+      task: 'Choose "Leak memory" below, and watch the incident open and close.',
+      action: 'See incidents and repairs',
+    },
+    {
+      app: 'academy',
+      title: 'Academy of avatars',
+      task: 'Start the first lesson, and make your avatar speak.',
+      action: 'Program an avatar',
+    },
+    {
+      app: 'graph',
+      title: 'Knowledge graph',
+      task: 'Open the note "Start here", and follow its links.',
+      action: 'Explore the notes',
+    },
+    {
+      app: 'pipelines',
+      title: 'Data pipelines',
+      task: 'Run the pipeline "revenue", and look at its result.',
+      action: 'Run a pipeline',
+    },
   ]
+
+  /** @type {(recorded: Run['recorded'] | undefined) => [string, string, unknown]} */
+  const generation = (recorded) =>
+    recorded === undefined
+      ? [
+          'Generate a pipeline',
+          'Your model writes it from one sentence.',
+          link('Describe a pipeline', 'agents', {}),
+        ]
+      : [
+          'Generate a pipeline, from a recording',
+          `No model runs: the replies to "${recorded.request}" are a recording. The checks and the result are real. For other requests, start the demo with --model NAME --model-url URL.`,
+          [
+            button('Replay the recording', 'The request has started', () => call('agents start', recorded)),
+            h(Link, { key: 'show', page: 'agents' }, 'Show requests'),
+          ],
+        ]
 
   return function Tour() {
     const nodes = useCommand('nodes', {}, live).data?.nodes ?? []
     const { pages } = useSession()
+    const { nodeCount = 1, missing = {}, recorded } = useCommand('demo tour', {}, {}).data ?? {}
+    const isCluster = nodeCount > 1
+    let steps = 0
+    /** @type {(title: string, text: string, action: unknown) => unknown} */
+    const step = (title, text, action) =>
+      h(Card, { title: `${++steps}. ${title}` }, h('p', null, text), h(Row, null, action))
     const homes = useCommand('homes', { limit: 1000 }, live)
     const reachable = nodes
       .filter(({ link: state }) => state !== 'down')
@@ -74,21 +117,32 @@ export default function createTour({
     const has = (start) => homes.data?.homes?.some(({ path }) => path.startsWith(start)) === true
     return h(
       Page,
-      { title: 'Demo tour', description: 'Three processes on this machine run a shop with live traffic' },
-      h('div', { className: 'pinned-map' }, h(ActorMap, null)),
+      {
+        title: 'Demo tour',
+        description: `${isCluster ? 'Three processes on this machine run' : 'One process on this machine runs'} a shop with live traffic`,
+      },
       h(
         Grid,
-        { min: 220 },
-        ...systems.map(({ app, title, action }) => {
+        { min: 190 },
+        h(
+          Card,
+          { title: 'Inspector' },
+          h('p', null, 'See what the shop is doing, and which actors are busiest.'),
+          link('Open the overview', 'overview', {}),
+        ),
+        ...systems.map(({ app, title, task, action }) => {
           const page = pages.find((one) => one.app === app && one.isListed)
-          return page && h(Card, { title }, link(action, page.id, {}))
+          if (page) return h(Card, { title }, h('p', null, task), link(action, page.id, {}))
+          const hint = h('p', null, 'Install its libraries, and start the demo again:')
+          return missing[app] && h(Card, { title }, hint, h(Code, null, missing[app]))
         }),
       ),
+      h('div', { className: 'pinned-map' }, h(ActorMap, null)),
       h(
         Grid,
         { min: 490 },
         step(
-          '1. Crash an actor',
+          'Crash an actor',
           'Orders in Swiss francs make one actor fail every few seconds. Open it to read why.',
           [
             button('Send Swiss orders', 'Swiss orders are arriving', admitSwiss(true), danger),
@@ -97,21 +151,22 @@ export default function createTour({
           ],
         ),
         step(
-          '2. Move it',
-          'Choose an actor on the map, and move it to another node. Its state and mailbox go with it.',
+          'Move it',
+          `Choose an actor on the map, and move it to another ${isCluster ? 'node' : 'thread'}. Its state and mailbox go with it.`,
           link('Open the payment service', 'actor', { path: 'payments' }),
         ),
-        step('3. Kill a node', 'Its actors recover on the others, and it restarts after 20 seconds.', [
-          nodeButtons('Kill', 'Killed', reachable),
-          h(Link, { key: 'show', page: 'timeline', params: { show: 'failovers' } }, 'Show failovers'),
-        ]),
+        isCluster &&
+          step('Kill a node', 'Its actors recover on the others, and it restarts after 20 seconds.', [
+            nodeButtons('Kill', 'Killed', reachable),
+            h(Link, { key: 'show', page: 'timeline', params: { show: 'failovers' } }, 'Show failovers'),
+          ]),
         step(
-          '4. Follow an order',
-          'See the messages that one order causes on all three nodes.',
+          'Follow an order',
+          'See the messages that one order causes.',
           link('Trace the checkout', 'trace', { actor: 'shop/europe/checkout' }),
         ),
         step(
-          '5. Break a release',
+          'Break a release',
           'Transfers begin to fail. The overview turns red, and Logs names the line. After the fix, every waiting transfer completes.',
           [
             button('Break the bank', 'The bank has a bug', () => call('demo break', {}), danger),
@@ -119,18 +174,19 @@ export default function createTour({
           ],
         ),
         step(
-          '6. Ask who changed a balance',
+          'Ask who changed a balance',
           'Each change has its time, message, caller and difference.',
           link("Open a wallet's history", 'actor', { path: 'wallet/merchant-1', tab: 'history' }),
         ),
-        step(
-          '7. Slow a node down',
-          'It notices its own pauses, hands its actors over, and returns a minute later.',
-          nodeButtons('Slow', 'Slowed', reachable),
-        ),
+        isCluster &&
+          step(
+            'Slow a node down',
+            'It notices its own pauses, hands its actors over, and returns a minute later.',
+            nodeButtons('Slow', 'Slowed', reachable),
+          ),
         has('thumbnails') &&
           step(
-            '8. Open an incident',
+            'Open an incident',
             'Healing repairs the leak by itself. No repair ends the crash loop, so it asks for an operator.',
             [
               button(
@@ -152,30 +208,28 @@ export default function createTour({
               h(Link, { key: 'show', page: 'incidents' }, 'Show incidents'),
             ],
           ),
-        has('healing/') &&
+        isCluster &&
+          has('healing/') &&
           step(
-            '9. Move and kill the healing loop',
+            'Move and kill the healing loop',
             'Its open incidents continue, and no repair runs twice.',
             actorButtons('loop', 'healing/loop', reachable),
           ),
-        has('governance/') &&
+        isCluster &&
+          has('governance/') &&
           step(
-            '10. Move and kill a voter',
+            'Move and kill a voter',
             'The budget policy is an actor. Its ballots stay, and it returns for the next vote.',
             actorButtons('voter', 'budget-policy', reachable),
           ),
-        has('academy/avatars/') &&
+        isCluster &&
+          has('academy/avatars/') &&
           step(
-            '11. Move and kill an avatar',
+            'Move and kill an avatar',
             'The greeter keeps its script and its count of visitors.',
             actorButtons('avatar', 'greeter', reachable),
           ),
-        pages.some(({ app }) => app === 'agents') &&
-          step(
-            '12. Generate a pipeline',
-            'This needs your model. Start the demo with "npm run demo -- --model NAME --model-url URL", and put its key, if it has one, in TROUPE_MODEL_KEY.',
-            link('Describe a pipeline', 'agents', {}),
-          ),
+        pages.some(({ app }) => app === 'agents') && step(...generation(recorded)),
       ),
     )
   }

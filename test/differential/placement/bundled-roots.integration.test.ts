@@ -16,7 +16,7 @@ const families = [
   'ledger',
   'pipelines',
 ]
-const files = [...families.map((name) => `actors/${name}/index.ts`), 'scenarios/demo/app.ts']
+const files = [...families.map((name) => `actors/${name}/index.ts`), 'scenarios/demo/app-entry.ts']
 
 test('each root of the bundled apps and of the demo moves, unless its definition says otherwise', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-roots-'))

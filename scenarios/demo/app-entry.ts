@@ -1,7 +1,13 @@
 // The demo's app: it opens the shop, and has a tour page from which things can be broken.
-import { defineActor, defineApp, defineCommand, param } from 'troupe'
+import { defineActor, defineApp, defineCommand, Fault, param } from 'troupe'
 import { release, startTransfer, transfer, wallet } from './bank.ts'
 import { customer, departments, inventory, payments, shop } from './shop.ts'
+
+interface Tour {
+  readonly nodeCount: number
+  readonly missing: Readonly<Record<string, string>>
+  readonly recorded?: object
+}
 
 const pauseMs = 1_500
 
@@ -18,12 +24,18 @@ const killSwitch = defineActor('kill-switch', {
   },
 })
 
-const on = (node: string, name: string) => ({ name, place: { node } })
+const tourOf = ({ config }: { config: unknown }): Tour | undefined => (config as { tour?: Tour }).tour
+
+/** The data of an earlier run has the shop already. */
+function ignoreRunning(error: unknown): void {
+  if (!Fault.is(error) || error.code !== 'name-taken') throw error
+}
 
 export const app = defineApp({
   name: 'demo',
   compatibility: '0.8',
   summary: 'Run a sample shop.',
+  config: { tour: param.option(param.json<Tour>('what this run of the demo has')) },
   actors: [shop, payments, inventory, ...departments],
   entities: [customer, wallet, transfer, release],
   start: (context) => context.every(2_000, 'start a transfer', () => startTransfer(context.node)),
@@ -40,14 +52,22 @@ export const app = defineApp({
   commands: [
     defineCommand({
       name: 'demo open',
-      summary: 'Start the shop on the three nodes.',
+      summary: 'Start the shop on the nodes.',
       role: 'admin',
-      async run(_input, { node }) {
-        await node.spawn(payments, on('n2', 'payments'))
-        await node.spawn(inventory, on('n3', 'inventory'))
+      async run(_input, { node, app: context }) {
+        const nodeCount = tourOf(context)?.nodeCount ?? 1
+        const on = (index: number, name: string) => ({ name, place: { node: `n${(index % nodeCount) + 1}` } })
+        await node.spawn(payments, on(1, 'payments')).catch(ignoreRunning)
+        await node.spawn(inventory, on(2, 'inventory')).catch(ignoreRunning)
         for (const [index, region] of ['europe', 'americas', 'asia'].entries())
-          await node.spawn(shop, on(`n${index + 1}`, `shop/${region}`))
+          await node.spawn(shop, on(index, `shop/${region}`)).catch(ignoreRunning)
       },
+    }),
+    defineCommand({
+      name: 'demo tour',
+      summary: 'Say what this run of the demo has.',
+      role: 'view',
+      run: (_input, { app: context }) => tourOf(context),
     }),
     defineCommand({
       name: 'demo break',
