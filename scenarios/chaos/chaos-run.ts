@@ -1,6 +1,6 @@
 // Runs a cluster under load, injects the scheduled faults, and checks the resulting log.
 import { ChaosCluster } from './members/chaos-cluster.ts'
-import { availabilityOf } from './report/availability.ts'
+import { availabilityOf, hasMetWrite } from './report/availability.ts'
 import type { Availability } from './report/availability.ts'
 import { checkLiveness } from './check-liveness.ts'
 import { checkRollbacks, withoutRolledBack } from './check-rollbacks.ts'
@@ -61,6 +61,8 @@ export interface DoneStep extends ChaosStep {
   /** In an attached run: the app's operations that failed from the fault's start until the recovery. */
   readonly appFailures?: readonly string[]
   readonly availability?: Availability
+  /** Whether a request was under way when it began: one of the app's test, or without an app a write of the workload. */
+  readonly metWork?: boolean
 }
 
 export interface ChaosOutcome {
@@ -144,7 +146,11 @@ class ChaosRun {
       ...(problems === undefined ? [] : [judgeApp(problems)]),
     ]
     const done = this.#done.map((step): DoneStep =>
-      Object.assign(step, { availability: availabilityOf(log, step.number) }),
+      Object.assign(
+        step,
+        { availability: availabilityOf(log, step.number) },
+        app === undefined && { metWork: hasMetWrite(log, step.number) },
+      ),
     )
     return { log, done, judgements, convergence }
   }
@@ -178,14 +184,17 @@ class ChaosRun {
     this.#doing = `${fault.name} ${victims.join(' ')}`
     cluster.note({ ...line, phase: 'begin' })
     let hasBegun = false
+    let metWork = false
     let trouble: { readonly trouble?: string } = {}
     try {
       // An earlier fault in this lane may have left a node down.
       if (fault.lane === 'nodes') await this.#startAll(victims)
+      metWork = this.#options.app?.isWorking === true
       const beginning = fault.begin(target)
       began()
       const undo: Undo = await beginning
       hasBegun = true
+      metWork ||= this.#options.app?.isWorking === true
       await cluster.waiter.sleep(step.lastsMs)
       await undo()
     } catch (error) {
@@ -193,7 +202,7 @@ class ChaosRun {
       trouble = { trouble: error instanceof Error ? error.message : String(error) }
     }
     cluster.note({ ...line, phase: 'end' })
-    this.#done.push({ ...step, number, victims, hasBegun, ...trouble })
+    this.#done.push({ ...step, number, victims, hasBegun, metWork, ...trouble })
   }
 
   /** Reverts any remaining faults and waits for convergence. */

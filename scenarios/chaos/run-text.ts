@@ -49,6 +49,7 @@ export function runText(answer: RunSummary, style: Style): string {
     ...tableLines(lines, columns, style),
     '',
     holds === true ? told : style.paint('bad', `${problems[`${holds}`]}; ${told}`),
+    ...coverageLines(answer, style),
     // The table has room only for the start of a reason.
     ...judgements
       .filter(({ verdict }) => verdict.holds === false)
@@ -70,6 +71,25 @@ export function runText(answer: RunSummary, style: Style): string {
     `report  ${report}`,
     `again   ${replay}`,
   ].join('\n')
+}
+
+/** With fewer faults that met work in progress, a pass says little. */
+const trustedFaults = 10
+
+function coverageLines({ done, holds, plan }: RunSummary, style: Style): string[] {
+  const begun = done.filter(({ hasBegun, metWork }) => hasBegun && metWork !== undefined)
+  if (begun.length === 0 && done.length > 0) return []
+  const met = begun.filter(({ metWork }) => metWork).length
+  const text = `${met} of ${begun.length} faults met work in progress`
+  if (met >= trustedFaults || holds === false) return [text]
+  const longer = plan.name === 'default' ? 'long' : 'default'
+  const remedy = plan.name === 'long' ? 'Keep' : `Run "troupe chaos run ${longer}", and keep`
+  return [
+    style.paint(
+      'warning',
+      `${text}, too few to trust a pass. ${remedy} an app's workload busy for the whole run.`,
+    ),
+  ]
 }
 
 function seconds(ms: number): string {

@@ -34,6 +34,8 @@ export interface Substitutes {
   readonly isAppRunning: boolean
   /** Applies the patches that the substitutes need beside the guard's. */
   install(undo: DisposableStack): void
+  /** Whether an API is allowed for every caller, which saves reading the stack. */
+  ignores?(name: string): boolean
   /** Whether the deeper frames cannot change the ruling on the current call. */
   needsOnlyCaller(caller: string): boolean
   rule(call: GuardedCall): Ruling
@@ -118,7 +120,7 @@ export function replaceMember(holder: object, member: string, value: unknown): (
 /** Undefined if the real function is to run. @throws {Fault} `simulation-left` */
 function substituteFor(name: string, args: readonly unknown[]): Callable | undefined {
   // A saved reference to the proxy must work after the guard is removed.
-  if (isReadingStack || listeners.size === 0) return undefined
+  if (isReadingStack || listeners.size === 0 || substitutes?.ignores?.(name) === true) return undefined
   let frames = callersNow(nearestFrames)
   if (isExempt(name, frames)) return undefined
   if (substitutes?.needsOnlyCaller(frames[0] ?? '') !== true) frames = callersNow(allFrames)

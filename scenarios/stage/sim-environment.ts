@@ -3,6 +3,10 @@ import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { identityStub } from '../testing/app/app-test.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
+import { loadedApps } from '../../node/apps/app.ts'
+import { behaviourOf, unpinnedCompatibility } from '../../runtime/compatibility.ts'
+import { installDeterminismGuard } from '../sim/determinism-guard.ts'
+import { noConnections } from '../sim/substitutes/no-connections.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../testing/test-cluster.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -17,6 +21,9 @@ export class SimEnvironment implements Environment {
   readonly #kinds: Kinds
   readonly #signal: CancelSignal
   #test: ScriptedTest | undefined
+  readonly #guards = new DisposableStack()
+  /** The calls that the guard has refused. */
+  readonly #refused: string[] = []
   #own: ClusterNode | undefined
   readonly #heals: (() => void)[] = []
 
@@ -49,20 +56,26 @@ export class SimEnvironment implements Environment {
     try {
       await environment.#open(options)
     } catch (fault) {
-      environment.#test?.[Symbol.dispose]()
+      environment.#guards.dispose()
       throw fault
     }
     return environment
   }
 
-  async #open({ test, load, seed }: EnvironmentOptions): Promise<void> {
+  async #open({ test, load, seed, compatibility }: EnvironmentOptions): Promise<void> {
     const cluster = this.#cluster
     if (test !== undefined) {
       const scripted = await import('../sim/app/scripted-test.ts')
       await cluster.load(load)
-      this.#test = new scripted.ScriptedTest(test, cluster, ['stage', ...this.names], seed)
+      this.#test = this.#guards.use(new scripted.ScriptedTest(test, cluster, ['stage', ...this.names], seed))
+    } else {
+      const definitions = await cluster.load(load)
+      const pinned =
+        compatibility ?? loadedApps(definitions).find(({ spec }) => spec.compatibility)?.spec.compatibility
+      if (behaviourOf({ compatibility: () => pinned ?? unpinnedCompatibility() }).guardsSimulatedScenarios)
+        this.#guards.defer(installDeterminismGuard((what) => void this.#refused.push(what), noConnections))
     }
-    this.#own = await cluster.start('stage', this.#options)
+    this.#own = await cluster.start('stage', { ...this.#options, startBlocked: this.#test?.startBlocked })
     for (const name of this.names) await cluster.start(name, this.#optionsOf(name))
     await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))
     for (const { node } of cluster.running) this.#test?.watch(node)
@@ -85,6 +98,11 @@ export class SimEnvironment implements Environment {
     await clock.settle()
     while (!isOver && !this.#signal.aborted) await clock.advance(Math.max(0, clock.nextAlarmMs - clock.now()))
     if (!isOver) throw cancelledFault()
+    const [refused] = this.#refused
+    if (refused !== undefined)
+      throw new Fault('simulation-left', `Cannot open a real connection in the mode sim: ${refused}`, {
+        hint: 'Use --mode local.',
+      })
     const [thrown] = this.#cluster.thrown
     if (thrown !== undefined)
       throw Fault.wrap(thrown, 'command-failed', 'Cannot continue the scenario: uncaught exception on a node')
@@ -111,7 +129,7 @@ export class SimEnvironment implements Environment {
   }
 
   #optionsOf(name: string): ClusterNodeOptions {
-    return { ...this.#options, kind: this.#kinds[name] ?? 'trusted' }
+    return { ...this.#options, kind: this.#kinds[name] ?? 'trusted', startBlocked: this.#test?.startBlocked }
   }
 
   freeze(name: string): Promise<void> {
@@ -145,7 +163,7 @@ export class SimEnvironment implements Environment {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    using _ = this.#test
+    using _ = this.#guards
     await this.heal()
     await this.#cluster[Symbol.asyncDispose]()
   }

@@ -103,6 +103,8 @@ export interface ClusterNodeOptions {
   readonly strict?: boolean
   /** Worker threads, which share the cluster's clock; default none. */
   readonly threads?: number
+  /** The node counts as started once this resolves, even if its apps are still starting. @internal */
+  readonly startBlocked?: Promise<void> | undefined
   /** Called at each step of a node move that this node executes. */
   readonly failpoint?: ClusterDeps['failpoint']
 }
@@ -144,6 +146,7 @@ export class TestCluster implements AsyncDisposable {
   /** A killed node does not remove its own. */
   readonly #appFolders = new DisposableStack()
   #starts = 0
+  readonly #starting: Promise<unknown>[] = []
   /** Uncaught exceptions from all nodes. */
   readonly thrown: unknown[] = []
 
@@ -183,6 +186,11 @@ export class TestCluster implements AsyncDisposable {
     for (const file of files) await definitions.load(file)
     this.#definitions.set(files.join('\n'), definitions)
     return definitions
+  }
+
+  /** Resolves when the apps have started that `startBlocked` has left starting. @internal */
+  appsStarted(): Promise<unknown> {
+    return Promise.all(this.#starting)
   }
 
   /** A node's current disk; each crash replaces the object. */
@@ -405,7 +413,11 @@ export class TestCluster implements AsyncDisposable {
     node.enter(cluster, liveServerOf)
     await node.compatibility.open(cluster)
     serveAdminCommands(node, cluster)
-    if (hasApps) await processClock.run(clock, () => node.apps.start())
+    if (hasApps) {
+      const starting = processClock.run(clock, () => node.apps.start())
+      await (options.startBlocked === undefined ? starting : Promise.race([starting, options.startBlocked]))
+      this.#starting.push(starting.catch((error: unknown) => void this.thrown.push(error)))
+    }
     const started = { name, label, node, clock, cluster, threads }
     this.#running.set(name, started)
     return started

@@ -85,6 +85,11 @@ export class RealAppTest implements Disposable {
     return opened
   }
 
+  /** Whether a request of the test is under way. */
+  get isWorking(): boolean {
+    return this.#outsideWork > 0 || this.#users.hasPendingWrites
+  }
+
   async untilServing(nodes: readonly string[]): Promise<void> {
     this.#nodes = nodes
     await this.#askAll('ready')
@@ -135,13 +140,15 @@ export class RealAppTest implements Disposable {
       as: (user) => this.#users.clientOf(user) as never,
       request: async (path, init) =>
         await this.#track(fetchOver(() => this.#connect(), this.#users.requestOf(path, init))),
-      service: (origin: unknown, respond?: Respond) => {
+      service: (origin: unknown, respond?: unknown) => {
+        if (String(origin).startsWith('tcp:'))
+          throw onlySimulated('a TCP service', 'Start a real server in setup instead, and add --loopback.')
         if (typeof origin !== 'string' || respond === undefined)
           throw onlySimulated(
             'service(fn)',
             'Let the app call it over HTTP, and use service(origin, respond).',
           )
-        this.#services.set(origin, (request) => this.#isInService.run(true, respond, request))
+        this.#services.set(origin, (request) => this.#isInService.run(true, respond as Respond, request))
         return undefined as never
       },
       random: seededRandom(seed).fork('workload'),

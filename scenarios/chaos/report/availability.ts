@@ -28,6 +28,14 @@ export function availabilityOf(log: RunLog, number: number): Availability {
   return { atFirst: shareOf(begin.atMs, settledMs), afterwards: shareOf(settledMs, end.atMs) }
 }
 
+/** Whether a write was under way when a fault began. */
+export function hasMetWrite(log: RunLog, number: number): boolean {
+  const beginMs = log.find((line) => line.type === 'fault' && line.number === number)?.atMs ?? Infinity
+  return log.some(
+    (line) => line.type === 'request' && line.atMs >= beginMs && line.atMs - line.tookMs <= beginMs,
+  )
+}
+
 /** Such as `76.0 %, then 100.0 %`. */
 export function availabilityText(availability: Availability | undefined): string {
   const shares = [availability?.atFirst, availability?.afterwards].filter(

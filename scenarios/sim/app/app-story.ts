@@ -12,6 +12,9 @@ import { surroundingsOf } from './surroundings.ts'
 import { note, workloadBegins } from './timeline.ts'
 import { watchHandlerErrors, watchRejections } from './unseen-errors.ts'
 import { checkConnections, settleConnections } from './connection-checks.ts'
+import { CrashLoops } from './crash-loops.ts'
+import { MessageRecorder } from './report/message-recorder.ts'
+import type { Recording } from './report/recording.ts'
 import type { App } from '../../../node/apps/app.ts'
 import type { AppSimulation, SimulateAppOptions } from '../../testing/app/app-test.ts'
 import type { Problem } from '../../testing/app/node-work.ts'
@@ -26,7 +29,12 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   readonly load: readonly string[] = []
   /** Only a last resort: the workload and the check have their own limits, which leave out the time in skips. */
   readonly overtimeMs = 36_000_000
+  /** What would fail the seed with a newer compatibility. */
+  readonly warnings: Problem[] = []
   readonly #app: A
+  readonly #crashLoops = new CrashLoops()
+  #isRecorded = false
+  #messages: MessageRecorder | undefined = undefined
   readonly #options: SimulateAppOptions<A, S>
   readonly #writes = new AcknowledgedWrites()
   #rates: QueueRates | undefined = undefined
@@ -44,6 +52,12 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     this.#options = options
   }
 
+  /** Call before the run. @returns a function that returns its messages afterwards */
+  record(): () => Recording {
+    this.#isRecorded = true
+    return () => this.#messages?.read() ?? { sent: [], handled: [], end: { atMs: 0, wallMs: 0 } }
+  }
+
   nodeOptions(isUpgraded: boolean): ClusterNodeOptions {
     const {
       badRelease,
@@ -51,13 +65,19 @@ export class AppStory<A extends App, S> implements Story, Disposable {
       config = {},
     } = this.#options
     const app = isUpgraded ? newer : this.#app
-    return { apps: [identityStub, ...this.#required, app], config: { [app.name]: config } }
+    const { declarations } = this.#surroundings
+    return {
+      apps: [identityStub, ...this.#required, app],
+      config: { [app.name]: config },
+      ...(!declarations.areComplete && { startBlocked: declarations.blocked }),
+    }
   }
 
   substitutes(arena: Arena): Substitutes {
     this.#arena = arena
     this.#undo.use(watchRejections(arena))
-    this.#surroundings = surroundingsOf(arena, this.#options.allowStuck)
+    if (this.#isRecorded) this.#messages = this.#undo.use(new MessageRecorder(arena, this.#app.definitions))
+    this.#surroundings = surroundingsOf(arena, this.#options.allowStuck, this.#messages)
     if (arena.plan.mishaps.some(({ kind }) => kind === 'bad-release')) this.#releases = new BadReleases(arena)
     return this.#surroundings.substitutes
   }
@@ -66,6 +86,8 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     const { node } = member
     const { durability } = node.runtime.host
     this.#releases?.install(member)
+    this.#messages?.follow(node)
+    this.#crashLoops.watch(this.#arena, node)
     watchTransactions(node, (problem) => this.#arena.flaw(problem))
     watchHandlerErrors(this.#arena, node, this.#options.allowStuck)
     if (durability === undefined) return
@@ -80,6 +102,8 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     this.#rates = new QueueRates(arena)
     void watchQueues(arena)
     const state = (await this.#options.setup?.({ ...simulation, node: arena.cluster.node('a').node })) as S
+    this.#surroundings.declarations.complete()
+    await arena.cluster.appsStarted()
     this.#simulation = { ...simulation, state }
   }
 
@@ -98,7 +122,9 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   async check(arena: Arena): Promise<void> {
     using users = this.#surroundings.users
     const paused = await settleRuns(arena, this.#surroundings.expectsRequest)
+    this.#messages?.noteEnd()
     await this.#writes.check(arena)
+    this.#reportCrashLoops()
     const problems = await this.#findProblems(paused.filter(({ isBug }) => isBug))
     for (const text of unexpected(problems, this.#options.allowStuck)) arena.flaw(text)
     // A run that is paused for another reason is no failure, but may explain one.
@@ -117,6 +143,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
       // The states are left out, because a timeline that differs between two runs fails the seed.
       else note(arena, `${text.split(' ', 1).join()} would have another state after a restart`)
     note(arena, 'the check begins')
+    this.#messages?.noteCheck()
     const node =
       this.#options.newer === undefined && typeof this.#options.badRelease !== 'object'
         ? member.node
@@ -132,6 +159,15 @@ export class AppStory<A extends App, S> implements Story, Disposable {
 
   [Symbol.dispose](): void {
     this.#undo.dispose()
+  }
+
+  #reportCrashLoops(): void {
+    const { failsSimulatedCrashLoop } = this.#arena.cluster.node('a').node.behaviour
+    for (const problem of this.#crashLoops.problems()) {
+      if (unexpected([problem], this.#options.allowStuck).length === 0) continue
+      if (failsSimulatedCrashLoop) this.#arena.flaw(problem.text)
+      else this.warnings.push(problem)
+    }
   }
 
   /** @param broken from the journals, since a node that has just started lists a paused run only after a minute */

@@ -5,6 +5,8 @@ import { awaitedDelayMs } from '../../testing/app/app-test.ts'
 import { connectionFailure, ServiceTable } from '../../testing/app/service-table.ts'
 import { processClock } from '../../testing/process-context.ts'
 import { brief, hint, note } from './timeline.ts'
+import type { Declarations } from './declarations.ts'
+import type { MessageRecorder } from './report/message-recorder.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { Arena } from '../workloads/story.ts'
@@ -23,7 +25,12 @@ export class OutsideServices {
   /** By run, step and URL: the idempotency keys that were sent, and the attempt that sent the last one. */
   readonly #sentKeys = new Map<string, { readonly keys: Set<string>; readonly round: number }>()
 
-  constructor(arena: Arena) {
+  readonly #declarations: Declarations
+  readonly #messages: MessageRecorder | undefined
+
+  constructor(arena: Arena, declarations: Declarations, messages: MessageRecorder | undefined) {
+    this.#declarations = declarations
+    this.#messages = messages
     this.#arena = arena
     this.#services = new ServiceTable((problem) => arena.flaw(problem))
     this.#random = arena.random.fork('services')
@@ -56,11 +63,12 @@ export class OutsideServices {
 
   serve(origin: string, respond: (request: Request) => Response | Promise<Response>): void {
     this.#services.set(origin, respond)
+    this.#declarations.changed()
   }
 
   wrap<P extends unknown[], R>(run: (...args: P) => R): (...args: P) => Promise<Awaited<R>> {
     const arena = this.#arena
-    return async (...args): Promise<Awaited<R>> => {
+    const exchange = async (args: P, record: { ran?: (() => void) | undefined }): Promise<Awaited<R>> => {
       // A node that dies meanwhile gets no reply.
       const clock = callingClock() ?? arena.cluster.clock
       const caller = describeCaller()
@@ -69,6 +77,7 @@ export class OutsideServices {
       await arena.sleep(this.#delayMs())
       const isDown = arena.troubles.includes('service-down')
       const isLost = arena.troubles.includes('service-lossy') && this.#random.next() < 0.5
+      if (!isDown) record.ran?.()
       const reply = isDown
         ? undefined
         : outOfContext(() => processClock.run(this.#clock, () => Promise.try(run, ...args)))
@@ -82,6 +91,12 @@ export class OutsideServices {
       if (reply !== undefined && !isLost) return await reply
       throw connectionFailure(isDown ? 'ECONNREFUSED' : 'ECONNRESET')
     }
+    return (...args) => {
+      const record: Parameters<typeof exchange>[1] = {}
+      const reply = exchange(args, record)
+      record.ran = this.#messages?.called(args, reply)
+      return reply
+    }
   }
 
   fetch(input: string | URL | Request, init: RequestInit | undefined): Promise<Response> {
@@ -89,6 +104,11 @@ export class OutsideServices {
       const request = new Request(input, init)
       const { signal, url } = request
       const respond = this.#services.find(url)
+      if (respond === undefined && !this.#declarations.areComplete) {
+        signal.addEventListener('abort', () => reject(signal.reason as Error))
+        const declared = this.#declarations.until(() => this.#services.find(url) !== undefined)
+        return void declared.then(() => this.fetch(request, undefined)).then(resolve, reject)
+      }
       if (respond === undefined) {
         this.#arena.flaw(`the app fetched ${url}, which is not repeatable: answer it with service() in setup`)
         throw new TypeError('fetch failed')

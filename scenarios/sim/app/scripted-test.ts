@@ -44,6 +44,12 @@ export class ScriptedTest implements Disposable {
     this.#uninstall = installDeterminismGuard(flaw, this.#surroundings.substitutes)
   }
 
+  /** Resolves once a starting actor waits for a service that `setup` has yet to declare. */
+  get startBlocked(): Promise<void> | undefined {
+    const { declarations } = this.#surroundings
+    return declarations.areComplete ? undefined : declarations.blocked
+  }
+
   /** Call for each process that starts. */
   watch(node: Node): void {
     watchTransactions(node, (problem) => this.#arena.flaw(problem))
@@ -54,6 +60,8 @@ export class ScriptedTest implements Disposable {
     const options = this.#options
     const { simulation, skipper, users } = this.#surroundings
     const state = await options.setup?.({ ...simulation, node })
+    this.#surroundings.declarations.complete()
+    await this.#arena.cluster.appsStarted()
     const working = failureOf('workload', () => options.workload({ ...simulation, state }))
     await disrupt()
     const late = skipper

@@ -1,16 +1,12 @@
 // Runs an app through many seeds of cluster failures, and reports the first that fails.
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { App } from '../../../node/apps/app.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { FailedSeed } from '../failed-seed.ts'
 import { outsideKinds, socketKinds } from '../injected-fault.ts'
 import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
 import { loadRequiredApps } from './required-apps.ts'
-import { hintsOf, timelineOf } from './timeline.ts'
+import type { Replayed } from './report/failure-report.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
 import type { Plan } from '../plan.ts'
@@ -33,8 +29,6 @@ const optionNames =
   'setup workload check seeds from only newer badRelease allowStuck config troubleMs shrinkMs'.split(' ')
 /** The first fault comes early, so that a short workload meets one. */
 const firstFaultMsMax = 300
-const shownLinesMax = 40
-const shownHintsMax = 3
 
 /** Simulations replace `fetch` and the clock, so they take turns. */
 let last: Promise<unknown> = Promise.resolve()
@@ -61,9 +55,22 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   const required = await loadRequiredApps(
     [app, options.newer, options.badRelease].filter((one) => typeof one === 'object'),
   )
+  const { failureReport, unrepeatableReport } = await import('./report/failure-report.ts')
+  const warned = new Set<string>()
   const play = async (plan: Plan): Promise<Outcome> => {
     using story = new AppStory(app, options, required)
-    return await runSimulation(plan, story)
+    const outcome = await runSimulation(plan, story)
+    for (const { subject, text } of story.warnings) {
+      if (!warned.has(subject)) process.stderr.write(`Warning: in seed ${plan.seed}, ${text}\n`)
+      warned.add(subject)
+    }
+    return outcome
+  }
+  // Only a failed seed pays for the recording.
+  const replay = async (plan: Plan): Promise<Replayed> => {
+    using story = new AppStory(app, options, required)
+    const read = story.record()
+    return { outcome: await runSimulation(plan, story), recording: read() }
   }
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(
@@ -75,12 +82,14 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     if (missing !== undefined)
       throw new TypeError(`Cannot simulate the app: seed ${seed} has no fault ${missing}`)
     const outcome = await play(selectFaults(drawn, only))
-    if (seed === from || outcome.flaws.length > 0) checkRepeats(outcome, await play(outcome.plan))
+    const again = seed === from || outcome.flaws.length > 0 ? await play(outcome.plan) : outcome
+    if (outcome.digest !== again.digest || outcome.flaws.length !== again.flaws.length)
+      throw new Error(unrepeatableReport(outcome, again, await replay(outcome.plan)))
     if (outcome.flaws.length === 0) continue
     const endMs = performance.now() + shrinkMs
     let isCutShort = false
     const least = await shrinkRun(outcome, play, () => (isCutShort = performance.now() >= endMs))
-    throw new Error(report(drawn, least, isCutShort))
+    throw new Error(failureReport({ drawn, least, isCutShort }, await replay(least.plan)))
   }
 }
 
@@ -147,49 +156,4 @@ function planOf(
 function drawBadRelease(random: Random, troubleMs: number): InjectedFault {
   const [atMs, forMs] = [random.integer(Math.ceil(troubleMs / 2)), 4_000 + random.integer(3_000)]
   return { kind: 'bad-release', atMs, forMs, whom: random.integer(3), other: 0, flavour: 'drop' }
-}
-
-function checkRepeats(one: Outcome, other: Outcome): void {
-  if (one.digest === other.digest && one.flaws.length === other.flaws.length) return
-  const [first = [], second = []] = [one, other].map(timelineOf)
-  const at = first.findIndex((line, index) => line !== second[index])
-  throw new Error(
-    [
-      `seed ${one.plan.seed} is not repeatable: two runs of it differ`,
-      ...(at < 0 ? [] : [`first run:  ${first[at]}`, `second run: ${second[at] ?? 'has ended'}`]),
-      ...[...one.flaws, ...other.flaws].slice(0, 2),
-      `histories: ${saveTimeline(one.plan, first)} and ${saveTimeline(one.plan, second)}`,
-      'Look for a variable that outlives a run, or an import() or other real work. Create the state of a test in setup.',
-      'If an id differs, a library such as nanoid keeps a pool of random bytes: use crypto.randomUUID() instead.',
-    ].join('\n  '),
-  )
-}
-
-/** Returns the path of a new temporary file. */
-function saveTimeline({ seed }: Plan, timeline: readonly string[]): string {
-  const file = join(mkdtempSync(join(tmpdir(), 'troupe-sim-')), `seed-${seed}.txt`)
-  writeFileSync(file, `${timeline.join('\n')}\n`)
-  return file
-}
-
-function report(drawn: Plan, least: Outcome, isCutShort: boolean): string {
-  const timeline = timelineOf(least)
-  const file = saveTimeline(drawn, timeline)
-  const failed = new FailedSeed(
-    { drawn, least, isCutShort, call: (options) => `add ${options} to the options` },
-    {},
-    file,
-  )
-  // A failure of the workload has a time. One of a check is best explained by the first fault, or else by the end.
-  const failedAt = timeline.findIndex((line) => line.endsWith('the workload fails'))
-  const faultAt = timeline.findIndex((line) => line.includes(' FAULT '))
-  const end = failedAt < 0 ? timeline.length : failedAt + 1
-  const start = Math.max(0, failedAt < 0 && faultAt >= 0 ? faultAt - 5 : end - shownLinesMax)
-  const shown = timeline.slice(start, start + shownLinesMax)
-  return [
-    String(failed),
-    ...hintsOf(least).slice(0, shownHintsMax),
-    `timeline (${shown.length} of the history's ${timeline.length} lines):`,
-    ...shown,
-  ].join('\n  ')
 }

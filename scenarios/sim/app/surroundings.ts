@@ -4,6 +4,9 @@ import { OutsideServices } from './outside-services.ts'
 import { SimulatedRoutes } from './simulated-routes.ts'
 import { SimulatedUsers } from './simulated-users.ts'
 import { TimeSkipper } from './time-skipper.ts'
+import { Declarations } from './declarations.ts'
+import { TcpServices } from './tcp-services.ts'
+import type { MessageRecorder } from './report/message-recorder.ts'
 import type { App } from '../../../node/apps/app.ts'
 import type { AppSimulation } from '../../testing/app/app-test.ts'
 import type { Arena } from '../workloads/story.ts'
@@ -12,6 +15,7 @@ export interface Surroundings<A extends App> {
   readonly simulation: AppSimulation<A>
   readonly substitutes: AppSubstitutes
   readonly users: SimulatedUsers
+  readonly declarations: Declarations
   readonly skipper: TimeSkipper
   /** Whether a request to the app, such as a webhook, is under way or may follow a service's delay. */
   expectsRequest(this: void): boolean
@@ -20,8 +24,11 @@ export interface Surroundings<A extends App> {
 export function surroundingsOf<A extends App>(
   arena: Arena,
   allowStuck: readonly string[] = [],
+  messages?: MessageRecorder,
 ): Surroundings<A> {
-  const services = new OutsideServices(arena)
+  const declarations = new Declarations()
+  const services = new OutsideServices(arena, declarations, messages)
+  const tcp = new TcpServices(arena, declarations)
   const users = new SimulatedUsers(arena)
   const routes = new SimulatedRoutes(arena, (token) => users.logins.authenticate(token))
   const skipper = new TimeSkipper(arena, {
@@ -37,20 +44,26 @@ export function surroundingsOf<A extends App>(
       for (const socket of users.sockets) socket.keyed.length = 0
     },
   })
-  const substitutes = new AppSubstitutes(arena.cluster.clock, arena.random.fork('app'), (input, init) =>
-    services.fetch(input, init),
+  const substitutes = new AppSubstitutes(
+    arena.cluster.clock,
+    arena.random.fork('app'),
+    (input, init) => services.fetch(input, init),
+    tcp,
   )
   const simulation: AppSimulation<A> = {
     as: (user) => users.logins.clientOf(user) as never,
     request: async (path, init) => await routes.send(users.logins.requestOf(path, init)),
-    service: (first: string | (() => unknown), respond?: (request: Request) => unknown) =>
-      (typeof first === 'string' ? services.serve(first, respond as never) : services.wrap(first)) as never,
+    service(first: string | (() => unknown), respond?: unknown) {
+      if (typeof first !== 'string') return services.wrap(first) as never
+      return (first.startsWith('tcp:') ? tcp : services).serve(first, respond as never) as never
+    },
     random: arena.random.fork('workload'),
     sleep: (ms) => services.sleep(ms),
     skip: (ms) => skipper.skip(ms),
   }
   return {
-    simulation,
+    simulation: messages?.observed(simulation) ?? simulation,
+    declarations,
     substitutes,
     users,
     skipper,

@@ -1,5 +1,6 @@
 // What a simulated app's users, services and nodes did, as lines of text.
 import { inspect } from 'node:util'
+import type { FaultLine } from '../../testing/history/run-log.ts'
 import type { Outcome } from '../simulation.ts'
 import type { Arena } from '../workloads/story.ts'
 
@@ -32,14 +33,36 @@ export function brief(value: unknown): string {
   return inspect(value, { breakLength: Infinity, compact: true }).slice(0, 100)
 }
 
-/** Times count from the start of the workload, as those of the faults do. */
-export function timelineOf({ log }: Outcome): string[] {
-  const startMs = log.find((line) => line.type === 'note' && line.why === workloadBegins)?.atMs ?? 0
-  return log.flatMap((line) => {
-    const time = `${Math.round(line.atMs - startMs)} ms`.padStart(10)
-    if (line.type === 'note' && line.kind === 'app') return `${time}  ${line.why}`
+export interface TimelineEvent {
+  /** From the start of the workload, as the times of the faults are. */
+  readonly atMs: number
+  /** Its place in the run's log. */
+  readonly logged: number
+  readonly text: string
+  /** Without nodes for a fault outside the cluster. */
+  readonly fault?: Pick<FaultLine, 'number' | 'phase' | 'on'>
+}
+
+export function startMsOf({ log }: Outcome): number {
+  return log.find((line) => line.type === 'note' && line.why === workloadBegins)?.atMs ?? 0
+}
+
+export function eventsOf(outcome: Outcome): TimelineEvent[] {
+  const startMs = startMsOf(outcome)
+  return outcome.log.flatMap((line, logged): TimelineEvent | [] => {
+    const atMs = line.atMs - startMs
+    if (line.type === 'note' && line.kind === 'app') return { atMs, logged, text: line.why ?? '' }
     if (line.type !== 'fault') return []
     const where = /^(bad|service|client|isolate|split)/.test(line.fault) ? '' : ` of ${line.on.join(', ')}`
-    return `${time}  FAULT ${line.fault}${where} ${line.phase}s`
+    const fault = { ...line, on: /^(bad|service|client)/.test(line.fault) ? [] : line.on }
+    return { atMs, logged, text: `FAULT ${line.fault}${where} ${line.phase}s`, fault }
   })
+}
+
+export function eventText({ atMs, text }: TimelineEvent): string {
+  return `${`${Math.round(atMs)} ms`.padStart(10)}  ${text}`
+}
+
+export function timelineOf(outcome: Outcome): string[] {
+  return eventsOf(outcome).map(eventText)
 }

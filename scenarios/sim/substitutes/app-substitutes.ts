@@ -13,6 +13,7 @@ import {
   timerSubstitutes,
 } from './time.ts'
 import { fetchThrough } from './fetch-client.ts'
+import type { Socket } from 'node:net'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { GuardedCall, Ruling, Substitutes, SubstituteTable } from '../determinism-guard.ts'
@@ -22,15 +23,23 @@ const kernelFolders = ['runtime', 'supervisors', 'transports'].map((name) =>
   fileURLToPath(new URL(`../../../${name}/`, import.meta.url)),
 )
 
+export interface TcpSubstitute {
+  /** What to do instead, if the test does not answer a call with these arguments. */
+  refusalOf(args: readonly unknown[]): string | undefined
+  connect(socket: Socket, args: readonly unknown[]): Socket
+}
+
 export class AppSubstitutes implements Substitutes {
   readonly #clock: () => Clock
   readonly #random: Random
   readonly #fetch: typeof fetch
+  readonly #tcp: TcpSubstitute
   readonly #table: SubstituteTable
   readonly #randomStreams = new Map<string, SubstituteTable>()
 
   /** @param clock for the code that runs on no node, which is the test's */
-  constructor(clock: Clock, random: Random, send: typeof fetch) {
+  constructor(clock: Clock, random: Random, send: typeof fetch, tcp: TcpSubstitute) {
+    this.#tcp = tcp
     this.#clock = () => callingClock() ?? clock
     this.#random = random
     this.#fetch = send
@@ -67,6 +76,8 @@ export class AppSubstitutes implements Substitutes {
     const advice = adviceForReplayedCode(name, frames)
     if (advice !== undefined) return { kind: 'refuse', advice }
     if (/^node:https?\./.test(name)) return { kind: 'allow' }
+    const forSocket = this.#ruleOnSocket(name, args)
+    if (forSocket !== undefined) return forSocket
     // A data URL needs no network. OpenAI's SDK fetches one before its first upload.
     if (name === 'fetch' && String(args[0]).startsWith('data:')) return { kind: 'allow' }
     const forHmac = ruleOnHmac(name, args)
@@ -81,6 +92,29 @@ export class AppSubstitutes implements Substitutes {
     // SDKs look for optional files of settings, and go on without them.
     if (library !== undefined && name.startsWith('node:fs')) return { kind: 'refuse', mayBeCaught: true }
     return { kind: 'refuse', advice: 'Give the app a stand-in for this, made with service(fn).' }
+  }
+
+  #ruleOnSocket(name: string, args: readonly unknown[]): Ruling | undefined {
+    const tcp = this.#tcp
+    if (name === 'node:tls.connect')
+      return {
+        kind: 'refuse',
+        advice: "TLS is not simulated. In a test, connect without it to a service('tcp://host:port', …).",
+      }
+    if (name === 'Server.listen')
+      return {
+        kind: 'refuse',
+        advice: 'A listening socket is not simulated. Let the app connect, or use its routes and sockets.',
+      }
+    if (name !== 'Socket.connect' && !name.startsWith('node:net.')) return undefined
+    const advice = this.isAppRunning ? tcp.refusalOf(args) : 'Only the app can connect to a service.'
+    if (advice !== undefined) return { kind: 'refuse', advice }
+    // `net.connect` makes a socket and calls its `connect`.
+    if (name !== 'Socket.connect') return { kind: 'allow' }
+    function run(this: Socket): Socket {
+      return tcp.connect(this, args)
+    }
+    return { kind: 'substitute', run }
   }
 
   /**

@@ -3,6 +3,7 @@ import { App, defineApp } from '../../../node/apps/app.ts'
 import { importUserModule } from '../../../node/platform/modules/module-hooks.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import type { Socket } from 'node:net'
 import type { TypedClient } from '../../../node/client/app-types.ts'
 import type { Caller } from '../../../node/commands/framework/access.ts'
 import type { Node } from '../../../node/node.ts'
@@ -20,6 +21,8 @@ export interface AppSimulation<A extends App = App> {
     path: string,
     init?: RequestInit & { readonly as?: Parameters<AppSimulation['as']>[0] },
   ): Promise<Response>
+  /** Answers the app's `net.connect`. Connections are delayed and split at any byte; faults refuse and break them. */
+  service(this: void, address: `tcp://${string}`, accept: (socket: Socket) => unknown): void
   /** Answers the app's HTTP requests to an origin. Faults delay them, fail them, or lose their replies. */
   service(this: void, origin: string, respond: (request: Request) => Response | Promise<Response>): void
   /** The same for a service that the app calls as a function. */
@@ -51,7 +54,7 @@ export interface SimulateAppOptions<A extends App = App, S = undefined> {
    * app is instead rolled out to all nodes and back. Default false.
    */
   readonly badRelease?: boolean | App
-  /** Entity types or paths that may end with stuck work, paused by a bug or, for a type, unindexed. Default: none. */
+  /** Entity types or paths that may end with stuck work, paused by a bug, in a crash loop or, for a type, unindexed. Default: none. */
   readonly allowStuck?: readonly string[]
   /** The app's configuration. */
   readonly config?: unknown

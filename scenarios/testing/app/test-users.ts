@@ -27,6 +27,10 @@ export class TestUsers implements Disposable {
     this.#platformOf = platformOf
   }
 
+  get hasPendingWrites(): boolean {
+    return this.#clients.values().some(({ pendingWrites }) => pendingWrites > 0)
+  }
+
   authenticate(token: string): Caller | undefined {
     return this.#callers.get(token)
   }

@@ -1,0 +1,66 @@
+// Finds the line of the app or its test that has led to a call.
+import { relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const framesKept = 16
+
+/** In the built package most of this code is in `shared`. */
+const ownFolders = 'runtime supervisors transports node actors shared scenarios/sim scenarios/testing'
+  .split(' ')
+  .map((folder) => fileURLToPath(new URL(`../../../../${folder}/`, import.meta.url)))
+
+export class CallSite {
+  readonly #trace = { stack: '' }
+
+  constructor() {
+    const { stackTraceLimit } = Error
+    Error.stackTraceLimit = framesKept
+    Error.captureStackTrace(this.#trace)
+    Error.stackTraceLimit = stackTraceLimit
+  }
+
+  /** Such as `src/app.ts:41`. Call it after the run, because a source map may be read from the disk. */
+  line(): string | undefined {
+    for (const frame of this.#trace.stack.split('\n').slice(1)) {
+      const [, place, line] =
+        /(?:\(|at (?:async )?)((?:file:|\/|\w:\\).*?)(?:\?[^:]*)?:(\d+):\d+\)?$/.exec(frame) ?? []
+      if (place === undefined || place.includes('node_modules')) continue
+      const file = place.startsWith('file:') ? fileURLToPath(place) : place
+      if (ownFolders.some((folder) => file.startsWith(folder))) continue
+      return lineText(file, Number(line))
+    }
+    return undefined
+  }
+}
+
+/** Where a function begins. Only the debugger knows that, and a build of Node.js may lack it. */
+export function functionLine(run: unknown): string | undefined {
+  if (!process.features.inspector) return undefined
+  const session = new (process.getBuiltinModule('node:inspector').Session)()
+  const urls = new Map<string, string>()
+  let line: string | undefined
+  Reflect.set(globalThis, Symbol.for('troupe.located'), run)
+  session.connect()
+  // A session in the same thread answers synchronously.
+  session.on('Debugger.scriptParsed', ({ params }) => void urls.set(params.scriptId, params.url))
+  session.post('Debugger.enable')
+  session.post('Runtime.evaluate', { expression: "globalThis[Symbol.for('troupe.located')]" }, (_, found) => {
+    session.post('Runtime.getProperties', { objectId: found?.result.objectId ?? '' }, (__, properties) => {
+      const location = properties?.internalProperties?.find(({ name }) => name === '[[FunctionLocation]]')
+      const { scriptId = '', lineNumber = 0 } = (location?.value?.value ?? {}) as {
+        scriptId?: string
+        lineNumber?: number
+      }
+      const url = urls.get(scriptId)
+      if (url?.startsWith('file:') === true) line = lineText(fileURLToPath(url), lineNumber + 1)
+    })
+  })
+  session.disconnect()
+  Reflect.deleteProperty(globalThis, Symbol.for('troupe.located'))
+  return line
+}
+
+function lineText(file: string, line: number): string {
+  const near = relative(process.cwd(), file)
+  return `${near.startsWith('..') ? file : near}:${line}`
+}

@@ -1,0 +1,136 @@
+// Writes the report of a failed seed: its first screen, and the files with the whole history.
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
+import { FailedSeed } from '../../failed-seed.ts'
+import { eventText, hintsOf, startMsOf, timelineOf } from '../timeline.ts'
+import { firstScreenOf, historyOf } from './history.ts'
+import { historyPage } from './history-page.ts'
+import { suspicionsOf } from './suspicions.ts'
+import { functionLine } from './call-site.ts'
+import type { Plan } from '../../plan.ts'
+import type { Outcome } from '../../simulation.ts'
+import type { Recording } from './recording.ts'
+import type { Suspicion } from './suspicions.ts'
+
+const screenLines = 40
+/** The failure and the causes leave at least this many to the timeline. */
+const timelineLinesLeast = 8
+const [suspicionsShown, hintsShown] = [3, 3]
+
+export interface Replayed {
+  readonly outcome: Outcome
+  readonly recording: Recording
+}
+
+/** @param least the failing run with the fewest faults @param replayed the same run, recorded */
+export function failureReport(
+  of: { drawn: Plan; least: Outcome; isCutShort: boolean },
+  { outcome, recording }: Replayed,
+): string {
+  const { drawn, least } = of
+  const file = newFile(drawn)
+  const page = file.replace(/txt$/, 'html')
+  const startMs = startMsOf(outcome)
+  const history = historyOf(outcome, recording, startMs)
+  const concerned = concernedActors(least, recording)
+  const suspicions = suspicionsOf(recording, concerned, (atMs) => `${Math.round(atMs - startMs)} ms`)
+  const failure = String(
+    new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),
+  )
+  const hints = hintsOf(least)
+  const doubt =
+    outcome.digest === least.digest
+      ? []
+      : ['  The recorded replay differed from the failed run, so the history may not show the failure.']
+  const summary = [failure, ...doubt, ...indented([...suspicions.flatMap(suspicionLines), ...hints])].join(
+    '\n',
+  )
+  writeFileSync(file, `${[...history.map(eventText), '', summary].join('\n')}\n`)
+  const evidence = new Set(suspicions.flatMap((one) => one.evidence))
+  writeFileSync(page, historyPage({ summary, nodes: drawn.nodes, history, evidence }))
+
+  const shownSuspicions = suspicions.slice(0, suspicionsShown)
+  const causes = [
+    `  page: ${page}`,
+    ...doubt,
+    ...indented([...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]),
+  ]
+  const head = [...shortened(failure, screenLines - timelineLinesLeast - 1 - causes.length), ...causes]
+  const shown = firstScreenOf(history, {
+    suspicions: shownSuspicions,
+    concerned,
+    count: screenLines - head.length - 1,
+  })
+  const timeline = [
+    `timeline (${shown.length} of the history's ${history.length} lines):`,
+    ...shown.map(eventText),
+  ]
+  return [...head, ...indented(timeline)].join('\n')
+}
+
+/** @param replayed a further run, in which the line of the first differing handler is looked up */
+export function unrepeatableReport(one: Outcome, other: Outcome, { recording }: Replayed): string {
+  const [first = [], second = []] = [one, other].map(timelineOf)
+  const at = first.findIndex((line, index) => line !== second[index])
+  const handler = recording.handled.find(({ to, name }) => first[at]?.includes(`${to} ${name}(`))
+  const place = handler && (functionLine(handler.handler) ?? handler.place)
+  const save = (timeline: readonly string[]): string => {
+    const file = newFile(one.plan)
+    writeFileSync(file, `${timeline.join('\n')}\n`)
+    return file
+  }
+  return [
+    `seed ${one.plan.seed} is not repeatable: two runs of it differ`,
+    ...(at < 0 ? [] : [`first run:  ${first[at]}`, `second run: ${second[at] ?? 'has ended'}`]),
+    ...(place === undefined
+      ? []
+      : [`possible cause: ${place}: the handler "${handler?.name}" depends on something outside its state`]),
+    ...[...one.flaws, ...other.flaws].slice(0, 2),
+    `histories: ${save(first)} and ${save(second)}`,
+    'Look for a variable that outlives a run, or an import() or other real work. Create the state of a test in setup.',
+    'If an id differs, a library such as nanoid keeps a pool of random bytes: use crypto.randomUUID() instead.',
+  ].join('\n  ')
+}
+
+/** The actors that the failure names, or else those that the check has asked and those whose key the failure names. */
+function concernedActors({ flaws }: Outcome, { sent, handled }: Recording): Set<string> {
+  const words = new Set(flaws.flatMap((flaw) => flaw.split(/[\s:"',]+/)))
+  const named = handled.map(({ to }) => to).filter((path) => path.includes('/') && words.has(path))
+  if (named.length > 0) return new Set(named)
+  const asked = sent.filter(({ isFromCheck, to }) => isFromCheck && to !== '')
+  const keyed = handled.filter(({ to }) => words.has(/\/(\D.{2,})$/.exec(to)?.[1] ?? '/'))
+  return new Set([...asked, ...keyed].map(({ to }) => to))
+}
+
+function suspicionLines({ place, text, advice }: Suspicion): string[] {
+  return [escapeText(`possible cause: ${place === undefined ? '' : `${place}: `}${text}`, 500), `  ${advice}`]
+}
+
+/** Drops lines from the middle of the longest parts, such as the difference of a failed assertion. */
+function shortened(failure: string, count: number): string[] {
+  const lines = failure.split('\n')
+  if (lines.length <= count) return lines
+  // A flaw or a heading begins with two spaces, and its further lines do not.
+  const parts = failure
+    .split(/\n(?= {2}\S)/)
+    .map((part) => part.split('\n').filter((line) => line.trim() !== ''))
+  const cut = (most: number): string[] =>
+    parts.flatMap((part) => {
+      if (part.length <= most) return part
+      return most < 3 ? part.slice(0, 1) : part.toSpliced(most - 2, part.length - most + 1, '    …')
+    })
+  let most = count
+  while (most > 1 && cut(most).length > count) most--
+  const kept = cut(most)
+  return kept.length <= count ? kept : [...kept.slice(0, count - 4), '  …', ...kept.slice(-3)]
+}
+
+function indented(lines: readonly string[]): string[] {
+  return lines.map((line) => `  ${line}`)
+}
+
+function newFile({ seed }: Plan): string {
+  return join(mkdtempSync(join(tmpdir(), 'troupe-sim-')), `seed-${seed}.txt`)
+}

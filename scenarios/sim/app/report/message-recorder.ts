@@ -1,0 +1,343 @@
+// Records the messages of an app while a failed seed is replayed.
+//
+// It must not change the run. So it only wraps synchronous calls, sets no timer, draws no random value, and reads how
+// a request has ended from its promise after the run, because a `then` would hide an unhandled rejection.
+import { inspect } from 'node:util'
+import { Cell } from '../../../../runtime/cell.ts'
+import { contextErrand, contextMessage, contextOwner } from '../../../../runtime/context.ts'
+import { entityPath } from '../../../../runtime/entity-key.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { thrownLine } from '../../../../runtime/diagnostics/stack-head.ts'
+import { LocalRef } from '../../../../runtime/messaging/ref.ts'
+import { ActorSelf } from '../../../../runtime/self.ts'
+import { currentMessage } from '../../../../runtime/work/activities.ts'
+import { queueLimits } from '../../../../node/features/patterns/queue.ts'
+import { isWorkflow } from '../../../testing/app/node-work.ts'
+import { replaceMember } from '../../determinism-guard.ts'
+import { callingClock, describeCaller } from '../../substitutes/calling-code.ts'
+import { brief } from '../timeline.ts'
+import { CallSite } from './call-site.ts'
+import { changesOf, digestOf, fieldsOf } from './fields.ts'
+import { linkToSenders, markLostChanges } from './recording.ts'
+import { runningResource } from '../../../../runtime/lifecycle/resource-owner.ts'
+import type { Metadata } from '../../../../runtime/messaging/call-message.ts'
+import type { App } from '../../../../node/apps/app.ts'
+import type { AskOptions, Self, TellOptions, TimerOptions } from '../../../../runtime/actor.ts'
+import type { ActorDefinition, Handler } from '../../../../runtime/definition.ts'
+import type { Envelope } from '../../../../runtime/messaging/envelope.ts'
+import type { Node } from '../../../../node/node.ts'
+import type { AppSimulation } from '../../../testing/app/app-test.ts'
+import type { Callable } from '../../determinism-guard.ts'
+import type { Arena } from '../../workloads/story.ts'
+import type { Handled, Message, Moment, Recording, Sent } from './recording.ts'
+
+type Observer = (self: never, args: never, result: unknown) => void
+
+export class MessageRecorder implements Disposable {
+  readonly #arena: Arena
+  readonly #undo = new DisposableStack()
+  readonly #sent: Sent[] = []
+  readonly #handled: Handled[] = []
+  readonly #sites = new Map<Sent | Handled, CallSite>()
+  readonly #replies = new Map<Sent, unknown>()
+  readonly #byEnvelope = new WeakMap<Envelope, Handled>()
+  readonly #definitions = new Set<ActorDefinition>()
+  #order = 0
+  #end: Recording['end'] | undefined = undefined
+  #isInCheck = false
+
+  constructor(arena: Arena, definitions: readonly ActorDefinition[]) {
+    this.#arena = arena
+    for (const definition of definitions) this.#wrapHandlers(definition)
+    this.#observe(
+      LocalRef.prototype,
+      'tell',
+      (ref: LocalRef, [name, payload, options]: [string, unknown, TellOptions?]) =>
+        // The runtime drops this one on purpose.
+        runningResource()?.dropsTellTo(ref) === true ||
+        this.#send(options?.reliable === true ? 'reliable' : 'tell', messageOf(ref.path, name, payload)),
+    )
+    this.#observe(
+      LocalRef.prototype,
+      'ask',
+      (ref: LocalRef, [name, payload, options]: [string, unknown, AskOptions?], reply) =>
+        this.#send('ask', messageOf(ref.path, name, payload), { key: options?.idempotencyKey }, reply),
+    )
+    for (const kind of ['after', 'every'] as const)
+      this.#observe(
+        ActorSelf.prototype,
+        kind,
+        (self: Self, [ms, name, payload, options]: [number, string, unknown, TimerOptions?]) => {
+          const timer = { ms, isDurable: options?.durable === true, catchesUp: options?.catchUp === 'each' }
+          this.#send(kind, messageOf(self.path, name, payload), { key: options?.key ?? name, timer })
+        },
+      )
+    this.#observe(ActorSelf.prototype, 'cancel', (self: Self, [key]: [string]) =>
+      this.#send('cancel', messageOf(self.path, key, undefined), { key }),
+    )
+    this.#observeState()
+  }
+
+  /** Covers the actors whose definitions the app does not list. */
+  follow({ runtime }: Node): void {
+    for (const { definition } of runtime.cells()) this.#wrapHandlers(definition)
+    runtime.host.events.follow(({ subject }) => {
+      if (subject instanceof Cell) this.#wrapHandlers(subject.definition)
+    })
+  }
+
+  /** Returns the test's tools, which then record the requests of its users. */
+  observed<A extends App>(tools: AppSimulation<A>): AppSimulation<A> {
+    const as: AppSimulation<A>['as'] = (user) => {
+      const from = (typeof user === 'object' ? user.id : user) ?? 'anonymous'
+      const send = (kind: Sent['kind'], message: Message, options: unknown, reply: unknown): void => {
+        const key = (options as AskOptions | undefined)?.idempotencyKey
+        this.#send(
+          kind,
+          message,
+          { from, caller: from, work: `user ${from}`, attempt: `user ${from}`, key },
+          reply,
+        )
+      }
+      return observing(tools.as(user), (method, [first, second, third], result) => {
+        if (method === 'call') send('command', messageOf('', String(first), second), third, result)
+        if (method !== 'entity') return result
+        const name = typeof first === 'string' ? first : (first as { name: string }).name
+        return observing(result as object, (verb, [message, payload, options], reply) => {
+          if (verb === 'ask' || verb === 'tell')
+            send(
+              verb,
+              messageOf(entityPath({ name }, String(second)), String(message), payload),
+              options,
+              reply,
+            )
+          return reply
+        })
+      })
+    }
+    const request: AppSimulation['request'] = (path, init) => {
+      const reply = tools.request(path, init)
+      this.#send('request', messageOf('', `${init?.method ?? 'GET'} ${path}`, init?.body), {}, reply)
+      return reply
+    }
+    return { ...tools, as, request }
+  }
+
+  /** Records a call of an outside service. @returns a function to call if the service has run it */
+  called(args: readonly unknown[], reply: Promise<unknown>): () => void {
+    const [request] = args
+    const isHttp = request instanceof Request
+    const message = isHttp
+      ? messageOf(new URL(request.url).origin, `${request.method} ${request.url}`, undefined)
+      : messageOf('service', 'service', args)
+    const key = isHttp ? (request.headers.get('idempotency-key') ?? undefined) : undefined
+    const sent = this.#send('call', message, { key }, reply)
+    this.#sent.pop()
+    return () => void this.#sent.push(sent)
+  }
+
+  noteEnd(): void {
+    const { clock } = this.#arena.cluster
+    this.#end ??= { atMs: clock.now(), wallMs: clock.wall() }
+  }
+
+  noteCheck(): void {
+    this.#isInCheck = true
+  }
+
+  /** Call after the run. */
+  read(): Recording {
+    for (const [one, site] of this.#sites) one.place = site.line() ?? one.place
+    for (const [one, reply] of this.#replies)
+      one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(inspect(reply, { depth: 0 }))
+    // The others are Troupe's own, or repeat a user's request.
+    const sent = this.#sent
+      .filter(({ place, name, kind }) => (place !== undefined || kind === 'call') && !name.startsWith('$'))
+      .toSorted((a, b) => a.order - b.order)
+    const handled = this.#handled
+    markLostChanges(handled)
+    linkToSenders({ sent, handled })
+    this.noteEnd()
+    return { sent, handled, end: this.#end ?? { atMs: 0, wallMs: 0 } }
+  }
+
+  [Symbol.dispose](): void {
+    this.#undo.dispose()
+  }
+
+  #moment(node: string | undefined, metadata: Metadata | undefined): Moment {
+    const { cluster, recorder } = this.#arena
+    return {
+      atMs: cluster.clock.now(),
+      order: ++this.#order,
+      logged: recorder.log.length,
+      node,
+      caller: metadata?.['caller'],
+    }
+  }
+
+  #runningMessage(): Envelope | undefined {
+    const { running } = this.#arena.cluster
+    return running.map(({ node }) => node.runtime.host.current).find(Boolean) ?? contextMessage()
+  }
+
+  #send(kind: Sent['kind'], message: Message, own: Partial<Sent> = {}, reply?: unknown): Sent {
+    const [envelope, owner, errand] = [this.#runningMessage(), contextOwner(), contextErrand()]
+    const parent = envelope && this.#byEnvelope.get(envelope)
+    const clock = callingClock()
+    const node = parent?.node ?? this.#arena.cluster.running.find((one) => one.clock === clock)?.name
+    const step = owner?.step === undefined ? undefined : `${owner.path} step "${owner.step}"`
+    const actor = parent?.to ?? owner?.path
+    const command = errand && `a request of ${errand.metadata?.['caller'] ?? 'the system'}`
+    const isFromTest = (actor ?? errand ?? node) === undefined
+    const sent: Sent = {
+      ...this.#moment(node, envelope?.call?.metadata ?? errand?.metadata),
+      ...message,
+      kind,
+      from: actor ?? command ?? (isFromTest ? 'the test' : 'the app'),
+      place: step,
+      parent,
+      work:
+        step ??
+        envelope?.origin?.receipt?.id.concat(actor ?? '') ??
+        parent ??
+        errand?.idempotencyKey ??
+        errand ??
+        actor,
+      attempt: step === undefined ? (parent ?? errand ?? actor) : `${describeCaller()} ${node}`,
+      isAnswered: true,
+      isFromTest,
+      isFromCheck: isFromTest && this.#isInCheck,
+      ...own,
+    }
+    this.#sent.push(sent)
+    this.#sites.set(sent, new CallSite())
+    if (reply instanceof Promise) this.#replies.set(sent, reply)
+    return sent
+  }
+
+  /** Calls `observer` after each call of a method that has not thrown. */
+  #observe(holder: object, member: string, observer: Observer): void {
+    const original = Reflect.get(holder, member) as Callable
+    function observed(this: unknown, ...args: unknown[]): unknown {
+      const result = Reflect.apply(original, this, args)
+      if (args.some((one) => typeof one === 'string')) observer(this as never, args as never, result)
+      return result
+    }
+    this.#undo.defer(replaceMember(holder, member, observed))
+  }
+
+  /** A function does not know its own line, but most handlers begin by reading the state. */
+  #observeState(): void {
+    const { prototype } = ActorSelf
+    const original = Object.getOwnPropertyDescriptor(prototype, 'state') ?? {}
+    const noteSite = (): void => {
+      const envelope = this.#runningMessage()
+      const handled = envelope && this.#byEnvelope.get(envelope)
+      if (handled !== undefined && handled.actor !== 'built-in' && !this.#sites.has(handled))
+        this.#sites.set(handled, new CallSite())
+    }
+    Object.defineProperty(prototype, 'state', {
+      ...original,
+      get(this: ActorSelf): unknown {
+        noteSite()
+        return original.get?.call(this)
+      },
+    })
+    this.#undo.defer(() => void Object.defineProperty(prototype, 'state', original))
+  }
+
+  #wrapHandlers(definition: ActorDefinition): void {
+    if (this.#definitions.has(definition) || this.#undo.disposed) return
+    this.#definitions.add(definition)
+    for (const { handlers } of new Set([definition.on, ...definition.behaviours.values()]))
+      for (const [name, handler] of handlers) {
+        const { run } = handler
+        const recorded: Handler['run'] = (self, payload) =>
+          this.#handle(name, handler.isReadOnly, run, [self, payload])
+        this.#undo.defer(replaceMember(handler, 'run', recorded))
+      }
+  }
+
+  #handle(
+    name: string,
+    isReadOnly: boolean,
+    run: Handler['run'],
+    [self, payload]: Parameters<Handler['run']>,
+  ): unknown {
+    const cell = (self.ref as LocalRef).runningCell
+    const envelope = cell && currentMessage(cell)
+    if (cell === undefined) return run(self, payload)
+    const actor = actorKindOf(cell.definition)
+    const state = (): ReturnType<typeof fieldsOf> => fieldsOf(actor === 'built-in' ? undefined : cell.state)
+    const before = state()
+    const handled: Handled = {
+      ...this.#moment(cell.host.name, envelope?.call?.metadata),
+      ...messageOf(cell.path, name, payload),
+      from: envelope?.from?.path,
+      wallMs: this.#arena.cluster.clock.wall(),
+      actor,
+      incarnation: self,
+      handler: Reflect.get(Object(cell.definition.spec.on) as object, name),
+      place: undefined,
+      stateBefore: digestOf(before),
+      stateAfter: digestOf(before),
+      changes: [],
+      reply: '',
+      outcome: 'running',
+      isLost: false,
+      sent: undefined,
+    }
+    this.#handled.push(handled)
+    if (envelope !== undefined) this.#byEnvelope.set(envelope, handled)
+    const end = (outcome: Handled['outcome'], value: unknown): void => {
+      handled.outcome = outcome
+      handled.reply = brief(value)
+      if (outcome === 'threw') {
+        this.#sites.delete(handled)
+        handled.place = thrownLine(value)
+      }
+      if (isReadOnly || cell.self !== self || (actor === 'entity' && outcome !== 'returned')) return
+      const after = state()
+      handled.changes = changesOf(before, after)
+      handled.stateAfter = digestOf(after)
+    }
+    const fail = (error: unknown): void => end(Fault.is(error) ? 'refused' : 'threw', error)
+    try {
+      const result = run(self, payload)
+      // The runtime awaits this promise too.
+      if (result instanceof Promise) result.then((reply) => end('returned', reply), fail)
+      else end('returned', result)
+      return result
+    } catch (error) {
+      fail(error)
+      throw error
+    }
+  }
+}
+
+function actorKindOf(definition: ActorDefinition): Handled['actor'] {
+  const isBuiltIn = isWorkflow(definition) || queueLimits.has(definition) || definition.name.startsWith('$')
+  if (isBuiltIn || (definition.pool ?? definition.childList) !== undefined) return 'built-in'
+  if (definition.isAtomic) return 'entity'
+  return definition.isDurable ? 'durable' : 'volatile'
+}
+
+function messageOf(to: string, name: string, value: unknown): Message {
+  const payload = fieldsOf(value)
+  return { to, name, text: brief(value), payload, digest: digestOf(payload) }
+}
+
+/** Passes the result of each method through `observe`. */
+function observing<T extends object>(
+  target: T,
+  observe: (method: string | symbol, args: unknown[], result: unknown) => unknown,
+): T {
+  return new Proxy(target, {
+    get(_, key): unknown {
+      const member: unknown = Reflect.get(target, key)
+      if (typeof member !== 'function') return member
+      return (...args: unknown[]): unknown => observe(key, args, Reflect.apply(member, target, args))
+    },
+  })
+}

@@ -1,0 +1,130 @@
+// What a recorded run of an app has sent and handled.
+import type { Change, Fields } from './fields.ts'
+
+export interface Moment {
+  /** On the cluster's clock. */
+  readonly atMs: number
+  /** Orders the moments of one run. */
+  readonly order: number
+  /** How many lines the run's log had. */
+  readonly logged: number
+  /** Undefined for the test's own code. */
+  readonly node: string | undefined
+  /** The user on whose behalf it happens. */
+  readonly caller: string | undefined
+}
+
+export interface Message {
+  readonly to: string
+  readonly name: string
+  /** The payload, shortened for display. */
+  readonly text: string
+  readonly payload: Fields
+  readonly digest: number
+}
+
+export interface Sent extends Moment, Message {
+  /** `command` and `request` come from the test's users, and `call` goes to an outside service. */
+  readonly kind: 'tell' | 'reliable' | 'ask' | 'command' | 'request' | 'call' | 'after' | 'every' | 'cancel'
+  /** An actor's path, or a description such as `a command of ada`. */
+  readonly from: string
+  /** The sender's file and line, or the step of a workflow. */
+  place: string | undefined
+  /** The handler that has sent it. */
+  readonly parent?: Handled | undefined
+  /** Equal in all attempts at one piece of work, such as a command with its key. */
+  readonly work: unknown
+  /** Equal within one attempt at that work. */
+  readonly attempt: unknown
+  /** An idempotency key, or the key of a timer. */
+  readonly key?: string | undefined
+  readonly timer?: { readonly ms: number; readonly isDurable: boolean; readonly catchesUp: boolean }
+  /** Whether its sender has got a reply. */
+  isAnswered: boolean
+  readonly isFromTest: boolean
+  readonly isFromCheck: boolean
+}
+
+export interface Handled extends Moment, Message {
+  readonly from: string | undefined
+  readonly wallMs: number
+  readonly actor: 'entity' | 'durable' | 'volatile' | 'built-in'
+  /** Differs after each restart and failover. */
+  readonly incarnation: unknown
+  /** Where its handler has first used the state, or has thrown. */
+  place: string | undefined
+  readonly handler: unknown
+  readonly stateBefore: number
+  stateAfter: number
+  changes: readonly Change[]
+  reply: string
+  outcome: 'running' | 'returned' | 'refused' | 'threw'
+  /** Its change is missing from the actor's later states. */
+  isLost: boolean
+  sent: Sent | undefined
+}
+
+export interface Recording {
+  readonly sent: readonly Sent[]
+  readonly handled: readonly Handled[]
+  /** When the built-in checks and the test's check began. */
+  readonly end: { readonly atMs: number; readonly wallMs: number }
+}
+
+export function messageText({ name, text }: Message): string {
+  return `${name}(${text})`
+}
+
+export function messageKey({ to, name, digest }: Message): string {
+  return `${to} ${name} ${digest}`
+}
+
+export function tookEffect({ changes, isLost }: Handled): boolean {
+  return changes.length > 0 && !isLost
+}
+
+/** An entity sends nothing for a message that does not commit. */
+export function hasLeft({ parent }: Sent): boolean {
+  return parent?.actor !== 'entity' || (parent.outcome === 'returned' && !parent.isLost)
+}
+
+/** Marks the changes that a crash has undone: going back from an actor's last state, they lead to none of its states. */
+export function markLostChanges(handled: readonly Handled[]): void {
+  const stored = handled.filter(({ actor }) => actor === 'entity' || actor === 'durable')
+  for (const own of Map.groupBy(stored, ({ to }) => to).values()) {
+    const firstSeen = new Map<number, number>()
+    for (const { stateBefore, order } of own.toReversed()) firstSeen.set(stateBefore, order)
+    let next: Handled | undefined
+    for (const one of own.toReversed()) {
+      const isOnAnotherBranch =
+        next !== undefined &&
+        one.stateAfter !== next.stateBefore &&
+        (firstSeen.get(next.stateBefore) ?? Infinity) <= one.order
+      if (isOnAnotherBranch) one.isLost = one.changes.length > 0
+      else next = one
+    }
+  }
+}
+
+/** Gives each handled message the latest equal one that was sent before it. No id travels with a message. */
+export function linkToSenders({ sent, handled }: Pick<Recording, 'sent' | 'handled'>): void {
+  const direct = sent.filter((one) => ['tell', 'reliable', 'ask'].includes(one.kind) && hasLeft(one))
+  const byContent = Map.groupBy(direct, ({ name, digest }) => `${name} ${digest}`)
+  const taken = new Set<Sent>()
+  // A pool hands its messages to workers below its own path.
+  const reaches = (one: Sent, { to, order }: Handled): boolean =>
+    one.order < order && `${to}/`.startsWith(`${one.to}/`)
+  for (const one of handled) {
+    const equal = (byContent.get(`${one.name} ${one.digest}`) ?? []).filter((other) => reaches(other, one))
+    const own = equal.filter(({ from, parent, caller }) =>
+      one.from === undefined ? !parent && caller === one.caller : from === one.from,
+    )
+    const candidates = own.length > 0 ? own : equal
+    const open = candidates.filter((other) => !taken.has(other))
+    // An ask that was answered was certainly handled.
+    one.sent =
+      open.find(({ kind, isAnswered }) => kind === 'ask' && isAnswered) ?? open.at(-1) ?? candidates.at(-1)
+    if (one.sent !== undefined && one.outcome === 'refused') one.sent.isAnswered = true
+    if (one.sent !== undefined && !one.isLost && one.outcome !== 'running') taken.add(one.sent)
+  }
+}

@@ -1,0 +1,182 @@
+// The report of a failed simulation names the line of each kind of planted bug.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { expect, test, vi } from 'vitest'
+import { defineActor, defineApp, defineCommand, defineEntity, param } from 'troupe'
+import { simulateApp } from 'troupe/testing'
+import { hasChromium, launchChromium } from '../../support/browser.ts'
+
+const source = readFileSync(import.meta.filename, 'utf8').split('\n')
+const lineOf = (bug: string) =>
+  `reports.integration.test.ts:${1 + source.findIndex((line) => line.endsWith(`// ${bug}`))}: `
+const patiently = { retry: { forMs: 120_000 } }
+const keys = ['a', 'b', 'c', 'd', 'e', 'f']
+const markup = '<img src=x id=injected>'
+
+const purse = defineEntity('purse', {
+  state: () => ({ coins: 0, ticks: 0 }),
+  on: {
+    add: ({ state }, _note?: string) => ++state.coins,
+    set: ({ state }, coins: number) => void (state.coins = coins),
+    read: ({ state }) => state,
+    pass(self, to: string): void {
+      self.entity(purse, to).tell('add', markup) // tell
+    },
+    start(self) {
+      self.every(300, 'tick', undefined, { durable: true }) // timer
+    },
+    tick: ({ state }) => void state.ticks++,
+  },
+})
+
+const bump = defineCommand({
+  name: 'bump',
+  summary: 'Add a coin.',
+  role: 'user',
+  parameters: { key: param.text('purse') },
+  async run({ key }, { node }) {
+    const { coins } = await node.entity(purse, key).ask('read')
+    await node.entity(purse, key).ask('set', coins + 1) // race
+  },
+})
+
+const app = defineApp({
+  name: 'purses',
+  entities: [purse],
+  commands: [bump],
+  access: { purse: { role: 'user', messages: ['add', 'pass', 'start'] } },
+})
+
+/** Each of `count` actions is meant to add one coin. */
+function reportOf(act, options = {}, count = 10): Promise<string> {
+  return simulateApp(app, {
+    seeds: 8,
+    troubleMs: 5_000,
+    shrinkMs: 0,
+    workload: ({ as, sleep }) =>
+      Promise.all(
+        keys.map(async (key, index) => {
+          for (let done = 0; done < count; done++)
+            await sleep(400).then(() => act(as(`user-${key}`), key, index))
+        }),
+      ),
+    async check({ node }) {
+      let coins = 0
+      for (const key of keys) coins += (await node.entity(purse, key).ask('read')).coins
+      assert.equal(coins, count * keys.length)
+    },
+    ...options,
+  }).then(
+    () => 'passed',
+    ({ message }) => message,
+  )
+}
+
+function expectFirstCause(report: string, bug: string, text: string): void {
+  const cause = /possible cause: .*/.exec(report)?.[0]
+  expect(cause, report).toContain(lineOf(bug))
+  expect(cause, report).toContain(text)
+  expect(report.split('\n').length).toBeLessThanOrEqual(40)
+  expect(report).not.toContain('recorded replay differed')
+}
+
+let lostTell: Promise<string> | undefined
+const lostTellReport = () =>
+  (lostTell ??= reportOf((client, key, index) =>
+    client.entity('purse', key).ask('pass', keys[(index + 1) % 6], patiently),
+  ))
+
+test('a lost tell', async () => {
+  const report = await lostTellReport()
+  expectFirstCause(report, 'tell', 'the tell add(')
+  const history = readFileSync(/history: (.*)/.exec(report)![1]!, 'utf8')
+  expect(history).toMatch(/\[[abc]\] purse\/b handles add\(.*\) from purse\/a .*: coins 0 → 1/)
+})
+
+test.skipIf(!hasChromium)(
+  'the page has lanes and bands, filters by actor, and keeps payloads as text',
+  async () => {
+    const file = /page: (.*)/.exec(await lostTellReport())![1]
+    await using browser = await launchChromium()
+    const page = await browser.newPage()
+    await page.goto(`file://${file}`)
+    expect(await page.locator('thead th').allTextContents()).toEqual(
+      expect.arrayContaining(['Node a', 'Node c']),
+    )
+    expect(await page.locator('td.band').count()).toBeGreaterThan(0)
+    expect([
+      await page.locator('#injected').count(),
+      await page.getByText(markup).first().isVisible(),
+    ]).toEqual([0, true])
+    await page.getByLabel('Actor').selectOption('purse/a')
+    const shown = await page.locator('tr[data-actors]:visible').allTextContents()
+    expect(shown.length).toBeGreaterThan(10)
+    expect(shown.filter((row) => !row.includes('purse/a'))).toEqual([])
+  },
+)
+
+test('a request that is repeated without a key', async () => {
+  async function add(client, key) {
+    const reply = client.entity('purse', key).ask('add') // retry
+    await reply.catch(() => add(client, key))
+  }
+  expectFirstCause(await reportOf(add), 'retry', 'took effect twice')
+})
+
+test('a write after an overtaken read', async () => {
+  const report = await reportOf((client) => client.call('bump', { key: 'a' }), { only: [] }, 2)
+  expectFirstCause(report, 'race', 'is based on read()')
+})
+
+test('skipped occurrences of a timer', async () => {
+  const report = await reportOf(undefined, {
+    setup: ({ node }) =>
+      Promise.all(keys.map((key) => node.entity(purse, key).ask('start'))).then(() => Date.now()),
+    workload: () => undefined,
+    async check({ node, state }) {
+      const due = (Date.now() - state) / 300
+      for (const key of keys) assert.ok((await node.entity(purse, key).ask('read')).ticks > due - 2)
+    },
+  })
+  expectFirstCause(report, 'timer', 'skipped')
+})
+
+test("a module's variable", async () => {
+  let calls = 0
+  const counter = defineEntity('counter', {
+    state: () => ({}),
+    on: {
+      next: () => ++calls, // module
+    },
+  })
+  const access = { counter: { role: 'user', messages: ['next'] } } as const
+  const failing = simulateApp(defineApp({ name: 'counters', entities: [counter], access }), {
+    only: [],
+    troubleMs: 100,
+    workload: ({ as }) => as('ada').entity('counter', 'a').ask('next'),
+  })
+  await expect(failing).rejects.toThrow(lineOf('module'))
+})
+
+test.each([
+  ['0.8', [], 'fails'],
+  ['0.8', ['poller'], 'passes'],
+  ['0.7', [], 'warns'],
+] as const)('with %s and allowStuck %j, a crash loop %s', async (compatibility, allowStuck, expected) => {
+  const poller = defineActor('poller', {
+    child: { backoff: { minMs: 200, maxMs: 1_000 } },
+    started: (self) => self.after(100, 'poll'),
+    on: { poll: (self) => (self as any).settings.url },
+  })
+  using write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const options = { seeds: 1, only: [], troubleMs: 100, allowStuck, workload: () => undefined }
+  const result = await simulateApp(
+    defineApp({ name: 'polls', compatibility, singletons: { poller } }),
+    options,
+  ).catch(String)
+  const named = (text: unknown) => String(text).includes('poller still crashes on a bug')
+  expect([named(result), write.mock.calls.filter(named).length]).toEqual([
+    expected === 'fails',
+    Number(expected === 'warns'),
+  ])
+})
