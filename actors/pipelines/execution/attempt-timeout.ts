@@ -1,4 +1,4 @@
-// The timeout of one attempt, which pauses while the task waits for a rate limit.
+// The timeout of one attempt, which can pause while the task waits for a rate limit.
 import { Fault } from 'troupe'
 
 export class AttemptTimeout implements Disposable {

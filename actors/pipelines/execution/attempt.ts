@@ -23,8 +23,15 @@ const taskTimeoutMsDefault = 3_600_000
 /** Files that the status of a pipeline task lists. */
 const taskFilesMax = 1_000
 
-export function timeoutOf(pipeline: Pipeline, task: TaskSpec): number {
-  return task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0)
+export function timeoutOf(
+  pipeline: Pipeline,
+  task: TaskSpec,
+): Pick<TaskJob, 'timeoutMs' | 'isTimeoutExplicit'> {
+  const explicitMs = task.timeoutMs ?? pipeline.timeoutMs
+  return {
+    timeoutMs: explicitMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0),
+    isTimeoutExplicit: explicitMs !== undefined,
+  }
 }
 
 export interface TaskJob extends Pick<ReadContext, 'isStrict' | 'alertsOnce'> {
@@ -44,6 +51,8 @@ export interface TaskJob extends Pick<ReadContext, 'isStrict' | 'alertsOnce'> {
   readonly consumers?: Consumers | undefined
   readonly sourceCursor?: string | undefined
   readonly timeoutMs: number
+  /** The definition sets `timeoutMs`. */
+  readonly isTimeoutExplicit?: boolean
   readonly timeZone?: string | undefined
 }
 
@@ -75,6 +84,8 @@ export async function runAttempt(
   const { name, task, timeoutMs } = job
   using timeout = new AttemptTimeout(timeoutMs)
   const signal = AbortSignal.any([cancel, timeout.signal])
+  const countsWaits =
+    job.isTimeoutExplicit === true && job.isStrict !== true && environment.pausesExplicitTimeouts !== true
   const outcome: Outcome = {}
   try {
     await using workspace = new Workspace({
@@ -82,7 +93,7 @@ export async function runAttempt(
       log,
       onWait(reason) {
         if (reason === undefined) timeout.resume()
-        else timeout.pause()
+        else if (!countsWaits) timeout.pause()
         onWait?.(reason)
       },
       memoryMiB: task.memoryMiB,

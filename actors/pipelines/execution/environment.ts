@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
-import { appSettings, Fault } from 'troupe'
+import { appSettings, Fault, standaloneBehaviour } from 'troupe'
 import { clusterKey, vault } from 'troupe/identity'
 import { namePattern } from '../definition/pipeline.ts'
 import { prefixed, substitute } from '../definition/variables.ts'
@@ -40,6 +40,9 @@ export interface Environment {
   readonly temporaryFolder?: string
   /** Whether JSON fields are named and typed as with the compatibility `0.3`. */
   readonly infersFieldsPerRun?: boolean | undefined
+  /** These two rows of the compatibility apply to a strict pipeline anyway. */
+  readonly holdsCursorAfterEdits?: boolean | undefined
+  readonly pausesExplicitTimeouts?: boolean | undefined
   resolvePath(path: string): string
   connection(name: string, declared: Pipeline['connections']): Promise<Endpoint>
   hashKey(): Promise<string | undefined>
@@ -71,7 +74,7 @@ export function localEnvironment(
   return {
     isConfined: false,
     // A task of an outside scheduler runs without a node.
-    infersFieldsPerRun: ['0.2', '0.3'].includes(process.env['TROUPE_COMPATIBILITY']?.trim() ?? ''),
+    ...rowsOf(standaloneBehaviour()),
     variables,
     resolvePath: (path) => resolve(folder, path),
     async connection(name, declared = {}) {
@@ -90,7 +93,7 @@ export function actorEnvironment(
 ): Environment {
   return {
     ...environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self),
-    infersFieldsPerRun: self.node?.behaviour.infersFieldsPerRun,
+    ...(self.node && rowsOf(self.node.behaviour)),
   }
 }
 
@@ -98,8 +101,13 @@ export function actorEnvironment(
 export function projectEnvironment(node: Node, project: string): Environment {
   return {
     ...environmentOf(node.apps.get<PipelinesConfig>('pipelines'), project, node),
-    infersFieldsPerRun: node.behaviour.infersFieldsPerRun,
+    ...rowsOf(node.behaviour),
   }
+}
+
+function rowsOf(behaviour: Node['behaviour']): Partial<Environment> {
+  const { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts } = behaviour
+  return { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts }
 }
 
 function environmentOf(

@@ -72,6 +72,7 @@ export async function performTask(
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
     const result = await readSource(source, {
       infersFieldsPerRun: context.environment.infersFieldsPerRun,
+      holdsCursor: context.environment.holdsCursorAfterEdits,
       ...context,
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,

@@ -37,6 +37,8 @@ export interface SourceRequest
   readonly drift?: TaskSpec['drift']
   readonly limit?: number | undefined
   readonly infersFieldsPerRun?: boolean | undefined
+  /** See `CursorContext`. */
+  readonly holdsCursor?: boolean | undefined
 }
 
 export async function readSource(

@@ -84,7 +84,7 @@ export async function runExternalTask(
       formerCheckpoints: formerCheckpoints(committed?.checkpoints ?? {}, pipeline, name),
       consumers: task.read && consumersOf(pipeline, name),
       sourceCursor: task.write && cursorOf(pipeline, name),
-      timeoutMs: timeoutOf(pipeline, task),
+      ...timeoutOf(pipeline, task),
       timeZone: pipeline.timeZone,
     }
   }

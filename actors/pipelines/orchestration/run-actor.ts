@@ -188,7 +188,7 @@ function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
     formerCheckpoints: formerCheckpoints(job.checkpoints, pipeline, name),
     consumers: task.read && consumersOf(pipeline, name),
     sourceCursor: task.write && cursorOf(pipeline, name),
-    timeoutMs: timeoutOf(pipeline, task),
+    ...timeoutOf(pipeline, task),
     timeZone: pipeline.timeZone,
     isStrict: job.isStrict,
   }

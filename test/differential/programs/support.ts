@@ -27,7 +27,8 @@ export async function serve(spec: object) {
   })
   const cleanup = new AsyncDisposableStack()
   const http = { listen: '127.0.0.1:0', showsBugs: false }
-  const { node, url } = cleanup.use(await startService({ apps: [app], threads: 0, data: newFolder(), http }))
+  const data = newFolder()
+  const { node, url } = cleanup.use(await startService({ apps: [app], threads: 0, data, http }))
   const [ada, bo] = ['ada', 'bo'].map((token) =>
     cleanup.use(connect(url, { token, connectTimeoutMs: 60_000 })),
   )
@@ -40,7 +41,7 @@ export async function serve(spec: object) {
     })
     return { status: response.status, body: await response.json() }
   }
-  return { node, ada, bo, post, [Symbol.asyncDispose]: () => cleanup.disposeAsync() }
+  return { node, data, ada, bo, post, [Symbol.asyncDispose]: () => cleanup.disposeAsync() }
 }
 
 export async function until(isDone: () => boolean): Promise<void> {

@@ -26,8 +26,13 @@ function envelopesOf(document: unknown, listPath = ''): Row[] {
   return holdersOf(document, isWrapper ? listPath : '')
 }
 
-/** APIs say "no error" with null, false, 0, an empty text, a word such as "OK", or an object or list of those. */
+/**
+ * APIs say "no error" with null, false, 0, an empty text, a word such as "OK", or an object or list of those. An object
+ * whose code is such a word may also have a message or the request's id.
+ */
 function isFilled(value: unknown): boolean {
+  const code = isRecord(value) ? (value['code'] ?? value['status']) : undefined
+  if (typeof code === 'string' && /^(ok|success|no[ _]?errors?)$/i.test(code)) return false
   if (typeof value === 'object' && value !== null) return Object.values(value).some(isFilled)
   if (typeof value === 'string') return !/^(|0|false|null|none|ok|success|no ?errors?)$/i.test(value)
   return Boolean(value)

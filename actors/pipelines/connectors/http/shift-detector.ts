@@ -2,6 +2,7 @@
 // a later one, another record moves the opposite way and is skipped.
 import { hash } from 'node:crypto'
 import { isRecord, valueAt } from '../../data/json.ts'
+import { SeenRecords } from './seen-records.ts'
 import type { Batch, Listing } from './listing.ts'
 
 const idFields = ['id', 'Id', 'ID', '_id', 'uuid', 'node.id']
@@ -30,12 +31,6 @@ interface DetectorOptions {
   readonly distrustsGrowth?: boolean
 }
 
-interface Seen {
-  readonly digest: string
-  readonly row: number
-  readonly page: URL
-}
-
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value), 'base64')
 
 /** The first field that is named like an id and differs in all records. A wrong choice loses no record. */
@@ -59,7 +54,7 @@ export class ShiftDetector {
   readonly #fallbackKey: readonly string[] | undefined
   readonly #distrustsGrowth: boolean
   readonly #earlierPair: string | undefined
-  readonly #seen = new Map<string, Seen>()
+  readonly #seen = new SeenRecords()
   #defersEqual: boolean
   #idFields: readonly string[] = idFields
   #idField: string | undefined

@@ -1,5 +1,8 @@
 // Records that are edited between two pages arrive by the next run, and only once.
+import { hash } from 'node:crypto'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { SeenRecords } from '../../../../actors/pipelines/connectors/http/seen-records.ts'
+import { seededRandom } from '../../../differential/values.ts'
 import { api, project } from '../fixtures.ts'
 
 const recordsWith = (id) => [1, 2, 3, 4, 5].map((n) => ({ [id]: n, updated: `2020-01-0${n}T00:00:00Z` }))
@@ -136,4 +139,32 @@ test('a source that is not strict does not read a growing listing twice', async 
   const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
   const { checkpoint, rows } = await project().read(source)
   expect([rows.length, checkpoint.cursor]).toEqual([24, expect.anything()])
+})
+
+test('the table of seen records answers as a Map does', () => {
+  const [random, table, model] = [seededRandom(1), new SeenRecords(), new Map()]
+  let page
+  for (let row = 0; row < 5_000; row++) {
+    if (row % 100 === 0) page = new URL(`http://localhost/?page=${row}`)
+    const id = String(Math.floor(random() * 3_000))
+    expect(table.get(id)).toEqual(model.get(id))
+    const seen = { digest: hash('sha1', String(row), 'base64'), row, page }
+    for (const one of [table, model]) one.set(id, seen)
+  }
+  expect(table.size).toBe(model.size)
+})
+
+test.for([
+  [{ code: 'ok', message: '', log_id: '20310507' }, true],
+  [{ code: 'scope_missing', message: '', log_id: '20310507' }, false],
+  [{ code: 0, message: 'Internal error' }, false],
+])('the error %j beside the records is none: %s', async ([error, isNone]) => {
+  const url = await api(() => ({ data: [{ id: 1 }], error }))
+  const reading = project().read({ connector: 'http', url, records: 'data' }, { isStrict: true })
+  expect(
+    await reading.then(
+      ({ rows }) => rows.length,
+      ({ code }) => code,
+    ),
+  ).toBe(isNone ? 1 : 'connector-failed')
 })

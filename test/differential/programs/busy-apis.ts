@@ -1,0 +1,86 @@
+// Pipelines read APIs that are edited during each reading, that have a spent quota, or that list many records.
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { runPipelineFile } from 'troupe/pipelines'
+import { newFolder, outcomeOf } from './support.ts'
+import type { Run } from './support.ts'
+
+/** `respond` returns the body, and optionally a status and headers. */
+export async function pipelineOn(folder: string, respond, read: object = {}, settings: object = {}) {
+  const server = createServer((request, response) => {
+    const [body, status = 200, headers] = respond(new URL(request.url, url).searchParams)
+    response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${server.address().port}/`
+  const file = join(folder, 'sync.json')
+  const tasks = { source: { read: { connector: 'http', url, records: 'items', ...read } } }
+  writeFileSync(file, JSON.stringify({ name: 'sync', retry: { attemptsMax: 1 }, ...settings, tasks }))
+  return {
+    run: () => outcomeOf(runPipelineFile(file).then(({ status }) => status)),
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  }
+}
+
+/** Its users edit an old ticket before every third page. `run` returns the number of requests. */
+export async function busyPipeline(folder: string) {
+  let [days, pages, edited] = [0, 0, 0]
+  const now = () => new Date(Date.UTC(2020, 0, ++days)).toISOString()
+  const tickets = Array.from({ length: 20 }, (_, id) => ({ id, at: now() }))
+  function respond(params: URLSearchParams) {
+    const [since, after] = [Date.parse(params.get('since')) || 0, params.get('after')]
+    if (after !== null && ++pages % 3 === 0) tickets[edited++].at = now()
+    const rest = tickets
+      .filter(({ at }) => Date.parse(at) >= since && at > (after ?? ''))
+      .toSorted((a, b) => a.at.localeCompare(b.at))
+    return [{ items: rest.slice(0, 4), next: rest.length > 4 ? `?after=${rest[3].at}` : null }]
+  }
+  const pipeline = await pipelineOn(folder, respond, { cursor: 'at', cursorParam: 'since' })
+  async function run() {
+    pages = 0
+    return [await pipeline.run(), pages + 1]
+  }
+  return { ...pipeline, run }
+}
+
+/** After `spend`, the API refuses the request for its second page once, for longer than the pipeline's timeout. */
+export async function limitedPipeline(folder: string) {
+  let isSpent = false
+  function respond(params: URLSearchParams) {
+    if (!params.has('page')) return [{ items: [{ id: 1 }], next: '?page=2' }]
+    if (!isSpent) return [{ items: [{ id: 2 }], next: null }]
+    isSpent = false
+    return [{}, 429, { 'retry-after': '4' }]
+  }
+  return {
+    ...(await pipelineOn(folder, respond, {}, { timeoutMs: 3_000 })),
+    spend: () => void (isSpent = true),
+  }
+}
+
+async function keepsRecordsOnHeap(): Promise<boolean> {
+  setFlagsFromString('--expose-gc')
+  const [gc, pages, size, heaps] = [runInNewContext('gc'), 22, 2_000, []]
+  await using pipeline = await pipelineOn(newFolder(), (params) => {
+    const page = Number(params.get('page') ?? 1)
+    if (page === 2 || page === pages) heaps.push((gc(), process.memoryUsage().heapUsed))
+    const items = Array.from({ length: size }, (_, row) => ({ id: page * size + row }))
+    return [{ items, next: page < pages ? `?page=${page + 1}` : null }]
+  })
+  await pipeline.run()
+  return (heaps.at(-1) - heaps.at(-2)) / (pages - 2) / size > 100
+}
+
+export async function busyApis({ observe }: Run) {
+  observe('the heap grows with the records', await keepsRecordsOnHeap())
+  await using busy = await busyPipeline(newFolder())
+  observe('requests beside edits', [await busy.run(), await busy.run(), await busy.run()])
+  await using limited = await limitedPipeline(newFolder())
+  await limited.run()
+  limited.spend()
+  observe('a quota that outlasts the timeout', await limited.run())
+}
