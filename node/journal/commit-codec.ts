@@ -1,4 +1,5 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
+import { statesWithoutNewEntries } from '../../runtime/durable/state/state-fields.ts'
 import { fieldCount, parseCommit, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
@@ -11,6 +12,7 @@ import {
   eventsToUnshare,
 } from '../../runtime/durable/state/shared-objects.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
+import type { Behaviour } from '../../runtime/compatibility.ts'
 import type {
   Commit,
   CommitCause,
@@ -35,6 +37,10 @@ class StoredRef {
   }
 }
 
+type DecodingBehaviour = Pick<Behaviour, 'sharesEventObjects' | 'addsDictionaryEntries'>
+
+const asStored: DecodingBehaviour = { sharesEventObjects: true, addsDictionaryEntries: true }
+
 /**
  * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no
  * field names. Each body can be decoded independently.
@@ -43,7 +49,7 @@ export class BodyCodec implements CommitCodec {
   readonly #encoder: Encoder = new Encoder({ isWhole: true })
   readonly #causeEncoder: Encoder = new Encoder({ isWhole: true })
   readonly #refAt: (path: string) => unknown
-  readonly #sharesEventObjects: () => boolean
+  readonly #behaviour: () => DecodingBehaviour
   /** Whether the body that is being decoded has refs. */
   #hasRefs = false
   readonly #decoder: Decoder = new Decoder({
@@ -54,8 +60,8 @@ export class BodyCodec implements CommitCodec {
   })
 
   /** @param refAt makes a ref of a path */
-  constructor(refAt: (path: string) => unknown, sharesEventObjects: () => boolean = () => true) {
-    this.#sharesEventObjects = sharesEventObjects
+  constructor(refAt: (path: string) => unknown, behaviour: () => DecodingBehaviour = () => asStored) {
+    this.#behaviour = behaviour
     this.#refAt = refAt
   }
 
@@ -86,8 +92,8 @@ export class BodyCodec implements CommitCodec {
     const row = this.#decoder.decode(body, [])
     try {
       const commit = parseCommit(row)
-      restoreSharedObjects(commit.state?.data, commit.state?.shared)
-      restoreSharedObjects(commit.converted?.data, commit.converted?.shared)
+      if (commit.state !== undefined) this.#restoreState(commit.state)
+      if (commit.converted !== undefined) this.#restoreState(commit.converted)
       if (commit.events !== undefined) for (const event of commit.events) this.#restoreEvent(event)
       if (this.#hasRefs)
         replaceObjects(commit, (one) => (one instanceof StoredRef ? this.#refAt(one.path) : one))
@@ -101,10 +107,16 @@ export class BodyCodec implements CommitCodec {
     }
   }
 
+  #restoreState(state: NonNullable<Commit['state']>): void {
+    restoreSharedObjects(state.data, state.shared)
+    if (state.removed !== undefined && !this.#behaviour().addsDictionaryEntries)
+      statesWithoutNewEntries.add(state)
+  }
+
   #restoreEvent(event: JournalEvent): void {
     if (event[3] === undefined) return
     restoreSharedObjects(event[1], event[3])
-    if (!this.#sharesEventObjects()) eventsToUnshare.add(event)
+    if (!this.#behaviour().sharesEventObjects) eventsToUnshare.add(event)
   }
 
   #row(commit: Commit, attempt: string): unknown[] {

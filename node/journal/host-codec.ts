@@ -8,6 +8,6 @@ import type { Host } from '../../runtime/cell.ts'
 export function hostCodec(host: () => Host): BodyCodec {
   return new BodyCodec(
     (path) => refAt(host(), path),
-    () => behaviourOf(host()).sharesEventObjects,
+    () => behaviourOf(host()),
   )
 }

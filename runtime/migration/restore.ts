@@ -1,4 +1,5 @@
 // Rebuilds a captured subtree in this runtime, paused.
+import { behaviourOf } from '../compatibility.ts'
 import { RestoredSubtree, removeRestoredCell } from './restored-subtree.ts'
 import { Cell, keysPerThread } from '../cell.ts'
 import { closed, down, ended, paused, remotelySupervised, resourcesClosed, suspended } from '../cell-flags.ts'
@@ -8,7 +9,7 @@ import { runHook } from '../lifecycle/hook.ts'
 import { actorsMax } from '../lifecycle/spawn.ts'
 import { countCell } from './captured-subtree.ts'
 import { restoreDurable } from '../durable/recovery.ts'
-import { addNewFields } from '../durable/state/state-fields.ts'
+import { addNewFields, gainsFields } from '../durable/state/state-fields.ts'
 import { inboxOf } from '../durable/reliable/inbox.ts'
 import { Envelope } from '../messaging/envelope.ts'
 import { adoptRef, refOf } from '../messaging/ref.ts'
@@ -93,14 +94,14 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
     }
   }
   const state = isOld && data.isAlive ? runHook(host, () => upgraded(attempt, data, definition)) : data.state
-  const hasNewFields =
-    data.durable !== undefined &&
-    data.durable.isReshaped !== true &&
-    addNewFields(
-      state,
-      runHook(host, () => definition.spec.state?.(...data.args)),
-      data.durable.removed,
-    )
+  let hasNewFields = false
+  if (data.durable !== undefined && data.durable.isReshaped !== true) {
+    const { removed } = data.durable
+    const initial = runHook(host, () => definition.spec.state?.(...data.args))
+    hasNewFields =
+      gainsFields(initial, removed, behaviourOf(host).addsDictionaryEntries) &&
+      addNewFields(state, initial, removed)
+  }
   const behaviour = definition.behaviours.get(data.behaviour)
   if (behaviour === undefined) {
     throw new Fault(

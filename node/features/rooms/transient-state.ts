@@ -1,7 +1,8 @@
 // A room's transient state: built, carried to its next thread or node, and given up if the code there cannot use it.
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { hash } from 'node:crypto'
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
-import { addNewFields } from '../../../runtime/durable/state/state-fields.ts'
+import { addNewFields, gainsFields } from '../../../runtime/durable/state/state-fields.ts'
 import { findSharedObjects, restoreSharedObjects } from '../../../runtime/durable/state/shared-objects.ts'
 import { hangMonitorOf } from '../../hosting/entities/hang-monitor.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -61,7 +62,8 @@ export class TransientState {
   adopt({ version, code = '', data, shared }: CarriedTransient): void {
     if (version !== this.#cell.definition.version) return
     restoreSharedObjects(data, shared)
-    if (this.#isBuilt) addNewFields(data, this.value, undefined)
+    const { addsDictionaryEntries } = behaviourOf(this.#cell.host)
+    if (this.#isBuilt && gainsFields(this.value, [], addsDictionaryEntries)) addNewFields(data, this.value)
     this.value = data
     this.#isBuilt = true
     this.#origin = { code }

@@ -4,7 +4,15 @@ import { recordsOf } from './records-of.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
 import { escapeText } from '../../faults/escape.ts'
-import { addNewFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
+import {
+  addNewFields,
+  gainsFields,
+  pickFields,
+  fieldsOf,
+  initialState,
+  isRecord,
+  statesWithoutNewEntries,
+} from './state-fields.ts'
 import { payloadForReader } from './shared-objects.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { Commit, CommitCodec, JournalEvent, CommitCause } from '../../contracts/commit.ts'
@@ -227,11 +235,13 @@ export class Replay {
     for (const event of events ?? []) this.state = appliedTo(this.state, actor, this.seq, event)
   }
 
-  /** @returns whether the factory has added fields */
-  #restore(stored: NonNullable<Commit['state']>, fresh: unknown): boolean {
+  /** @param values has the values of new fields @returns whether the factory has added fields */
+  #restore(stored: NonNullable<Commit['state']>, fresh: unknown, values: unknown = fresh): boolean {
     this.state = restoredState(this.#actor, this.seq, stored)
     this.removed = stored.removed
-    const hasNewFields = addNewFields(this.state, fresh, stored.removed)
+    const hasNewFields =
+      gainsFields(fresh, stored.removed, !statesWithoutNewEntries.has(stored)) &&
+      addNewFields(this.state, values, stored.removed)
     if (stored.version !== this.#actor.definition.version) this.conversion = 'upgraded'
     else this.conversion = hasNewFields ? 'added-fields' : 'none'
     return hasNewFields
@@ -251,6 +261,7 @@ export class Replay {
     // A field that is newer than the conversion has gone through the events before it.
     const hasNewFields = this.#restore(
       converted,
+      defaults,
       isReplayed ? pickFields(replayed, fieldsOf(defaults)) : defaults,
     )
     this.lacksFields = hasNewFields && (this.lacksFields || !isReplayed)

@@ -7,10 +7,37 @@ export function fieldsOf(state: unknown): string[] {
   return hasFields(state) ? Object.keys(state) : []
 }
 
-/** The factory's fields that the actor has removed. They are stored, so that recovery does not bring them back. */
-export function removedFields(state: unknown, initialFields: readonly string[]): string[] | undefined {
-  if (!hasFields(state) || initialFields.every((field) => Object.hasOwn(state, field))) return undefined
-  return initialFields.filter((field) => !Object.hasOwn(state, field))
+/** What a state factory returns. */
+export interface InitialShape {
+  readonly fields: readonly string[]
+  readonly isDictionary: boolean
+}
+
+export function shapeOf(initial: unknown): InitialShape {
+  return { fields: fieldsOf(initial), isDictionary: isDictionary(initial) }
+}
+
+/**
+ * The factory's fields that the actor has removed. They are stored, so that recovery does not bring them back.
+ * A dictionary stores an empty list too, because its records of 0.6.0 and earlier have no list although it may lack entries.
+ */
+export function removedFields(state: unknown, initial: InitialShape): string[] | undefined {
+  if (!hasFields(state)) return undefined
+  if (initial.fields.every((field) => Object.hasOwn(state, field)))
+    return initial.isDictionary ? [] : undefined
+  return initial.fields.filter((field) => !Object.hasOwn(state, field))
+}
+
+/** Decoded states that have a list of removed fields, under a compatibility without `addsDictionaryEntries`. */
+export const statesWithoutNewEntries: WeakSet<object> = new WeakSet()
+
+/** Whether a stored state gains the fields that it lacks of `initial`. */
+export function gainsFields(
+  initial: unknown,
+  removed: readonly string[] | undefined,
+  addsDictionaryEntries: boolean,
+): boolean {
+  return !isDictionary(initial) || (addsDictionaryEntries && removed !== undefined)
 }
 
 /** Copies the missing fields of `initial` into `state`, in place, and returns whether there were any. */

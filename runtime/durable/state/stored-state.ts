@@ -4,7 +4,7 @@ import { formatLevels } from '../../format-level.ts'
 import { copyData } from './copy-data.ts'
 import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
-import { fieldsOf, removedFields } from './state-fields.ts'
+import { removedFields, shapeOf } from './state-fields.ts'
 import { findSharedObjects } from './shared-objects.ts'
 import { behaviourOf } from '../../compatibility.ts'
 import { isSystemTimer } from '../timers/durable-timer.ts'
@@ -13,6 +13,7 @@ import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { IndexFields } from '../../contracts/query.ts'
 import type { Staged } from '../durable-context.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
+import type { InitialShape } from './state-fields.ts'
 import type { Replay } from './replay.ts'
 
 /** An entity without events repeats its timers and keys in a `whole` record at the latest after this many records, or bytes of state. */
@@ -49,7 +50,7 @@ export class StoredState {
   readonly #cell: Cell
   /** A copy of what the factory returned, until it is stored with the first events. */
   #initial: { readonly state: unknown } | undefined = undefined
-  #initialFields: readonly string[] | undefined = undefined
+  #initialShape: InitialShape | undefined = undefined
   /** A snapshot because of this record would be the write that prevents a rollback. */
   #conversionSeq = 0
   /** The encoded size of the timers and keys when it was last measured. */
@@ -64,8 +65,8 @@ export class StoredState {
   /** The state in memory, as a record holds it. */
   current(): NonNullable<Commit['state']> {
     const { definition, args, state } = this.#cell
-    this.#initialFields ??= fieldsOf(definition.spec.state?.(...args))
-    return { version: definition.version, data: state, removed: removedFields(state, this.#initialFields) }
+    this.#initialShape ??= shapeOf(definition.spec.state?.(...args))
+    return { version: definition.version, data: state, removed: removedFields(state, this.#initialShape) }
   }
 
   /** Call while the state is as the factory returned it, which may differ from call to call. */

@@ -1,6 +1,6 @@
 // A state factory can gain fields without a new version.
 import { expect, test } from 'vitest'
-import { defineActor } from 'troupe'
+import { defineActor, defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { ManualClock } from '../../../scenarios/testing/index.ts'
@@ -38,3 +38,41 @@ test.each(Object.entries(kinds))(
     })
   },
 )
+
+test.for([
+  { compatibility: '0.6', removed: undefined, entries: 'shipping' },
+  { compatibility: '0.7', removed: undefined, entries: 'shipping' },
+  { compatibility: '0.6', removed: ['welcome'], entries: 'shipping' },
+  { compatibility: '0.7', removed: ['welcome'], entries: 'shipping,spring' },
+])('a dictionary never gets a deleted entry back: %j', async ({ compatibility, removed, entries }) => {
+  const dictionary = (from: object) => Object.assign(Object.create(null), from)
+  await using node = await startTestNode({ compatibility })
+  const { journal, codec } = node.runtime.host.durability
+  // A record of 0.6.0 has no list of removed fields.
+  const state = { version: 1, data: dictionary({ shipping: 1 }), removed }
+  const { epoch } = await journal.recover('coupons/a', undefined, () => {})
+  const body = codec.encode({ state }, 'store').slice()
+  await new Promise((resolve) =>
+    journal.append({ id: 'coupons/a', epoch, seq: 1, kind: 'whole', body, atMs: 0, tags: [] }, resolve),
+  )
+  journal.release('coupons/a', epoch)
+  const coupons = defineEntity('coupons', {
+    state: () => dictionary({ welcome: 1, shipping: 1, spring: 1 }),
+    on: { list: (self) => Object.keys(self.state).join() },
+  })
+  expect(await node.entity(coupons, 'a').ask('list')).toBe(entries)
+})
+
+test('a dictionary that has lost no entry gains new ones', async () => {
+  const journal = new MemoryJournal(new ManualClock())
+  async function use(entries: object) {
+    await using node = await startTestNode({ journal, compatibility: '0.7' })
+    const coupons = defineEntity('coupons', {
+      state: () => Object.assign(Object.create(null), entries),
+      on: { use: ({ state }) => (state.welcome++, { ...state }) },
+    })
+    return await node.entity(coupons, 'a').ask('use')
+  }
+  await use({ welcome: 0 })
+  expect(await use({ welcome: 0, spring: 0 })).toEqual({ welcome: 2, spring: 0 })
+})
