@@ -1,6 +1,6 @@
 // `troupe check`: tries a release on stored data before it is deployed.
 import { Fault } from '../../runtime/fault.ts'
-import { loadedApps } from '../apps/app.ts'
+import { loadedApps, pinnedCompatibility } from '../apps/app.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
 import { file, flag, option, repeated, text } from '../commands/framework/parameters.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
@@ -61,7 +61,9 @@ export const check: CliCommand = defineCliCommand({
       from.length > 0 ? from : [settings.store ?? settings.journal ?? settings.data ?? defaultDataFolder]
     let status = 'Reading the data'
     cleanup.use(setInterval(() => stderr.write(`${status}…\n`), progressMs))
+    const compatibility = settings.compatibility ?? pinnedCompatibility(loadedApps(definitions))
     const stores = await openStores(places, {
+      compatibility,
       clock,
       signal,
       cleanup,
@@ -74,7 +76,7 @@ export const check: CliCommand = defineCliCommand({
       clock,
       signal,
       progress,
-      compatibility: () => settings.compatibility,
+      compatibility: () => stores[0]?.compatibility ?? compatibility,
     })
     const hasIndex = findings.some(({ type }) => definitions.find(type)?.spec.index !== undefined)
     return { findings, lacksIndexes: hasIndex && stores.every(({ indexes }) => indexes === undefined) }

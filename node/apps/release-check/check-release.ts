@@ -48,6 +48,8 @@ const comparedReplays = { entities: 100, records: 10_000 }
 export interface CheckedStore extends Durability {
   /** A backup has no indexes. */
   readonly indexes?: IndexDatabase | undefined
+  /** The value with which `codec` reads. */
+  readonly compatibility?: Compatibility
   /** False for a replica that another of the stores has too. */
   isAuthoritative?(path: string): Promise<boolean>
 }

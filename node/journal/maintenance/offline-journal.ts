@@ -1,5 +1,6 @@
 // Opens a journal folder for administration while its node is stopped.
-import { BodyCodec } from '../commit-codec.ts'
+import { hostCodec } from '../host-codec.ts'
+import { chosenCompatibility } from '../../platform/compatibility-option.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { openJournal } from '../open-journal.ts'
@@ -51,13 +52,15 @@ export async function openOfflineJournal(
   if (known === undefined && makeFor?.compatibility !== undefined)
     await initializeCompatibility(disk, folder, identity, makeFor.compatibility)
   const compatibility = await findCompatibility(disk, folder)
+  const applied = chosenCompatibility(undefined) ?? compatibility ?? '0.2'
   onFailure.move()
   // An empty runtime, needed only to construct refs in payloads.
   const { host } = new Runtime({ name: identity.node, clock, random, supervision: new SupervisionTree() })
+  host.compatibility = () => applied
   const toRef = (path: string): unknown => refAt(host, path)
   return {
     journal,
-    codec: new BodyCodec(toRef),
+    codec: hostCodec(() => host),
     maintenance: journal,
     clock,
     node: identity.node,
