@@ -6,7 +6,7 @@ import { Findings } from './maintenance/findings.ts'
 import { IndexLock } from './index/index-lock.ts'
 import { Log } from './log/log.ts'
 import { Owners } from './owners.ts'
-import { RecordIndex, isIndexDamage } from './index/record-index.ts'
+import { RecordIndex, isIndexDamage, outdatedReason } from './index/record-index.ts'
 import { IndexRepair } from './maintenance/index-repair.ts'
 import { Tail, tailBytesMax, tailBytesMin } from './tail.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
@@ -61,7 +61,7 @@ export async function openJournal(place: OpenJournalOptions): Promise<DiskJourna
       if (!isIndexDamage(error)) throw error
       // Discard the damaged index and retry once, rebuilding it from the log.
       await opener.discard()
-      opener = new JournalOpener(place, { lock, crashLoopGuard }, unreadable)
+      opener = new JournalOpener(place, { lock, crashLoopGuard }, outdatedReason(error) ?? unreadable)
       return await opener.run()
     }
   } catch (error) {

@@ -14,8 +14,9 @@ import { crc32 } from 'node:zlib'
 import { openLevelTable } from './level-table.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
+import { modifiedMs } from '../../platform/system/modified-time.ts'
 import { ignoreMissing } from '../damage-tracker.ts'
-import { indexDamaged } from './record-index.ts'
+import { indexDamaged, indexOutdated } from './record-index.ts'
 import { checksumBytes } from './checksum.ts'
 import { asBuffer } from './keys.ts'
 import type { LevelTable } from './level-table.ts'
@@ -42,12 +43,24 @@ interface Databases {
 
 /** @throws {Fault} `index-damaged` `index-failed` */
 export async function openCheckedTable(folder: string, turn: Turn = () => Promise.resolve()): Promise<Table> {
-  const table = new CheckedTable(folder, turn, await openDatabases(folder, turn))
+  const mayBeOutdated = await wasOpenedWithoutChecksums(folder)
+  const table = new CheckedTable(folder, turn, await openDatabases(folder, turn), mayBeOutdated)
   await table.start().catch(async (error: unknown) => {
     await table.close()
     throw error
   })
   return table
+}
+
+/**
+ * LevelDB replaces `CURRENT` whenever it opens, and the checksums are opened last. Releases up to 0.6.0 open only the
+ * values. Copying a folder can give the same times, so this only explains a mismatch, and causes no rebuild.
+ */
+async function wasOpenedWithoutChecksums(folder: string): Promise<boolean> {
+  const [values, checksums] = await Promise.all(
+    [folder, `${folder}/checksums`].map((one) => modifiedMs(`${one}/CURRENT`)),
+  )
+  return values !== undefined && checksums !== undefined && values > checksums
 }
 
 async function openDatabases(folder: string, turn: Turn): Promise<Databases> {
@@ -64,13 +77,15 @@ class CheckedTable implements Table {
   readonly #folder: string
   readonly #turn: Turn
   readonly #mutex = new Mutex()
+  #mayBeOutdated: boolean
   #databases: Databases
   /** Reads are not checked while `filling`. */
   #phase: 'filling' | 'checking' | 'closed' = 'filling'
   /** Whether the second database may have the list of an unfinished write. */
   #isInterrupted = true
 
-  constructor(folder: string, turn: Turn, databases: Databases) {
+  constructor(folder: string, turn: Turn, databases: Databases, mayBeOutdated: boolean) {
+    this.#mayBeOutdated = mayBeOutdated
     this.#folder = folder
     this.#turn = turn
     this.#databases = databases
@@ -225,9 +240,11 @@ class CheckedTable implements Table {
   async #complete(): Promise<void> {
     await this.#databases.checksums.write([[completeKey, Uint8Array.of(1)]])
     this.#phase = 'checking'
+    this.#mayBeOutdated = false
   }
 
   #mismatch(): Fault {
+    if (this.#mayBeOutdated) return indexOutdated(this.#folder)
     return indexDamaged(`Cannot read the index in "${this.#folder}": its entries differ from their checksums`)
   }
 }

@@ -307,3 +307,23 @@ function pageRange(id: string): TableRange {
 function wholeRange(id: string): TableRange {
   return { gte: wholeKey(id, 0, 'whole'), lte: wholeKey(id, seqMax, 'snapshot') }
 }
+
+/** It is rebuilt like a damaged index, but says nothing about the disk. */
+export function indexOutdated(folder: string): Fault {
+  const { hint } = indexDamaged('')
+  return new Fault(
+    'index-damaged',
+    `Cannot read the index in "${folder}": an earlier release has written it without checksums`,
+    {
+      hint,
+      details: { isOutdated: true },
+    },
+  )
+}
+
+/** Continues "the index", if the fault is of `indexOutdated`. */
+export function outdatedReason(error: unknown): string | undefined {
+  return Fault.is(error) && error.details?.['isOutdated'] === true
+    ? 'was last used by an earlier release'
+    : undefined
+}
