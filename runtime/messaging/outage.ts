@@ -24,3 +24,9 @@ export function mayRetry(fault: FaultLike): boolean {
   if (details?.['isTransient'] === true || outcome === 'unknown') return true
   return declaredKindOf(fault) === 'outage' && !hasTrait(fault, 'needsRepair')
 }
+
+/** Whether an ask with `retry` is repeated after this fault. */
+export function isRetried(fault: FaultLike): boolean {
+  // The receiver drops an ask whose time is up, and that refusal can arrive just before the caller's own timeout.
+  return mayRetry(fault) || fault.code === 'message-unwanted'
+}

@@ -1,5 +1,5 @@
 // Repeats an idempotent request while its receiver restarts, moves or fails over.
-import { mayRetry } from './outage.ts'
+import { isRetried } from './outage.ts'
 import { Fault } from '../fault.ts'
 import { pause } from '../scheduling/pause.ts'
 import { timeoutOf } from './ask-timeout.ts'
@@ -36,8 +36,7 @@ export async function retryOn<T>(
     try {
       return await request()
     } catch (error) {
-      // The receiver drops an ask whose time is up, and that refusal can arrive just before the caller's own timeout.
-      if (!Fault.is(error) || !(mayRetry(error) || error.code === 'message-unwanted')) throw error
+      if (!Fault.is(error) || !isRetried(error)) throw error
       // An overloaded receiver names a random delay, so that its callers do not all return at once.
       const { isOverload, retryAfterMs } = error.details ?? {}
       const delayMs =

@@ -50,12 +50,12 @@ export const appMutants = [
   },
   {
     name: 'a removed member goes on watching',
-    file: 'node/server/http/sockets/socket-session.ts',
+    file: 'node/server/http/sockets/socket-login.ts',
     find: 'operation.recheck?.(now)',
     plant: 'undefined',
     // Access is checked periodically and before each delivery, and either check would end the watch.
     also: {
-      file: 'node/server/http/sockets/socket-session.ts',
+      file: 'node/server/http/sockets/operations/operation.ts',
       find: "recheck(caller, 'delivery')",
       plant: 'undefined',
     },

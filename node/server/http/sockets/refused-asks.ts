@@ -3,12 +3,11 @@
 // to the receiver, so that a client which has missed it gets it again, even if it has gained access meanwhile.
 import { Fault } from '../../../../runtime/fault.ts'
 import { isAskOrder } from '../../../../runtime/messaging/call-message.ts'
+import { isRetried } from '../../../../runtime/messaging/outage.ts'
 import { requestInvalid } from '../fault-status.ts'
 import type { AskOrder } from '../../../../runtime/messaging/call-message.ts'
 
 const keptMost = 64
-/** If the client misses any other refusal, such as one of its login, its retry may well succeed. */
-const lastingCodes: ReadonlySet<string> = new Set(['access-denied', 'message-unknown', 'request-invalid'])
 
 export class RefusedAsks {
   /** By the number of a refused ask: the fields that the next ask gets. */
@@ -23,9 +22,18 @@ export class RefusedAsks {
   }
 
   add({ number, after, afterKey, refused = [] }: AskOrder, error: unknown): void {
-    if (!Fault.is(error) || !lastingCodes.has(error.code) || refused.length >= keptMost) return
-    this.#before.set(number, { after, afterKey, refused: [...refused, [number, error]] })
+    const fault = Fault.is(error) ? error : checkFailed()
+    // A client also repeats a request after it has renewed its login.
+    if (isRetried(fault) || fault.code === 'auth-required' || refused.length >= keptMost) return
+    this.#before.set(number, { after, afterKey, refused: [...refused, [number, fault]] })
     const [first = number] = this.#before.keys()
     if (this.#before.size > keptMost) this.#before.delete(first)
   }
+}
+
+/** Stands for a bug, whose text must reach neither the journal nor the client. */
+function checkFailed(): Fault {
+  return new Fault('access-denied', 'Cannot run the request: checking its access has failed', {
+    hint: 'It had no effect. The log of the service has the error.',
+  })
 }
