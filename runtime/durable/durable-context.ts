@@ -163,6 +163,8 @@ export interface DurableContext {
   readonly stuck: StuckItems
   /** No reliable messages or timer firings are pending, apart from stuck ones. */
   readonly isQuiet: boolean
+  /** Every change so far is durable. */
+  readonly isFullyWritten: boolean
   /** The running handler needs a final commit, regardless of earlier ones. */
   isHeld: boolean
   /** Set for a definition with `outputGate`. */

@@ -68,6 +68,11 @@ export class Durable implements DurableContext, LogOwner {
     return this.#log.fatalFault
   }
 
+  get isFullyWritten(): boolean {
+    const { fatalFault, seq, appendedSeq } = this.#log
+    return fatalFault === undefined && seq === appendedSeq && this.atomic?.open === undefined
+  }
+
   get staged(): Staged | undefined {
     return this.#log.staging.now
   }

@@ -3,13 +3,14 @@
 // A client sends without waiting for replies, and any queue on the way may refuse or lose one ask and pass the next. So
 // each ask names the unanswered ask before it, and is refused until that ask has started. The client then repeats both.
 //
-// Positions are kept in memory for one incarnation, because a restart may have lost the writes of asks that had started.
-// Forgetting a position is safe: it only makes the client repeat its unanswered asks. But messages without `retry` then
-// overtake those asks, so a shard's handoff takes the positions along.
+// Positions are kept in memory. Forgetting one is safe: it only makes the client repeat its unanswered asks. But messages
+// without `retry` then overtake those asks. So a shard's handoff takes the positions along, and an entity keeps them through
+// a restart, unless that has lost a write or interrupted an ask.
 import { Fault } from '../../fault.ts'
 import { formatLevels } from '../../format-level.ts'
 import { carriedBytesMost, keptRefusal, resultBytes } from './kept-results.ts'
 import { keyId } from './key-lookup.ts'
+import type { DurableContext } from '../durable-context.ts'
 import type { KeptResult } from './kept-results.ts'
 import type { Cell, Host } from '../../cell.ts'
 import type { AskOrder, CallHeader, CallMessage } from '../../messaging/call-message.ts'
@@ -37,21 +38,39 @@ export type CarriedPositions = (readonly [client: string, position: PositionData
 
 /** How far an actor has got with the asks of one client. */
 export class ClientPosition {
-  readonly incarnation: number
   usedMs = 0
   /**
    * Asks that had no effect, and so stored no key. The client's next change stores their results. Otherwise the retry of
    * "set the title to what it is" would run again after that change, and undo it.
    */
   readonly unrecorded: Map<number, KeptResult> = new Map()
+  /** The replies of such asks that a change has followed, if they may not be stored. Their retries get them from here. */
+  readonly unstored: Map<number, KeptResult> = new Map()
+  /** Asks that have started, and have then failed so that their client repeats them. */
+  readonly #interrupted = new Map<number, true>()
+  #incarnation: number | undefined
+  /** Has written for the asks of that incarnation. */
+  #writer: DurableContext | undefined
   /** Every ask up to this number has started, or its client no longer waits for it. */
   #started = 0
   #oldest = 0
   /** Read-only asks, which may overtake, with the ask that each has named. */
   readonly #reads = new Map<number, number>()
 
-  constructor(incarnation: number) {
-    this.incarnation = incarnation
+  /** Whether all that the position counts as started is still true of the actor's current incarnation. */
+  holdsFor(cell: Cell): boolean {
+    if (this.#incarnation === cell.incarnation) return true
+    return cell.definition.isAtomic && this.#interrupted.size === 0 && this.#writer?.isFullyWritten === true
+  }
+
+  usedBy(cell: Cell): void {
+    this.#incarnation = cell.incarnation
+    this.#writer = cell.extrasIfAny?.durable
+    this.usedMs = cell.host.clock.now()
+  }
+
+  interrupt({ number }: AskOrder): void {
+    this.#interrupted.set(number, true)
   }
 
   capture(): PositionData {
@@ -91,6 +110,9 @@ export class ClientPosition {
   start({ number, after = 0, oldest }: AskOrder): void {
     this.#started = Math.max(this.#started, number)
     this.#oldest = Math.max(this.#oldest, oldest)
+    this.#interrupted.delete(number)
+    trim(this.#interrupted, oldest)
+    trim(this.unstored, oldest)
     trim(this.unrecorded, oldest)
     for (const other of this.unrecorded.keys())
       if (other > after && other <= number) this.unrecorded.delete(other)
@@ -138,10 +160,10 @@ export function positionOf(cell: Cell, { client }: Pick<AskOrder, 'client'>): Cl
   const generation = generationOf(cell.host)
   const byClient = generation.positions.get(cell) ?? new Map<string, ClientPosition>()
   const known = byClient.get(client) ?? generation.previous?.get(cell)?.get(client)
-  const position = known?.incarnation === cell.incarnation ? known : new ClientPosition(cell.incarnation)
+  const position = known?.holdsFor(cell) === true ? known : new ClientPosition()
   if (!byClient.has(client)) generation.count++
   generation.positions.set(cell, byClient.set(client, position))
-  position.usedMs = cell.host.clock.now()
+  position.usedBy(cell)
   return position
 }
 
@@ -159,7 +181,7 @@ export function capturePositions(cell: Cell): CarriedPositions {
   let bytesLeft = carriedBytesMost
   for (const [client, position] of byClient) {
     const isRecent = !cell.mailbox.isEmpty || host.clock.now() - position.usedMs < recentMs
-    if (position.incarnation !== cell.incarnation || !isRecent) continue
+    if (!position.holdsFor(cell) || !isRecent) continue
     const data = position.capture()
     const bytes = data.unrecorded.reduce((sum, [, [, result]]) => sum + resultBytes(durable, result), 0)
     if (bytes > bytesLeft) continue

@@ -20,7 +20,9 @@ import { drop } from '../../messaging/router.ts'
 import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
 import { Fault } from '../../fault.ts'
 import { entryOf } from './recent-keys.ts'
-import { isOutage } from '../../messaging/outage.ts'
+import { behaviourOf } from '../../compatibility.ts'
+import { mayHaveText } from './encrypted-replies.ts'
+import { isOutage, isRetried } from '../../messaging/outage.ts'
 import { lostReply } from './key-archive.ts'
 import { parseOnce } from '../system-messages.ts'
 import { handlerFault, reportsBug } from '../failure-kind.ts'
@@ -80,7 +82,7 @@ export function receiveIdempotentAsk(
       origin.settle(entries.some((entry) => !('fault' in entry)))
       return 'taken'
     }
-    if (!answerIfKnown(cell, request, entries))
+    if (!answerIfKnown(cell, request, entries.length > 0 ? entries : unstoredReply(cell, request)))
       return new Envelope(
         cell,
         once.name,
@@ -119,6 +121,13 @@ function lookUpResults(
   }
   const found = lookUpKey(cell, durable, refusalKey(cell, order))
   return Array.isArray(found) ? withOwn(found) : found.then(withOwn)
+}
+
+function unstoredReply(cell: Cell, { order, id }: Request): KeyEntry[] {
+  const [key, result] = (order && positionOf(cell, order).unstored.get(order.number)) ?? []
+  return key?.id === id && result !== undefined
+    ? [{ ...result, ...(key.digest !== undefined && { digest: key.digest }) }]
+    : []
 }
 
 /** For a transaction. @returns the receipt of a new key; otherwise the ask has been answered */
@@ -235,11 +244,12 @@ class IdempotentAsk implements Origin, Receipt {
       this.#carried = [...unrecorded].filter(([number]) => number < (this.#request.order?.number ?? 0))
       for (const [number] of this.#carried) unrecorded.delete(number)
       let bytesLeft = carriedBytesMost
-      for (const [, kept] of this.#carried) {
+      for (const [number, kept] of this.#carried) {
         const bytes = resultBytes(this.#durable, kept[1])
         if (bytes > bytesLeft) continue
         bytesLeft -= bytes
-        stageResult(this.#cell, this.#durable, kept)
+        if ('fault' in kept[1] || this.#mayStore(kept[1].reply)) stageResult(this.#cell, this.#durable, kept)
+        else this.#position?.unstored.set(number, kept)
       }
     }
     stageResult(this.#cell, this.#durable, [this.#key, { reply }])
@@ -250,8 +260,14 @@ class IdempotentAsk implements Origin, Receipt {
     if (order === undefined) return
     // The other attempt may arrive after the client's next change, and after a failover.
     const needsKey = order.isInDoubt === true && entityHasData && !isDiskFull(this.#durable.durability)
-    if (needsKey && resultBytes(this.#durable, { reply }) <= replyBytesMax) this.stageReply(reply)
+    if (needsKey && this.#mayStore(reply) && resultBytes(this.#durable, { reply }) <= replyBytesMax)
+      this.stageReply(reply)
     else this.#position?.unrecorded.set(order.number, [this.#key, { reply }])
+  }
+
+  /** The reply of an ask without effect may have what the state deliberately lacks, such as a decrypted key. */
+  #mayStore(reply: unknown): boolean {
+    return behaviourOf(this.#cell.host).storesRepliesOfReads || !mayHaveText(reply)
   }
 
   #keepPlaceAfter(error: unknown): void {
@@ -270,6 +286,7 @@ class IdempotentAsk implements Origin, Receipt {
   }
 
   refuse(fault: Fault): void {
+    if (this.#request.order !== undefined && isRetried(fault)) this.#position?.interrupt(this.#request.order)
     this.#request.origin.refuse(fault)
   }
 

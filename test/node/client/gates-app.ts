@@ -21,6 +21,8 @@ export const gate = defineEntity('gate', {
       await pace.handler()
       return ++self.state.count
     },
+    idle: () => pace.handler(),
+    relabel: ({ state }, label) => `The label is "${(state.label = label)}"`,
     read: ({ state }) => state,
   },
 })
@@ -33,7 +35,7 @@ export const app = defineApp({
   access: {
     gate: {
       role: 'user',
-      messages: ['open', 'buggy', 'guarded', 'checked', 'label', 'count', 'slow', 'read'],
+      messages: ['open', 'buggy', 'guarded', 'checked', 'label', 'count', 'slow', 'idle', 'relabel', 'read'],
       async allows({ message, key, entity }) {
         if (message === 'slow') await pace.rule()
         return message !== 'guarded' || (await entity(gate, key).ask('read')).opened !== undefined

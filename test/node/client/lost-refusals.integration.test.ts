@@ -74,3 +74,18 @@ test('when a refused ask succeeds in its retry, the next ask runs again although
   await Promise.all(replies)
   expect((await direct.ask('read')).label).toBe('')
 })
+
+test('a retry does not undo a later change, although its reply may not be stored', async () => {
+  await using service = await serveInProcess({ apps: [app], compatibility: '0.6' })
+  using link = await badLink(service.url)
+  using client = connect(link.url, { token: 'ada' })
+  const [entity, direct] = [client.entity('gate', 'a'), service.node.entity(gate, 'a')]
+  await entity.ask('count')
+  link.isDeaf = true
+  const replies = ['', 'new'].map((label) => entity.ask('relabel', label, retry))
+  await eventually(async () => expect((await direct.ask('read')).label).toBe('new'))
+  link.cut()
+  link.isDeaf = false
+  expect(await Promise.all(replies)).toEqual(['The label is ""', 'The label is "new"'])
+  expect((await direct.ask('read')).label).toBe('new')
+})

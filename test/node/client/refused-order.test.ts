@@ -1,0 +1,61 @@
+// One client's messages keep their order behind a refusal or a restart, and a read's reply is stored only on request.
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Fault } from 'troupe'
+import { Venue } from '../features/rooms/venue.ts'
+import { pace } from './gates-app.ts'
+
+const app = new URL('gates-app.ts', import.meta.url).href
+const retry = { retry: true }
+
+async function openGate(compatibility: string) {
+  vi.stubEnv('TROUPE_COMPATIBILITY', compatibility)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const venue = await Venue.open(['a'], { app })
+  onTestFinished(async () => {
+    Object.assign(pace, { rule: async () => {}, handler: async () => {} })
+    await venue[Symbol.asyncDispose]()
+  })
+  const entity = venue.user('ada').client.entity('gate', 'main')
+  await venue.through(entity.ask('count'))
+  return { venue, entity, node: venue.node('a').node }
+}
+
+test.for([
+  ['a fault of the app', () => Fault.from({ code: 'plan-too-small', message: 'Refused' })],
+  ['a bug', () => new TypeError('a bug')],
+] as const)('no plain ask overtakes a retried ask behind %s in an access rule', async ([, error]) => {
+  const { venue, entity } = await openGate('0.6')
+  pace.rule = () => Promise.reject(error())
+  const refused = entity.ask('slow', undefined, retry).catch(() => 'refused')
+  const replies = [refused, entity.ask('count', undefined, retry), entity.ask('count')]
+  expect(await venue.through(Promise.all(replies))).toEqual(['refused', 2, 3])
+})
+
+test('no plain ask overtakes a retried ask after a restart that has lost no write', async () => {
+  const { venue, entity, node } = await openGate('0.6')
+  const { host } = node.runtime
+  pace.handler = async () => {
+    await new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + 100, resolve))
+    void node.apps.call('restart', { actor: 'gate/main' })
+    await new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + 100, resolve))
+  }
+  // It has no effect, so no stored key shows that it has been handled.
+  const replies = [
+    entity.ask('idle', undefined, retry),
+    entity.ask('count', undefined, retry),
+    entity.ask('count'),
+  ]
+  const { incarnation } = host.cellAt('gate/main')
+  expect(await venue.through(Promise.all(replies))).toEqual([undefined, 2, 3])
+  expect(host.cellAt('gate/main').incarnation).toBeGreaterThan(incarnation)
+})
+
+test.for([
+  ['0.6', false],
+  ['0.7', true],
+] as const)('with %s, a change stores the text of an earlier read: %s', async ([compatibility, isStored]) => {
+  const { venue, entity, node } = await openGate(compatibility)
+  await venue.through(Promise.all([entity.ask('relabel', '', retry), entity.ask('count', undefined, retry)]))
+  const records = await venue.through(node.runtime.host.durability.journal.read('gate/main', 1, 10))
+  expect(records.some(({ body }) => Buffer.from(body).includes('The label is'))).toBe(isStored)
+})
