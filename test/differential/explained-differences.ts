@@ -1,7 +1,14 @@
 // Where today's result may differ from a release's. Each entry names the wrong result that was corrected, or the
 // contradiction between two releases. Any other difference needs a row of runtime/compatibility.ts instead.
 
-export type Oracle = '0.4.0' | '0.5.0' | "0.5.0 with '0.5'" | '0.6.0' | "0.6.0 with '0.6'"
+export type Oracle =
+  | '0.4.0'
+  | '0.5.0'
+  | "0.5.0 with '0.5'"
+  | '0.6.0'
+  | "0.6.0 with '0.6'"
+  | '0.7.0'
+  | "0.7.0 with '0.7'"
 
 export interface ExplainedDifference {
   /** Matches the names of observations. */
@@ -15,6 +22,18 @@ export interface ExplainedDifference {
 const ofBothSettings = ['0.5.0', "0.5.0 with '0.5'"] as const
 
 export const explainedDifferences: readonly ExplainedDifference[] = [
+  {
+    of: /^(busyApis: (requests|a quota)|retries: the reply|nextRelease: a dictionary)/,
+    from: ['0.7.0'],
+    instead: '0.6.0',
+    why: "Contradiction: 0.7.0 changed these results for every setting. Its own now need '0.7'.",
+  },
+  {
+    of: /^(busyApis: the heap|retries: the order|nextRelease: the exit code)/,
+    from: ['0.7.0', "0.7.0 with '0.7'"],
+    instead: "0.6.0 with '0.6'",
+    why: 'Wrong result: the heap grew with a listing, an ask overtook another, and a check ignored the setting.',
+  },
   {
     of: /^states: a (view|read) natively \w+ a large state/,
     from: ofBothSettings,

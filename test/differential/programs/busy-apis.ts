@@ -51,8 +51,10 @@ export async function busyPipeline(folder: string) {
 export async function limitedPipeline(folder: string) {
   let isSpent = false
   function respond(params: URLSearchParams) {
-    if (!params.has('page')) return [{ items: [{ id: 1 }], next: '?page=2' }]
-    if (!isSpent) return [{ items: [{ id: 2 }], next: null }]
+    // Validation reads only a sample, which the first page fills.
+    if (!params.has('page'))
+      return [{ items: Array.from({ length: 2_000 }, (_, id) => ({ id })), next: '?page=2' }]
+    if (!isSpent) return [{ items: [{ id: -1 }], next: null }]
     isSpent = false
     return [{}, 429, { 'retry-after': '4' }]
   }
@@ -72,13 +74,15 @@ async function keepsRecordsOnHeap(): Promise<boolean> {
     return [{ items, next: page < pages ? `?page=${page + 1}` : null }]
   })
   await pipeline.run()
-  return (heaps.at(-1) - heaps.at(-2)) / (pages - 2) / size > 100
+  return (heaps.at(-1) - heaps.at(-2)) / (pages - 2) / size > 130
 }
 
 export async function busyApis({ observe }: Run) {
   observe('the heap grows with the records', await keepsRecordsOnHeap())
   await using busy = await busyPipeline(newFolder())
-  observe('requests beside edits', [await busy.run(), await busy.run(), await busy.run()])
+  await busy.run()
+  await busy.run()
+  observe('requests of the third run beside edits', await busy.run())
   await using limited = await limitedPipeline(newFolder())
   await limited.run()
   limited.spend()

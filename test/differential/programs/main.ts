@@ -1,6 +1,7 @@
 // Runs generated programs on whichever release `troupe` resolves to, and writes what they observe:
-// node main.ts SEED ROUNDS OUTPUT. They may use only the public API of 0.4.0.
+// node main.ts SEED ROUNDS OUTPUT. They may use only the public API of 0.4.0, or those in `since06` that of 0.6.0.
 import { writeFileSync } from 'node:fs'
+import manifest from '../../../package.json' with { type: 'json' }
 import { describeValue, seededRandom } from '../values.ts'
 import { access } from './access.ts'
 import { bursts } from './bursts.ts'
@@ -29,7 +30,15 @@ const programs = {
   cachedReads,
   bursts,
 }
-for (const [area, program] of Object.entries(programs)) {
+const since06 = /^0\.[45]\./.test(manifest.version)
+  ? {}
+  : {
+      ...(await import('./busy-apis.ts').then(({ busyApis }) => ({ busyApis }))),
+      ...(await import('./retries.ts')),
+      ...(await import('./next-release.ts')),
+    }
+// The heap is measured first, before other programs have left anything in it.
+for (const [area, program] of Object.entries({ ...since06, ...programs })) {
   let count = 0
   await program({
     random: seededRandom(Number(seed)),
