@@ -4,6 +4,7 @@ import type { ActorDefinition } from './definition.ts'
 
 const options: Record<keyof ActorDefinition['spec'], true> = {
   accepts: true,
+  answersAhead: true,
   behaviours: true,
   breakerKey: true,
   carries: true,

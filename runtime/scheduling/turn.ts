@@ -29,7 +29,12 @@ import { addToStash } from '../messaging/stash.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
 import { callName, parseCall, taskName } from '../messaging/call-message.ts'
 import { CallEnvelope, Envelope, toQueued } from '../messaging/envelope.ts'
-import { dispatchReserved, handleQueuedControls, takeQueuedReads } from '../work/dispatch.ts'
+import {
+  dispatchReserved,
+  handleQueuedControls,
+  takeQueuedReads,
+  takeQueuedRepeats,
+} from '../work/dispatch.ts'
 import { invoke } from '../work/invoke.ts'
 import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
@@ -104,9 +109,20 @@ function serveBlocked(cell: Cell): number {
     handle(cell, envelope)
     count++
   }
+  if (cell.definition.spec.answersAhead !== undefined) count += answerRepeats(cell)
   // What the actor sent itself during this turn has not scheduled another.
   if (cell.accepted !== accepted) host.clock.soon(() => host.scheduler.ready(cell))
   return count
+}
+
+function answerRepeats(cell: Cell): number {
+  const repeats = takeQueuedRepeats(cell)
+  for (const [queued, reader] of repeats) {
+    const envelope = queued.name === callName ? dispatchReserved(cell, queued) : queued
+    if (envelope instanceof Envelope) handleWrapped(cell, envelope, reader, cell.self as Self)
+    else if (envelope === 'taken') cell.handled++
+  }
+  return repeats.size
 }
 
 /** @param wrapped replaces the handler; splitting this function instead measurably slows plain messages */

@@ -13,6 +13,7 @@ import {
   parseCall,
   pullName,
   taskName,
+  unwrapped,
 } from '../messaging/call-message.ts'
 import { CallEnvelope, Envelope } from '../messaging/envelope.ts'
 import { drop } from '../messaging/router.ts'
@@ -24,6 +25,7 @@ import { takeTaskResult } from './tasks.ts'
 import { onceName, parseOnce, pingName } from '../durable/system-messages.ts'
 import { roomName } from '../durable/room-context.ts'
 import type { Cell } from '../cell.ts'
+import type { Handler } from '../definition.ts'
 import type { Postponed } from '../messaging/envelope.ts'
 
 /** Cancellations that an actor remembers for calls that have not started. */
@@ -156,6 +158,27 @@ export function takeQueuedReads(cell: Cell): Envelope[] {
   )
   work.scannedReads = cell.accepted
   return reads
+}
+
+/** Removes the first messages while `answersAhead` accepts them, and returns each with the handler that answers it. */
+export function takeQueuedRepeats(cell: Cell): Map<Envelope, Handler> {
+  const { answersAhead } = cell.definition.spec
+  const taken = new Map<Envelope, Handler>()
+  if (answersAhead === undefined) return taken
+  let isBehindChange = false
+  cell.mailbox.extract(Infinity, (envelope) => {
+    if (isBehindChange) return false
+    const message = unwrapped(envelope)
+    const keyed = message.name === onceName ? parseOnce(message.payload) : undefined
+    const { name, payload } = keyed ?? message
+    const reader = cell.behaviour.find(answersAhead(cell.self as never, name, payload) ?? '')
+    isBehindChange = reader === undefined
+    // A key or a receipt is stored when the handler completes, which requires exclusive access.
+    if (reader === undefined || keyed !== undefined || envelope.origin?.receipt !== undefined) return false
+    taken.set(envelope, reader)
+    return true
+  })
+  return taken
 }
 
 function handleControl(cell: Cell, { name, payload: id, origin }: Envelope): void {

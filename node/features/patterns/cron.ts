@@ -2,6 +2,8 @@
 import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { checkRetry, retryDelayMs } from './retry.ts'
 import { cronInvalid, nextCronTime } from './cron-time.ts'
+import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
+import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { defineActor } from '../../../runtime/definition.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { reportsBug } from '../../../runtime/durable/failure-kind.ts'
@@ -19,6 +21,8 @@ import type { RetryPolicy } from './retry.ts'
 export const cronLateMsMax = 60_000
 
 const cronDefinitions = new WeakSet<object>()
+/** The incarnations whose `run` is under way. */
+const running = new WeakSet<object>()
 
 export interface CronJob<P = unknown> extends CronSchedule {
   readonly payload?: P
@@ -92,12 +96,16 @@ export function defineCron<P = unknown, N extends string = string>(
       },
     readOnly: ['status'],
     internal: ['resolveStuck'],
+    answersAhead: (self: CronSelf<P>, message, job) =>
+      message === 'schedule' && repeatsRunningJob(self, job as CronJob<P>) ? 'status' : undefined,
     on: {
       schedule: schedule<P>,
       cancel: cancel<P>,
       status: (self: CronSelf<P>) => self.state,
       async due(self: CronSelf<P>) {
-        if (!keepsWaiting(self, spec)) await runDue(self, spec)
+        if (keepsWaiting(self, spec)) return
+        running.add(self)
+        await runDue(self, spec).finally(() => running.delete(self))
       },
       resolveStuck: resolveStuck<P>,
     },
@@ -117,9 +125,25 @@ async function schedule<P>(self: CronSelf<P>, job: CronJob<P>): Promise<CronStat
     throw cronInvalid('catchUp is not once, each or skip')
   const previous = self.state.job
   if (previous?.pattern !== job.pattern || previous.timeZone !== job.timeZone) setNext(self, nextMs)
-  self.state = { ...self.state, job }
+  // If the state had the caller's object, a later change of that object would look stored.
+  self.state = { ...self.state, job: self.node.behaviour.answersUnchangedSchedule ? copyData(job) : job }
   await self.save()
   return self.state
+}
+
+/** An app repeats its schedules at each start, which must not wait for an overdue job. */
+function repeatsRunningJob<P>(self: CronSelf<P>, job: CronJob<P>): boolean {
+  const stored = self.state.job
+  if (stored === undefined || !running.has(self) || !self.node.behaviour.answersUnchangedSchedule)
+    return false
+  const digestOf = ({ pattern, timeZone, payload, catchUp = 'once' }: CronJob<P>): string =>
+    payloadDigest([pattern, timeZone, payload, catchUp])
+  try {
+    return digestOf(job) === digestOf(stored) && nextCronTime(job, self.now()) !== undefined
+  } catch {
+    // `schedule` reports what is wrong with it.
+    return false
+  }
 }
 
 async function cancel<P>(self: CronSelf<P>): Promise<CronStatus<P>> {

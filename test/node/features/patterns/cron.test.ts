@@ -57,3 +57,30 @@ test('failed runs and invalid requests leave the schedule in place', async () =>
   await node.advance(2 * hourMs + 10_000)
   expect(await ref.ask('status')).toMatchObject({ runs: 1, failures: 1, lastFault: { code: 'cron-failed' } })
 })
+
+test.for([
+  { compatibility: '0.8', before: [], isAtOnce: true },
+  { compatibility: '0.7', before: [], isAtOnce: false },
+  { compatibility: '0.8', before: ['cancel'], isAtOnce: false },
+  { compatibility: '0.8', before: ['schedule', { pattern: '@daily' }], isAtOnce: false },
+  { compatibility: '0.8', before: [], change: { payload: { to: 'b' } }, isAtOnce: false },
+  { compatibility: '0.8', before: [], change: { catchUp: 'each' }, isAtOnce: false },
+  { compatibility: '0.8', before: [], change: { timeZone: 'Asia/Tokyo' }, isAtOnce: false },
+])('a repeated schedule beside its running job: %j', async ({ compatibility, before, change, isAtOnce }) => {
+  await using node = await startTestNode({ compatibility })
+  const [end, replies] = [Promise.withResolvers(), []]
+  let runs = 0
+  const ref = node.entity(defineCron('cron', { run: () => (runs++, end.promise) }), 'a')
+  const job = () => ({ pattern: '@hourly', payload: { to: 'a' } })
+  const { nextMs } = await ref.ask('schedule', job())
+  await node.advance(nextMs - node.clock.wall() + 10)
+  if (before.length > 0) void ref.ask(...before)
+  for (const options of [{}, { retry: true }, { metadata: { by: 'boot' } }])
+    void ref.ask('schedule', { ...job(), ...change }, options).then((status) => replies.push(status))
+  await node.advance(100)
+  expect(replies).toHaveLength(isAtOnce ? 3 : 0)
+  end.resolve()
+  await node.advance(100)
+  expect([runs, replies.length]).toEqual([1, 3])
+  expect((await ref.ask('status')).job).toEqual({ ...job(), ...change })
+})
