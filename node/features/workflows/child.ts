@@ -2,15 +2,18 @@
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
+import { decodeKey } from '../../../runtime/entity-key.ts'
+import { parentMetadata } from './history.ts'
+import { callOf, countsParents } from './waiting-parents.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './steps/step-ask.ts'
 import type { Definition, Ref } from '../../../runtime/actor.ts'
 import type { History, StepRecord, WaitingParent } from './history.ts'
 import type { AttemptFacts, StepRequest } from './steps/step-request.ts'
-import type { RunDetails, StepContext } from './types.ts'
+import type { RunDetails, StepContext, WorkflowStatus } from './types.ts'
 
-/** The metadata of a child's `start` that names the call that made it: the parent's path, its run id and the step. */
-export const parentMetadata = 'workflow.parent'
+/** With this metadata, a parent's `cancel` only takes that parent away if others wait for the run. */
+export const leavingMetadata = 'workflow.leaving'
 /** The paths of the parent's own ancestors, by which an erasure finds a run after its parent is deleted. */
 export const ancestorsMetadata = 'workflow.ancestors'
 const ancestorsCharacters = 2_000
@@ -25,7 +28,7 @@ function originOf({ path, history, step }: AttemptFacts): Record<string, string>
   const ancestors = ancestorsOf(history)
   while (ancestors.join(' ').length > ancestorsCharacters) ancestors.splice(-2, 1)
   return {
-    [parentMetadata]: `${path} ${history.runId} ${step.key}`,
+    [parentMetadata]: callOf({ path, runId: history.runId, key: step.key }),
     ...(ancestors.length > 0 && { [ancestorsMetadata]: ancestors.join(' ') }),
   }
 }
@@ -37,6 +40,9 @@ const childCheckMs = 3_600_000
 
 export type ChildReport = WaitingParent & Pick<History, 'result' | 'fault'>
 
+/** `isShared`: the run goes on for its other parents. */
+export type CancelReply = WorkflowStatus & { readonly isShared?: true }
+
 /** When a step that is left to its child needs a task again. */
 export function childDueMs({ atMs = 0, dueMs = Infinity }: StepRecord): number {
   return Math.min(atMs + childCheckMs, dueMs)
@@ -45,7 +51,10 @@ export function childDueMs({ atMs = 0, dueMs = Infinity }: StepRecord): number {
 interface ChildCall {
   readonly workflow: Pick<Definition, 'name'>
   readonly key: string
+  /** As it was at the call. */
   readonly input: unknown
+  /** The function's own object, which it may have changed since. */
+  readonly given: unknown
 }
 
 /** Starting and cancelling a run are idempotent, so each is repeated for as long as the child cannot be reached. */
@@ -64,11 +73,11 @@ export function childStep(call: ChildCall, options?: object): Omit<StepRequest, 
 }
 
 async function startChild(
-  { workflow, key, input }: ChildCall,
+  { workflow, key, input, given }: ChildCall,
   context: StepContext,
   facts: AttemptFacts,
 ): Promise<Ref> {
-  const { entity, log, attempt } = context
+  const { entity, log, attempt, node } = context
   const { stopped, path, history, step } = facts
   const metadata = originOf(facts)
   const ask = <T>(ref: Ref, message: string, payload?: unknown): Promise<T> =>
@@ -85,13 +94,25 @@ async function startChild(
   let details = await start(child)
   if (isOfEarlierRun(details, key, facts)) details = await start((child = own()))
   const { parent: first = { path, step: step.key } } = details
-  // Several parents may share a child on purpose, but not under a key made from `flow.id`.
-  const isRepeated = first.path === path ? first.step !== step.key : key.includes(history.id)
-  if (isRepeated && !facts.behaviour.sharesRepeatedChild)
-    throw childConflict(child.path, `another call of "${first.path}" has started it`)
-  if (details.generation === 0 && payloadDigest(details.input) !== payloadDigest(input))
+  if (!facts.behaviour.sharesRepeatedChild) {
+    if (first.path === path && first.step !== step.key)
+      throw childConflict(child.path, `another call of "${first.path}" has started it`)
+    // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
+    if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
+      throw childConflict(
+        child.path,
+        `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
+      )
+  }
+  const isStarter = details.parent?.path === path && first.step === step.key
+  const hasInput = (one: unknown): boolean => payloadDigest(details.input) === payloadDigest(one)
+  const hasLaterInput = (): boolean => history.copiesInputs !== true && (isStarter || hasInput(given))
+  if (details.generation === 0 && !hasInput(input) && !hasLaterInput())
     throw childConflict(child.path, 'it has already run with another input')
-  if (details.status === 'failed' && step.attemptsBefore !== undefined) await ask(child, 'retry')
+  const isRetried = step.attemptsBefore !== undefined
+  if (details.status === 'failed' && isRetried) await ask(child, 'retry')
+  const mustJoin = isRetried || (!isStarter && details.endedMs === undefined)
+  if (mustJoin && countsParents(node.formatLevel)) await ask(child, 'join', metadata[parentMetadata])
   return child
 }
 
@@ -113,7 +134,11 @@ async function runChild(call: ChildCall, context: StepContext, facts: AttemptFac
       // A move or a stop also aborts the signal, and the child then continues.
       const reason: unknown = signal.reason
       if (!Fault.is(reason) || reason.code !== 'workflow-cancelled') throw error
-      await insist(() => ref.ask('cancel', reason.message, { metadata: originOf(facts) }))
+      const { keepsSharedChildren } = facts.behaviour
+      const mayLeave = keepsSharedChildren || history.steps.get(step.key)?.cancellation !== undefined
+      const metadata = { ...originOf(facts), ...(mayLeave && { [leavingMetadata]: 'true' }) }
+      const reply = await insist(() => ref.ask('cancel', reason.message, { metadata }))
+      if ((reply as CancelReply).isShared === true && keepsSharedChildren) throw Fault.from(reason.toJSON())
       return await insist(() => finalStatus(ref, Infinity, stopped))
     },
   )
@@ -134,6 +159,10 @@ function isOfEarlierRun(
     key.includes(history.id) &&
     (endedMs ?? Infinity) < (step.startedMs ?? 0)
   )
+}
+
+function idOf(path: string): string {
+  return decodeKey(path.slice(path.indexOf('/') + 1)) ?? path
 }
 
 function childConflict(path: string, problem: string): Fault {

@@ -140,8 +140,9 @@ export class RunDriver {
       return true
     }
     this.#obstacle = this.#obstacleTo(execution)
-    // Even a paused run records what its running steps have done.
-    if (this.#obstacle !== undefined) return steps.recordAttempt() || this.#unblockFixed()
+    // Even a paused run records what its running steps have done, and cancels the children that it was told to.
+    if (this.#obstacle !== undefined)
+      return steps.recordAttempt() || steps.begin(this.#cancelledChildren(execution)) || this.#unblockFixed()
     if (log.history.abort !== undefined) return steps.recordAttempt() || this.#compensate(execution)
     for (const [name, isPatched] of execution.patches)
       if (isPatched && log.history.patches?.has(name) !== true) log.record('patched', name)
@@ -262,6 +263,10 @@ export class RunDriver {
     } catch (error) {
       return error
     }
+  }
+
+  #cancelledChildren({ pending }: Execution): StepRequest[] {
+    return pending.filter(({ key }) => this.log.history.steps.get(key)?.cancellation !== undefined)
   }
 
   #unblockFixed(): boolean {

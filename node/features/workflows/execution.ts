@@ -82,12 +82,12 @@ export class Execution {
       waitFor: (name, options = {}) => this.#request({ kind: 'signal', name, options }),
       waitForAny: (names, options = {}) => this.#request({ kind: 'signal', ...waitOf(names), options }),
       child: (workflow, key, ...[input, options]) =>
-        this.#request(childStep({ workflow, key, input }, options)),
+        this.#request(childStep({ workflow, key, input: copyData(input), given: input }, options)),
       ask: (entity, key, message, ...rest: unknown[]) =>
         this.#request(askStep([entity, key, message, copyData(rest[0])], rest[1] as never)),
       transact: (name, entities, run, options) => this.#request(transactStep(name, entities, run, options)),
       patched: (name) => this.#patched(name),
-      continueAsNew: (input) => new Promise(() => this.#end({ result: input, continues: true })),
+      continueAsNew: (input) => new Promise(() => this.#end({ result: copyData(input), continues: true })),
     }
     void asOwner(owner, () => this.#run(body, flow))
   }
@@ -177,7 +177,7 @@ export class Execution {
       throw workflowInvalid(
         `the time of "${step.name}" is ${step.options.timeoutMs}, not 0 to ${durableDelayMsMax} ms`,
       )
-    const request = { ...step, key: this.#nextKey(prefix) }
+    const request = { ...step, options: copyOptions(step.options), key: this.#nextKey(prefix) }
     const resolvers = Promise.withResolvers<unknown>()
     this.requests.set(request.key, request)
     this.#pending.set(request, { ...resolvers, turn: this.delivered })
@@ -238,6 +238,17 @@ export class Execution {
     const isPatched = this.patches.get(name) ?? (patches?.has(name) === true || this.#isAtEnd)
     this.patches.set(name, isPatched)
     return isPatched
+  }
+}
+
+/** A step begins after the function has gone on, and may have changed the object. Queues and functions are not copied. */
+function copyOptions(options: StepRequest['options']): StepRequest['options'] {
+  if (Object.getPrototypeOf(options) !== Object.prototype) return options
+  const { retry, compensationRetry } = options
+  return {
+    ...options,
+    ...(retry && { retry: copyData(retry) }),
+    ...(compensationRetry && { compensationRetry: copyData(compensationRetry) }),
   }
 }
 

@@ -4,6 +4,9 @@ import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Events, Self } from '../../../runtime/actor.ts'
 import type { StepAttempt, WorkflowSignal, WorkflowStatus, WorkflowStep } from './types.ts'
 
+/** The metadata of a child's `start` that names the call that made it: the parent's path, its run id and the step. */
+export const parentMetadata = 'workflow.parent'
+
 /** Attempts of a step whose times and errors are kept. */
 const triesKept = 10
 const errorCharacters = 1_000
@@ -30,6 +33,8 @@ export interface StepRecord extends WorkflowStep {
   readonly target?: string | undefined
   /** The path of a child that will report its end, so that the running step needs no task. */
   readonly child?: string | undefined
+  /** Set on the running step of a child if the run is cancelled after it has failed. */
+  readonly cancellation?: FaultRecord | undefined
   /** What `flow.ask` sent, if its compensation sends the same. Later code may compute another value. */
   readonly sent?: { readonly payload: unknown } | undefined
   /** Of the payload of `flow.ask`, to notice that later code makes this call at another place. */
@@ -101,6 +106,10 @@ export interface History {
   formerSignalIds?: ReadonlySet<string>
   /** Those that it must tell of its end. */
   parents?: readonly WaitingParent[]
+  /** The calls that wait for this run, once they are not just the one that started it. See `waiting-parents.ts`. */
+  waitingCalls?: Set<string>
+  /** Its children get their inputs as they were at the call. Before version 0.8.0, they got them as they were later. */
+  copiesInputs?: boolean | undefined
   generation?: number
   /** When the current generation began. Absent before version 0.4.0. */
   continuedMs?: number | undefined
@@ -116,7 +125,10 @@ export interface History {
 }
 
 export interface HistoryEvents {
-  started: Pick<History, 'input' | 'runId' | 'startedMs' | 'metadata' | 'countsByEntity' | 'mayRefuseDelays'>
+  started: Pick<
+    History,
+    'input' | 'runId' | 'startedMs' | 'metadata' | 'countsByEntity' | 'mayRefuseDelays' | 'copiesInputs'
+  >
   continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
   queued: Ticket
   admitted: undefined
@@ -133,6 +145,8 @@ export interface HistoryEvents {
   divergenceChanged: FaultRecord | undefined
   pauseChanged: FaultRecord | undefined
   parentsChanged: readonly WaitingParent[]
+  parentJoined: string
+  parentLeft: string
   patched: string
   /** Reopens a failed run, with the steps that failed it. */
   retried: {
@@ -164,7 +178,7 @@ export function newHistory(id: string): History {
 
 /** Step records and values are immutable, so the copy shares them. */
 export function copyHistory(history: History): History {
-  const { steps, finished, signals, signalIds, patches } = history
+  const { steps, finished, signals, signalIds, patches, waitingCalls } = history
   return {
     ...history,
     steps: new Map(steps),
@@ -172,11 +186,13 @@ export function copyHistory(history: History): History {
     signals: [...signals],
     signalIds: new Set(signalIds),
     ...(patches !== undefined && { patches: new Set(patches) }),
+    ...(waitingCalls !== undefined && { waitingCalls: new Set(waitingCalls) }),
   }
 }
 
 export const historyEvents: Events<History, HistoryEvents> = {
-  started(history, { input, runId, startedMs, metadata, countsByEntity, mayRefuseDelays }) {
+  started(history, { input, runId, startedMs, metadata, countsByEntity, mayRefuseDelays, copiesInputs }) {
+    if (copiesInputs === true) history.copiesInputs = true
     if (mayRefuseDelays === true) history.mayRefuseDelays = true
     if (countsByEntity === true) history.countsByEntity = true
     history.metadata = metadata
@@ -253,6 +269,13 @@ export const historyEvents: Events<History, HistoryEvents> = {
   parentsChanged(history, parents) {
     history.parents = parents
   },
+  parentJoined(history, call) {
+    history.waitingCalls = waitingCallsOf(history).add(call)
+  },
+  parentLeft(history, call) {
+    history.waitingCalls = waitingCallsOf(history)
+    history.waitingCalls.delete(call)
+  },
   patched(history, name) {
     history.patches ??= new Set()
     history.patches.add(name)
@@ -260,6 +283,8 @@ export const historyEvents: Events<History, HistoryEvents> = {
   retried(history, { status, steps, fault }) {
     history.status = status
     history.fault = fault
+    // Its parents have had their answer.
+    if (history.endedMs !== undefined && waitingCallsOf(history).size > 0) history.waitingCalls = new Set()
     history.endedMs = undefined
     history.ticket = undefined
     for (const step of steps) {
@@ -291,6 +316,11 @@ export const historyEvents: Events<History, HistoryEvents> = {
   },
 }
 
+export function waitingCallsOf({ waitingCalls, metadata }: History): Set<string> {
+  const starter = metadata?.[parentMetadata]
+  return waitingCalls ?? new Set(starter === undefined ? [] : [starter])
+}
+
 /** Signals of different names may have the same id. Version 0.1.0 stored the bare id. */
 export function signalIdOf({ name, id }: WorkflowSignal): string {
   return JSON.stringify([name, id])
@@ -313,8 +343,9 @@ function withTimes(step: StepRecord, previous: StepRecord | undefined): StepReco
   const { atMs, status, attempts, fault } = step
   if (atMs === undefined) return step
   let tries = previous?.tries ?? []
-  if (status === 'running' && step.child !== undefined)
-    return { ...step, startedMs: previous?.startedMs, tries }
+  const isSameAttempt =
+    step.child !== undefined || (step.cancellation !== undefined && attempts === previous?.attempts)
+  if (status === 'running' && isSameAttempt) return { ...step, startedMs: previous?.startedMs, tries }
   const last = tries.at(-1)
   if (previous?.status === 'running' && last !== undefined) {
     const isInterrupted = status === 'running' || (status === 'waiting' && fault === undefined)

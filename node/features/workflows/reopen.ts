@@ -13,6 +13,7 @@ export function reopened(step: StepRecord, nowMs: number): StepRecord {
     blocked: undefined,
     attemptsBefore: step.attempts,
     outages: undefined,
+    ...(step.cancellation && { cancellation: undefined }),
   }
 }
 

@@ -4,7 +4,8 @@ import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import { reportedParentsMax } from './child.ts'
+import { callOf, countsParents, isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
+import { leavingMetadata, reportedParentsMax } from './child.ts'
 import { uncertainStep } from './compensation.ts'
 import { RunDriver } from './driver.ts'
 import {
@@ -16,14 +17,14 @@ import {
   workflowStepsMax,
   workflowUnknown,
 } from './faults.ts'
-import { awaitsFix, hasEnded, isActive, newHistory, signalIdOf } from './history.ts'
+import { awaitsFix, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
 import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import type { Durable } from '../../../runtime/durable/durable.ts'
-import type { ChildReport } from './child.ts'
+import type { CancelReply, ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { WorkflowCode } from './driver.ts'
 import type { History, WaitingParent, WorkflowSelf } from './history.ts'
@@ -89,6 +90,7 @@ export class WorkflowRun {
       runId: randomId(localRef(self.ref).host.random),
       startedMs: self.now(),
       ...rulesOfNewRun(self.node),
+      ...(countsParents(self.node.formatLevel) && { copiesInputs: true }),
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))
@@ -119,16 +121,26 @@ export class WorkflowRun {
     throw workflowEnded('signal', path, this.#self.state.status)
   }
 
-  async cancel(reason: unknown): Promise<WorkflowStatus> {
-    const { state, path } = this.#self
+  async cancel(reason: unknown): Promise<CancelReply> {
+    const { state, path, metadata, node } = this.#self
     const { log, steps } = this.#driver
     const fault = new Fault('workflow-cancelled', `Workflow "${path}" was cancelled${suffixOf(reason)}`, {
       hint: 'Start a new run under another key.',
     })
     if (state.status === 'new')
       return await this.#change(() => log.record('ended', { status: 'cancelled', fault: fault.toJSON() }))
-    if (state.status !== 'running') return this.status()
-    return await this.#change(() => {
+    if (!isActive(state) || state.abort?.isCancelled === true) return this.status()
+    const call = metadata[parentMetadata]
+    const isShared =
+      call !== undefined &&
+      metadata[leavingMetadata] !== undefined &&
+      isAwaitedByOthers(state, call, node.formatLevel)
+    if (isShared)
+      return { ...(await this.#change(() => recordLeaving(log, call, node.formatLevel))), isShared }
+    return await this.#change(async () => {
+      // A run that has failed keeps its fault, and lets its plain steps and compensations finish.
+      if (state.abort !== undefined)
+        return steps.cancelChildren((await this.#driver.replayer.replay()).pending, fault)
       log.record('aborted', { fault: fault.toJSON(), isCancelled: true })
       log.afterCommit(() => steps.abort(fault))
     })
@@ -227,8 +239,16 @@ export class WorkflowRun {
     return id
   }
 
+  async join(call: string): Promise<void> {
+    const { state, node } = this.#self
+    if (mustJoin(state, call, node.formatLevel))
+      await this.advance(() => this.#driver.log.record('parentJoined', call))
+  }
+
   /** Returns whether the run will tell this parent of its end. */
   async reportTo(parent: WaitingParent): Promise<boolean> {
+    // This parent may have begun to wait before its cluster counted parents.
+    await this.join(callOf(parent))
     const { state } = this.#self
     const others = state.parents?.filter(({ path, key }) => path !== parent.path || key !== parent.key) ?? []
     if (!isActive(state) || others.length >= reportedParentsMax) return false

@@ -1,6 +1,5 @@
 // Describes a run for operators: the fields of its index, and its steps in time.
-import { parentMetadata } from './child.ts'
-import { isActive, isOpen } from './history.ts'
+import { isActive, isOpen, parentMetadata } from './history.ts'
 import { decodeKey, entityPath } from '../../../runtime/entity-key.ts'
 import type { History, StepRecord } from './history.ts'
 import type { RunDetails, RunFields, WorkflowStatus } from './types.ts'

@@ -188,7 +188,7 @@ export interface Flow<S = unknown> {
   senderOf(signal: string): string | undefined
   readonly waitFor: Waits<S>['waitFor']
   readonly waitForAny: Waits<S>['waitForAny']
-  /** Starts another workflow's run and returns its result. Cancelling this run cancels it. @throws {Fault} the child's */
+  /** Starts another workflow's run and returns its result. Cancelling this run cancels it, unless another parent waits for it. @throws {Fault} the child's */
   child<I, R, C>(
     workflow: Definition<[key: string], unknown, WorkflowHandlers<I, R, C>>,
     key: string,

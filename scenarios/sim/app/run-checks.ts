@@ -1,7 +1,6 @@
 // Checks that a simulated app's runs keep the limits of their queues, and end or wait for a stated reason.
-import { parentMetadata } from '../../../node/features/workflows/child.ts'
 import { queueLimits } from '../../../node/features/patterns/queue.ts'
-import { awaitsFix, isActive, isOpen } from '../../../node/features/workflows/history.ts'
+import { awaitsFix, isActive, isOpen, parentMetadata } from '../../../node/features/workflows/history.ts'
 import { ticketsIn } from '../../../node/features/workflows/tickets.ts'
 import { awaitedDelayMs } from '../../testing/app/app-test.ts'
 import { isWorkflow } from '../../testing/app/node-work.ts'

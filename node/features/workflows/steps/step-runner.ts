@@ -9,7 +9,8 @@ import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
 import { stepAsk } from './step-ask.ts'
-import { ancestorsMetadata, childDueMs, parentMetadata } from '../child.ts'
+import { ancestorsMetadata, childDueMs } from '../child.ts'
+import { parentMetadata } from '../history.ts'
 import { slotLeaseMs } from '../../patterns/queue.ts'
 import { withMetadata } from '../../../../runtime/work/tasks.ts'
 import { withOwner } from '../../../../runtime/context.ts'
@@ -123,6 +124,16 @@ export class StepRunner {
     for (const { controller } of this.#attempts.values()) controller.abort(reason)
   }
 
+  /** Cancels the running children of a run that has failed. `begin` does the rest, also after a crash. */
+  cancelChildren(pending: readonly StepRequest[], reason: Fault): void {
+    for (const { key, isChild } of pending) {
+      const step = this.#log.history.steps.get(key)
+      if (isChild !== true || step?.status !== 'running' || step.cancellation !== undefined) continue
+      this.#log.record('stepChanged', { ...step, cancellation: reason.toJSON() })
+      this.#log.afterCommit(() => this.#attempts.get(key)?.controller.abort(reason))
+    }
+  }
+
   /** Cancels the steps that still run when the function has returned and whose outcome matters, and returns them. */
   cancelAbandoned(pending: readonly StepRequest[]): StepRequest[] {
     const { steps } = this.#log.history
@@ -187,8 +198,8 @@ export class StepRunner {
       const { key, name, kind, run } = request
       const step = this.#log.history.steps.get(key)
       if (step?.status === 'running' && step.child !== undefined) {
-        if (this.#log.history.abort?.isCancelled === true || childDueMs(step) <= this.#self.now())
-          this.#rejoinChild(request)
+        const isCancelled = this.#log.history.abort?.isCancelled === true || step.cancellation !== undefined
+        if (isCancelled || childDueMs(step) <= this.#self.now()) this.#rejoinChild(request)
         continue
       }
       const isInterrupted =
@@ -280,6 +291,7 @@ export class StepRunner {
       attemptsBefore,
       outages,
       undelivered,
+      cancellation,
       fault,
       sent = this.#recordable(request.sent),
     } = previous ?? {}
@@ -293,6 +305,7 @@ export class StepRunner {
       ...(digest !== undefined && { digest }),
       ...(outages !== undefined && { outages }),
       ...(undelivered !== undefined && { undelivered }),
+      ...(cancellation !== undefined && { cancellation }),
     }
     this.#lingering.delete(key)
     const ticket = previous !== undefined && this.#isAdmitted(previous) ? previous.ticket : undefined
@@ -328,7 +341,8 @@ export class StepRunner {
       controller.abort(Fault.from(fault))
     const { path, node, log, state: history } = self
     const step = history.steps.get(key) as StepRecord
-    const { ticket, dueMs } = step
+    const { ticket, dueMs, cancellation } = step
+    if (cancellation !== undefined) controller.abort(Fault.from(cancellation))
     const behaviour = behaviourOf(localRef(self.ref).host)
     const idempotencyKey = process
       .getBuiltinModule('node:crypto')

@@ -58,9 +58,10 @@ export function transactStep(
   body: unknown,
   options?: object,
 ): Omit<StepRequest, 'key'> {
-  const pairs = Array.isArray(entities) ? [...(entities as Entities)] : []
-  if (pairs.length === 0 || pairs.some((pair) => !Array.isArray(pair)))
+  const given = Array.isArray(entities) ? [...(entities as Entities)] : []
+  if (given.length === 0 || given.some((pair) => !Array.isArray(pair)))
     throw workflowInvalid('flow.transact takes a name, a list of [definition, key] pairs and a function')
+  const pairs = given.map(([entity, key]) => [entity, key] as const)
   return {
     kind: 'step',
     name,

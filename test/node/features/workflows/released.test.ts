@@ -5,15 +5,22 @@ import { dirname, join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { startNode, workflowResult } from 'troupe'
+import { eventually } from '../../../support/readiness.ts'
+import { crawl, part, refunded, sharer, trip } from './released/children.ts'
 import { calls, order } from './released/order.ts'
 
-test('runs of an earlier release continue', { timeout: 60_000 }, async () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-'))
-  const packed = readFileSync(new URL('released/journal.json.br', import.meta.url))
+function unpack(name: string) {
+  const folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-'))
+  const packed = readFileSync(new URL(`released/${name}.json.br`, import.meta.url))
   for (const [path, text] of Object.entries<string>(JSON.parse(String(brotliDecompressSync(packed))))) {
     mkdirSync(dirname(join(folder.path, path)), { recursive: true })
     writeFileSync(join(folder.path, path), text, 'latin1')
   }
+  return folder
+}
+
+test('runs of an earlier release continue', { timeout: 60_000 }, async () => {
+  using folder = unpack('journal')
   await using node = await startNode({ journal: folder.path })
   const run = (key: string) => node.entity(order, key)
   const resultOf = (key: string) => workflowResult(run(key)).catch(({ code }) => code)
@@ -52,4 +59,35 @@ test('runs of an earlier release continue', { timeout: 60_000 }, async () => {
   await run('early').ask('start', { rounds: 0 })
   await run('early').ask('signal', { name: 'checkout' })
   expect(await resultOf('early')).toEqual(expected('tea'))
+})
+
+test('runs with children that 0.7.0 has stored continue', { timeout: 60_000 }, async () => {
+  using folder = unpack('children')
+  await using node = await startNode({ journal: folder.path, compatibility: '0.8', threads: 0, log: false })
+  for (const workflow of [crawl, part, sharer, trip]) node.entities(workflow)
+  const resultOf = (workflow, key) => workflowResult(node.entity(workflow, key)).catch(({ code }) => code)
+  const finish = (key) => node.entity(part, key).ask('signal', { name: 'go' })
+  const attemptsOf = async (key) => (await node.entity(sharer, key).ask('status')).steps[0].attempts
+  for (const age of ['old', 'young']) {
+    // The children keep the inputs with which they were started.
+    for (const page of [1, 2, 3]) await finish(`pages-${age[0]}-${page}`)
+    for (const key of [age, `${age}-joiner`]) expect(await resultOf(crawl, key)).toEqual([3, 3, 3])
+
+    await node.entity(trip, age).ask('cancel')
+    expect([await resultOf(trip, age), refunded.pop()]).toEqual(['hotel-full', age])
+    expect(await resultOf(part, `${age}-flight`)).toBe('workflow-cancelled')
+
+    // The last parent is not among the eight to which the child reports, so it counts once its attempt is repeated.
+    await eventually(async () => expect(await attemptsOf(`${age}9`)).toBeGreaterThan(1))
+    for (let index = 0; index < 9; index++) {
+      await node.entity(sharer, `${age}${index}`).ask('cancel')
+      expect(await resultOf(sharer, `${age}${index}`)).toBe('workflow-cancelled')
+    }
+    await finish(`film-${age[0]}`)
+    expect(await resultOf(sharer, `${age}9`)).toBeUndefined()
+  }
+  expect(await resultOf(sharer, '203')).toBe('child-conflict')
+  await node.entity(sharer, '203').ask('retry')
+  await finish('2031-05-07')
+  expect([await resultOf(sharer, '201'), await resultOf(sharer, '203')]).toEqual([undefined, undefined])
 })

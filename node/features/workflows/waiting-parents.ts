@@ -1,0 +1,35 @@
+// Keeps count of the parents that wait for a run, so that one of them does not cancel a child that others share.
+//
+// A waiting parent is named by its call: its path, its run id and the key of its step. The call that started the run
+// waits without a record, so a child with one parent writes nothing more. Any other call joins after its checks, and
+// every call leaves when it gives up. Both are idempotent, because an interrupted attempt repeats them.
+// Below the format level for that, only the parents to which the run reports its end are known.
+import { formatLevels } from '../../../runtime/format-level.ts'
+import { isActive, waitingCallsOf } from './history.ts'
+import type { History, WaitingParent } from './history.ts'
+import type { RunLog } from './run-log.ts'
+
+export function callOf({ path, runId, key }: Omit<WaitingParent, 'attempts'>): string {
+  return `${path} ${runId} ${key}`
+}
+
+export function countsParents(formatLevel: number): boolean {
+  return formatLevel >= formatLevels.workflowWaitingParents
+}
+
+export function mustJoin(history: History, call: string, formatLevel: number): boolean {
+  return countsParents(formatLevel) && isActive(history) && !waitingCallsOf(history).has(call)
+}
+
+export function isAwaitedByOthers(history: History, call: string, formatLevel: number): boolean {
+  const isOther = (one: string): boolean => one !== call
+  if (history.parents?.map(callOf).some(isOther) === true) return true
+  return countsParents(formatLevel) && waitingCallsOf(history).values().some(isOther)
+}
+
+export function recordLeaving(log: RunLog, call: string, formatLevel: number): void {
+  const { parents = [] } = log.history
+  const others = parents.filter((parent) => callOf(parent) !== call)
+  if (others.length < parents.length) log.record('parentsChanged', others)
+  if (countsParents(formatLevel) && waitingCallsOf(log.history).has(call)) log.record('parentLeft', call)
+}
