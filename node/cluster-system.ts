@@ -10,7 +10,7 @@ import { ControlClient, isControlRequest } from './cluster/recovery/control-prot
 import { ControlServer } from './control-server.ts'
 import { endFounding } from './cluster/trust/founding.ts'
 import { exists } from './platform/file-exists.ts'
-import { backupMarkerName, restoredMarkerName } from './stores/backup/manifest.ts'
+import { backupMarkerName, journalBackupMarkerName, restoredMarkerName } from './stores/backup/manifest.ts'
 import { isTrusted } from '../runtime/cluster/state/member.ts'
 import { folderJoinTokens } from './cluster/trust/join/join-tokens.ts'
 import { handleJoinRequest } from './cluster/trust/join/join-endpoint.ts'
@@ -138,8 +138,12 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   const common = { ...opened, name, clock, control, book, seeds, sharesAuthority, emit, warn }
   const restoredMarker = join(folder, restoredMarkerName)
   const isRestored = await exists(storage.disk, restoredMarker)
-  const backupMarker = journalUpkeep?.folder && join(journalUpkeep.folder, backupMarkerName)
-  const isFromBackup = backupMarker !== undefined && (await exists(storage.disk, backupMarker))
+  const findMarker = async (file: string): Promise<string | undefined> => {
+    const path = journalUpkeep?.folder && join(journalUpkeep.folder, file)
+    return path !== undefined && (await exists(storage.disk, path)) ? path : undefined
+  }
+  const backupMarker = await findMarker(backupMarkerName)
+  const journalBackupMarker = await findMarker(journalBackupMarkerName)
   const usesStore = await isStoreMember(trust.folder.path, storage.disk)
   const journalPosition = isRestored || usesStore ? undefined : runtime.host.durability?.journal.tip
   const { leadsAlone, voters, position } = await planStartup({
@@ -173,7 +177,8 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     seeds,
     founds: leadsAlone,
     isRestored,
-    isFromBackup,
+    isFromBackup: backupMarker !== undefined,
+    isFromJournalBackup: journalBackupMarker !== undefined,
     usage: systemUsage,
     machine: isTrusted(trust) ? machineName() : undefined,
     guest: (stream, request) =>
@@ -196,7 +201,8 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   own.follow(cluster, transport.peer)
   await endFounding(trust.folder, storage.disk).catch(writeFailed)
   if (isRestored) await storage.disk.remove(restoredMarker).catch(writeFailed)
-  if (isFromBackup) await storage.disk.remove(backupMarker).catch(writeFailed)
+  for (const marker of [backupMarker, journalBackupMarker])
+    if (marker !== undefined) await storage.disk.remove(marker).catch(writeFailed)
   await own.settled()
   const running = resources.move()
   cluster.onClosed(async () => {

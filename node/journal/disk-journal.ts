@@ -150,6 +150,11 @@ export class DiskJournal implements Journal, JournalMaintenance {
     return damaged > 0 || isCut
   }
 
+  get isOnlyTorn(): boolean {
+    const { damaged, isCut } = this.#deps.findings
+    return damaged === 0 && isCut
+  }
+
   get damage(): JournalDamage | undefined {
     const { damage, gate } = this.#deps
     if (damage.suspectUntil === 0) return undefined

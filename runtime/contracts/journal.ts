@@ -198,6 +198,8 @@ export interface Journal {
    * Omitted if unknown.
    */
   readonly mayLack?: boolean
+  /** Whether a torn tail is the only reason for `mayLack`. @internal */
+  readonly isOnlyTorn?: boolean
   /** Set while any actor may have lost its newest records, so that recovery fails with `journal-damaged`. */
   readonly damage?: JournalDamage | undefined
   /** Subscribes to batched advances of `tip`. Returns an unsubscribe function. */

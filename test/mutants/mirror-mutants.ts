@@ -73,8 +73,8 @@ export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'a second record is sent before the first is accepted',
     file: 'node/cluster/mirrors/replica-progress.ts',
-    find: 'this.#isFirstPending = true',
-    plant: 'this.#isLive = true',
+    find: "this.#enter({ kind: 'first-record', opening })",
+    plant: "this.#phase = { kind: 'live', opening }",
   },
   {
     name: 'a first record is stored after a later open request',

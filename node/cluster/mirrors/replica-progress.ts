@@ -1,6 +1,14 @@
 // Tracks one actor's replica on a peer and sends its missing records in order.
+//
+// closed → copying: the peer has opened the replica and named its last record. Missing records are read from the disk.
+// closed → first-record → live: an actor's first record needs no `open` request.
+// copying ⇄ live: a live replica gets each record from memory, until one has to be read from the disk again.
+// any → closed: the peer refused a record, or another node may have written to the replica.
+//
+// Each `Opening` counts its own acknowledgements, so a response to an earlier opening never confirms a record.
 import { hasDiverged, isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { invariant } from '../../../runtime/invariant.ts'
 import type { ResumePoint } from './resume-point.ts'
 import type { Append, Journal, JournalHead, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -42,7 +50,7 @@ export interface ReplicaProgressDeps {
 /** An in-flight record. Its acknowledgement is ignored if the replica was reopened since. */
 export interface Sent {
   readonly copy: ReplicaProgress
-  readonly opening: number
+  readonly opening: Opening
   /** 0 for snapshots. */
   readonly seq: number
 }
@@ -62,36 +70,53 @@ interface Waiting {
   readonly isBound: boolean
 }
 
+/** The time from opening a replica until it closes. Invariant: `acked <= sent`. */
+interface Opening {
+  /** The epoch with which the replica was opened. */
+  readonly owner: number
+  /** The cluster's owner epoch at that time. If it changes, another node may have written to the replica. */
+  readonly inCluster: number
+  /** Offset from primary to replica sequence numbers. */
+  readonly shift: number
+  sent: number
+  acked: number
+}
+
+type Phase =
+  /** `acked` is from the last opening. It measures the progress of a transfer, and confirms nothing. */
+  | { readonly kind: 'closed'; readonly acked: number }
+  | { readonly kind: 'first-record' | 'copying' | 'live'; readonly opening: Opening }
+  | { readonly kind: 'ended' }
+
+const nextPhases: Readonly<Record<Phase['kind'], readonly Phase['kind'][]>> = {
+  closed: ['closed', 'first-record', 'copying', 'ended'],
+  'first-record': ['closed', 'live', 'ended'],
+  copying: ['closed', 'live', 'ended'],
+  live: ['closed', 'copying', 'ended'],
+  ended: [],
+}
+
 /** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the primary's. */
 export class ReplicaProgress {
   readonly id: string
   readonly #deps: ReplicaProgressDeps
-  /** The epoch with which it was opened; 0 if it is not open. */
-  #owner = 0
-  /** The cluster's owner epoch when opened. If it changes, another node may have written to the replica. */
-  #inCluster = 0
-  /** How often it was opened. */
-  #opening = 0
-  /** Offset from primary to replica sequence numbers. */
-  #shift = 0
-  /** The last sequence numbers sent, acknowledged and required. */
-  #sent = 0
-  ackedSeq = 0
+  #phase: Phase = { kind: 'closed', acked: 0 }
+  /** The last sequence number that a waiter requires. */
   #wanted = 0
   /** Whether an attempt has failed since the peer last acknowledged a record. */
   isRetrying = false
-  /** Whether catch-up is complete, so that the next record can be sent from memory. */
-  #isLive = false
-  /** Whether the first record is in flight to a replica that was not opened. */
-  #isFirstPending = false
+  /** Whether `#catchUp` is scheduled or running. It outlasts a phase, because it reopens a closed replica. */
   #isCatchingUp = false
-  #isOver = false
   #pageRecords = pages.firstRecords
   readonly #waiting: Waiting[] = []
 
   constructor(id: string, deps: ReplicaProgressDeps) {
     this.id = id
     this.#deps = deps
+  }
+
+  get ackedSeq(): number {
+    return this.#phase.kind === 'closed' ? this.#phase.acked : (this.#opening?.acked ?? 0)
   }
 
   /** Whether required records are unacknowledged. */
@@ -103,6 +128,14 @@ export class ReplicaProgress {
     return this.#waiting.length === 0 && !this.#isCatchingUp
   }
 
+  get #opening(): Opening | undefined {
+    return 'opening' in this.#phase ? this.#phase.opening : undefined
+  }
+
+  get #isOver(): boolean {
+    return this.#phase.kind === 'ended'
+  }
+
   /**
    * Sends an actor's first record without opening the replica, which accepts it only if it is empty. The next record
    * waits for that response, because the replica would append it to a different first record too.
@@ -111,64 +144,46 @@ export class ReplicaProgress {
     const { acceptsFirst, client, ownerOf } = this.#deps
     const owner = ownerOf(this.id)
     if (owner === undefined || client.isFull || acceptsFirst?.() !== true) return
-    this.#owner = this.#inCluster = owner
-    this.#opening++
-    this.#isFirstPending = true
-    this.#send(append)
+    const opening = { owner, inCluster: owner, shift: 0, sent: 0, acked: 0 }
+    this.#enter({ kind: 'first-record', opening })
+    this.#send(opening, append)
   }
 
   announce(append: Append): void {
-    const isNext = append.kind !== 'snapshot' && this.#isNext(append.seq)
-    if (isNext && this.#inCluster === this.#deps.ownerOf(this.id)) this.#send(append)
+    if (append.kind !== 'snapshot' && this.#opening?.inCluster === this.#deps.ownerOf(this.id))
+      this.#sendIfNext(append)
   }
 
   replicate(seq: number, { append, settle, isBound = false }: ReplicateOptions): void {
-    if (this.#owner !== 0 && this.#inCluster !== this.#deps.ownerOf(this.id)) this.reset()
-    if (this.ackedSeq >= seq && this.#owner !== 0) {
+    if (this.#opening !== undefined && this.#opening.inCluster !== this.#deps.ownerOf(this.id)) this.reset()
+    const opening = this.#opening
+    if (opening !== undefined && opening.acked >= seq) {
       settle(undefined)
       return
     }
     this.#waiting.push({ seq, append, settle, isBound })
     this.#wanted = Math.max(this.#wanted, seq)
-    if (this.#isFirstPending) return
-    if (append !== undefined && this.#isNext(seq)) this.#send(append)
-    else if (this.#owner === 0 || this.#sent < this.#wanted) this.#scheduleCatchUp()
+    if (this.#phase.kind === 'first-record' || (append !== undefined && this.#sendIfNext(append))) return
+    if (opening === undefined || opening.sent < this.#wanted) this.#scheduleCatchUp()
   }
 
   replicateSnapshot(append: Append): void {
-    if (this.#isLive && append.seq <= this.#sent && !this.#deps.client.isFull) this.#send(append)
+    const phase = this.#phase
+    if (phase.kind === 'live' && append.seq <= phase.opening.sent && !this.#deps.client.isFull)
+      this.#send(phase.opening, append)
   }
 
   /** Discards the known progress. Acknowledgements in flight no longer count, so waiters need a new opening. */
   reset(): void {
-    this.#owner = this.#sent = this.ackedSeq = 0
-    this.#isLive = this.#isFirstPending = false
+    this.#close(0)
     if (this.#waiting.length > 0) this.#scheduleCatchUp()
   }
 
-  /** Whether acknowledgements from that opening are still valid. */
-  isOpenSince(opening: number): boolean {
-    return this.#opening === opening && this.#owner !== 0 && !this.#isOver
-  }
-
-  /** All records after a rejected one fail too, so reopen the replica. */
-  refused(): void {
-    this.isRetrying = true
-    this.#deps.setFailing(this.id, this.#waiting.length > 0)
-    this.#owner = 0
-    this.#isFirstPending = false
-    this.#scheduleCatchUp(copyRetryMs)
-  }
-
-  /** All records up to `seq` are durable on the peer. */
-  acknowledge(seq: number): void {
-    if (seq > this.ackedSeq || seq >= this.#wanted) {
-      this.isRetrying = false
-      this.#deps.setFailing(this.id, false)
-    }
-    this.ackedSeq = seq
-    if (this.#isFirstPending) this.#continueAfterFirst()
-    while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
+  /** Takes the peer's response to a record. */
+  answered({ opening, seq }: Sent, isStored: boolean): void {
+    if (opening !== this.#opening) return
+    if (!isStored) this.#refused()
+    else if (seq > opening.acked) this.#acknowledge(opening, seq)
   }
 
   /** Fails the waiters that are bound to this peer. @returns false if there are none */
@@ -196,40 +211,67 @@ export class ReplicaProgress {
     if (this.#isOver) return []
     this.#deps.ended(this.id)
     this.#deps.setFailing(this.id, false)
-    this.#isOver = true
+    this.#enter({ kind: 'ended' })
     return this.#waiting.splice(0)
   }
 
-  #continueAfterFirst(): void {
-    this.#isFirstPending = false
-    this.#isLive = true
-    for (const { seq, append } of this.#waiting)
-      if (append !== undefined && this.#isNext(seq)) this.#send(append)
-    if (this.#sent < this.#wanted) this.#scheduleCatchUp()
+  #enter(next: Phase): void {
+    invariant(nextPhases[this.#phase.kind].includes(next.kind), 'A replica cannot enter this phase')
+    this.#phase = next
   }
 
-  /** Whether a record can be sent from memory. */
-  #isNext(seq: number): boolean {
-    return this.#isLive && seq === this.#sent + 1 && !this.#deps.client.isFull
+  #close(acked: number = this.ackedSeq): void {
+    if (!this.#isOver) this.#enter({ kind: 'closed', acked })
   }
 
-  #send(append: Append): void {
+  /** All records after a rejected one fail too, so reopen the replica. */
+  #refused(): void {
+    this.isRetrying = true
+    this.#deps.setFailing(this.id, this.#waiting.length > 0)
+    this.#close()
+    this.#scheduleCatchUp(copyRetryMs)
+  }
+
+  /** All records up to `seq` are durable on the peer. */
+  #acknowledge(opening: Opening, seq: number): void {
+    invariant(seq <= opening.sent, 'A replica acknowledged a record that was not sent')
+    if (seq > opening.acked || seq >= this.#wanted) {
+      this.isRetrying = false
+      this.#deps.setFailing(this.id, false)
+    }
+    opening.acked = seq
+    if (this.#phase.kind === 'first-record') this.#continueAfterFirst(opening)
+    while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
+  }
+
+  #continueAfterFirst(opening: Opening): void {
+    this.#enter({ kind: 'live', opening })
+    for (const { append } of this.#waiting) if (append !== undefined) this.#sendIfNext(append)
+    if (opening.sent < this.#wanted) this.#scheduleCatchUp()
+  }
+
+  /** @returns whether the record could be sent from memory */
+  #sendIfNext(append: Append): boolean {
+    const phase = this.#phase
+    if (phase.kind !== 'live' || append.seq !== phase.opening.sent + 1 || this.#deps.client.isFull)
+      return false
+    this.#send(phase.opening, append)
+    return true
+  }
+
+  #send(opening: Opening, append: Append): void {
     const isNumbered = append.kind !== 'snapshot'
     const { seq, keepFrom } = append
-    if (isNumbered) this.#sent = seq
+    const { owner, shift } = opening
+    if (isNumbered) opening.sent = seq
     this.#deps.client.add(
-      {
-        ...append,
-        owner: this.#owner,
-        seq: seq + this.#shift,
-        keepFrom: keepFrom === undefined ? undefined : keepFrom + this.#shift,
-      },
-      { copy: this, opening: this.#opening, seq: isNumbered ? seq : 0 },
+      { ...append, owner, seq: seq + shift, keepFrom: keepFrom === undefined ? undefined : keepFrom + shift },
+      { copy: this, opening, seq: isNumbered ? seq : 0 },
     )
   }
 
   #scheduleCatchUp(delayMs: number = 0): void {
-    this.#isLive = false
+    if (this.#phase.kind === 'live') this.#enter({ kind: 'copying', opening: this.#phase.opening })
     if (this.#isCatchingUp || this.#isOver) return
     this.#isCatchingUp = true
     const { clock } = this.#deps
@@ -242,15 +284,16 @@ export class ReplicaProgress {
   async #catchUp(): Promise<void> {
     if (this.#isOver) return
     try {
-      if (this.#owner === 0) await this.#open()
-      while (this.#owner !== 0 && this.#sent < this.#wanted && !this.#isOver) await this.#sendPage()
-      this.#isLive = this.#owner !== 0
+      if (this.#opening === undefined) await this.#open()
+      while (this.#opening !== undefined && this.#opening.sent < this.#wanted)
+        await this.#sendPage(this.#opening)
       this.#isCatchingUp = false
-      if (!this.#isLive && this.#waiting.length > 0) this.refused()
+      if (this.#opening !== undefined) this.#enter({ kind: 'live', opening: this.#opening })
+      else if (this.#waiting.length > 0) this.#refused()
     } catch (error) {
       this.isRetrying = true
       this.#isCatchingUp = false
-      this.#owner = 0
+      this.#close()
       if (Fault.is(error) && error.code === 'journal-damaged') this.#deps.damaged?.(this.id)
       if (this.#deps.ownerOf(this.id) === undefined) this.#giveUp(error)
       else this.#scheduleCatchUp(copyRetryMs)
@@ -274,16 +317,12 @@ export class ReplicaProgress {
     if (!found.isOpen) return
     // The actor may have written during the request.
     if (found.seq > 0) head = (await journal.head(id)) ?? head
-    const start = await this.#prepare(head, found)
+    const { shift, sent, isAnew } = await this.#prepare(head, found)
     if (this.#isOver) return
-    this.#owner = owner
-    this.#inCluster = inCluster
-    this.#opening++
-    this.#shift = start.shift
-    this.#sent = start.sent
-    this.ackedSeq = start.isAnew ? 0 : start.sent
-    if (start.isAnew) await this.#resetReplica(head)
-    this.acknowledge(this.ackedSeq)
+    const opening = { owner, inCluster, shift, sent, acked: isAnew ? 0 : sent }
+    this.#enter({ kind: 'copying', opening })
+    if (isAnew) await this.#resetReplica(opening, head)
+    if (opening === this.#opening) this.#acknowledge(opening, opening.acked)
   }
 
   /** Finds where to resume and, if the replica must be reset, makes that safe. */
@@ -323,7 +362,7 @@ export class ReplicaProgress {
   }
 
   /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
-  async #resetReplica(head: JournalHead): Promise<void> {
+  async #resetReplica(opening: Opening, head: JournalHead): Promise<void> {
     const hasEarlier = head.firstSeq > 1 && head.firstSeq < head.snapshotSeq
     const [oldest] = hasEarlier ? await this.#deps.journal.read(this.id, head.firstSeq, 1) : []
     // Past states that are kept begin with a whole record, and are copied too.
@@ -332,32 +371,33 @@ export class ReplicaProgress {
     // Records read from disk lack the wake time, and the base may be the last one.
     const { wakeMs } = (await this.#deps.journal.head(this.id)) ?? head
     while (this.#deps.client.isFull) await this.#deps.client.room()
-    if (this.#isOver || this.#owner === 0) return
+    if (opening !== this.#opening) return
     const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'
     const base = records.find(isBase)
     if (base === undefined) throw this.#lost()
     const first = appendOf(base)
-    this.#send({ ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
-    this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind, wakeMs })
+    this.#send(opening, { ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
+    this.#send(opening, { ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind, wakeMs })
   }
 
-  async #sendPage(): Promise<void> {
+  async #sendPage(opening: Opening): Promise<void> {
     const { journal, client } = this.#deps
     await client.room()
-    const page = this.#fitPage(await journal.read(this.id, this.#sent + 1, this.#pageRecords))
+    const page = this.#fitPage(await journal.read(this.id, opening.sent + 1, this.#pageRecords))
     const head = await journal.head(this.id)
     while (client.isFull) await client.room()
-    if (this.#owner === 0 || this.#isOver) return
-    if (page[0]?.seq !== this.#sent + 1 && this.#sendFromMemory()) return
+    if (opening !== this.#opening) return
+    if (page[0]?.seq !== opening.sent + 1 && this.#sendFromMemory(opening)) return
     if (page.length === 0) throw this.#lost()
     for (const record of page) {
       // A batch must fit into one frame. Other actors fill it too, so the room is checked right before each record.
       while (client.isFull) await client.room()
-      if (this.#owner === 0 || this.#isOver) return
-      if (record.kind !== 'snapshot' && record.seq !== this.#sent + 1) throw this.#lost()
+      if (opening !== this.#opening) return
+      if (record.kind !== 'snapshot' && record.seq !== opening.sent + 1) throw this.#lost()
       // Records read from disk lack the wake time, so attach it to the last one.
       const wakeMs = record === page.at(-1) ? head?.wakeMs : undefined
-      if (record.kind !== 'snapshot' || record.seq <= this.#sent) this.#send({ ...appendOf(record), wakeMs })
+      if (record.kind !== 'snapshot' || record.seq <= opening.sent)
+        this.#send(opening, { ...appendOf(record), wakeMs })
     }
   }
 
@@ -371,11 +411,12 @@ export class ReplicaProgress {
   }
 
   /** A busy entity replaces its records on disk before they can be read. @returns whether any was sent */
-  #sendFromMemory(): boolean {
-    const before = this.#sent
+  #sendFromMemory(opening: Opening): boolean {
+    const before = opening.sent
     for (const { seq, append } of this.#waiting)
-      if (append !== undefined && seq === this.#sent + 1 && !this.#deps.client.isFull) this.#send(append)
-    return this.#sent > before
+      if (append !== undefined && seq === opening.sent + 1 && !this.#deps.client.isFull)
+        this.#send(opening, append)
+    return opening.sent > before
   }
 
   #giveUp(error: unknown): void {
@@ -387,7 +428,7 @@ export class ReplicaProgress {
     const { id } = this
     return new Fault(
       'journal-fenced',
-      `Cannot copy the records of "${id}" after number ${this.#sent}: they are missing or no longer owned by this node`,
+      `Cannot copy the records of "${id}" after number ${this.#opening?.sent ?? this.ackedSeq}: they are missing or no longer owned by this node`,
       { hint: 'Let this actor stop: it continues at its new home.', outcome: 'unknown', details: { id } },
     )
   }

@@ -134,11 +134,8 @@ export class Replicator {
   #answered(sent: readonly Sent[], refused: readonly number[] | undefined): void {
     if (this.#isClosed) return
     const isRefused = new Set(refused)
-    for (const [place, { copy, opening, seq }] of sent.entries()) {
-      if (!copy.isOpenSince(opening)) continue
-      if (refused === undefined || isRefused.has(place)) copy.refused()
-      else if (seq > copy.ackedSeq) copy.acknowledge(seq)
-    }
+    for (const [place, one] of sent.entries())
+      one.copy.answered(one, refused !== undefined && !isRefused.has(place))
   }
 }
 

@@ -16,6 +16,8 @@ export const manifestName = 'manifest.json'
 export const restoredMarkerName = 'restored'
 /** An empty file in a journal folder, present from the restore of a single cluster node until it has rejoined. */
 export const backupMarkerName = 'from-backup'
+/** The same for a backup without a cluster folder. Only a node that joins a cluster reads it. */
+export const journalBackupMarkerName = 'from-journal-backup'
 /** A file in a restored journal folder, present until the apps' `erase` hooks have run for the paths in it. */
 export const pendingErasuresName = 'pending-erasures.json'
 /** Size limit of a backup's manifest. */

@@ -12,6 +12,7 @@ import {
   backupMarkerName,
   folderKinds,
   headerFiles,
+  journalBackupMarkerName,
   pathInBackup,
   pendingErasuresName,
   readManifest,
@@ -93,7 +94,10 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   if (wholeCluster && options.cluster !== undefined)
     await writeDurably(join(options.cluster, restoredMarkerName), [])
   if (journal !== undefined) await writePendingErasures(manifest, journal)
-  else if (options.journal !== undefined) await writeDurably(join(options.journal, backupMarkerName), [])
+  if (options.journal !== undefined && !wholeCluster) {
+    const marker = journal === undefined ? backupMarkerName : journalBackupMarkerName
+    await writeDurably(join(options.journal, marker), [])
+  }
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
   for (const { file, target } of copies) {

@@ -48,6 +48,10 @@ export class JournalRecorder implements Journal {
     return this.#journal.mayLack === true
   }
 
+  get isOnlyTorn(): boolean {
+    return this.#journal.isOnlyTorn === true
+  }
+
   async recover(
     id: string,
     epoch: number | undefined,

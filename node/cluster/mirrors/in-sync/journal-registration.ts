@@ -24,6 +24,8 @@ export class JournalRegistration {
   /** The state at startup, until the council has it. */
   #opened: JournalState | undefined
   #isUnregisteredBackup: boolean
+  /** Whether `#opened` is suspect only because a crash tore the last write. */
+  #isOnlyTorn: boolean
   #registration: { readonly member: number; readonly done: Promise<void> } | undefined = undefined
   #alarm: Alarm | undefined = undefined
   #reportedMs = -Infinity
@@ -34,6 +36,7 @@ export class JournalRegistration {
     const { journal, isRestored, isFromBackup } = context
     this.#isUnregisteredBackup = isFromBackup === true
     this.#opened = { position: journal.tip, condition: conditionOf(journal, isRestored === true) }
+    this.#isOnlyTorn = journal.isOnlyTorn === true && journal.tip > 1
     this.#unsubscribe = journal.onTip(() => this.#scheduleReport())
   }
 
@@ -49,6 +52,7 @@ export class JournalRegistration {
   distrust(): void {
     this.#alarm?.cancel()
     this.#alarm = undefined
+    this.#isOnlyTorn = false
     this.#opened ??= { position: this.#context.journal.tip, condition: 'suspect' }
   }
 
@@ -64,6 +68,8 @@ export class JournalRegistration {
     const importedTypes = isFirstJoin ? await this.#storedTypes() : []
     if (this.#opened !== undefined && this.#isFromBackup(this.#opened))
       this.#opened = { ...this.#opened, condition: 'backup' }
+    if (this.#opened?.condition === 'suspect' && this.#trustsTornTail)
+      this.#opened = { ...this.#opened, condition: 'intact' }
     if (this.#opened?.condition === 'intact' && (await missingLossMarker(this.#context, name)) !== undefined)
       this.#opened = { ...this.#opened, condition: 'suspect' }
     while (this.#context.member() === member) {
@@ -86,6 +92,12 @@ export class JournalRegistration {
       }
       await pause(clock, retryMs)
     }
+  }
+
+  /** A torn write was never acknowledged. If the disk tore a synced one instead, the return check finds it on a peer. */
+  get #trustsTornTail(): boolean {
+    const { facts, trustsTornTail } = this.#context
+    return this.#isOnlyTorn && trustsTornTail?.() === true && facts().formatLevel >= formatLevels.returnChecks
   }
 
   /** Positions are reported too rarely to show that a backup of the last seconds is outdated. */

@@ -1,4 +1,5 @@
 // Holds back the acknowledgement of locally durable records until their write quorum has them.
+import { invariant } from '../../../../runtime/invariant.ts'
 import { notOwnerFault } from '../ownership.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
@@ -56,9 +57,14 @@ export class PendingWrites {
     for (let write = queue[0]; write !== undefined; write = queue[0]) {
       const unit = this.#unitOf(write)
       if (unit !== undefined && !this.#replicate(write, unit)) return
+      const { copies } = write
+      invariant(
+        unit === undefined || this.#deps.sets.isOnAllReplicas(unit, (one) => copies.get(one) === 'stored'),
+        'A write was acknowledged before every in-sync replica had it',
+      )
       queue.shift()
       if (queue.length === 0) this.#queues.delete(id)
-      for (const [member, state] of write.copies)
+      for (const [member, state] of copies)
         if (state === 'sent') this.#deps.pool.shared.get(member)?.cancel(id)
       if (unit !== undefined) this.#deps.sets.acknowledged(unit.key, id)
       write.settle(unit === undefined ? notOwnerFault(id) : undefined)
@@ -71,7 +77,9 @@ export class PendingWrites {
 
   /** Sends the record wherever it is missing. @returns whether it can be acknowledged */
   #replicate(write: PendingWrite, unit: Unit): boolean {
-    const { members, isBlocked } = this.#deps.sets.quorumOf(unit, write.append !== undefined)
+    const { sets } = this.#deps
+    const { members, isBlocked, hasAbsent } = sets.quorumOf(unit, write.append !== undefined)
+    if (hasAbsent === true) sets.dropAbsent(unit.key)
     for (const member of members) if (!write.copies.has(member)) this.#send(write, member)
     return !isBlocked && members.every((member) => write.copies.get(member) === 'stored')
   }

@@ -35,6 +35,8 @@ export interface WriteQuorum {
   readonly members: readonly number[]
   /** Whether it must also wait for a change in the council. */
   readonly isBlocked: boolean
+  /** Whether that change is to drop a holder that is down. The writer must ask for it with `dropAbsent`. */
+  readonly hasAbsent?: boolean
 }
 
 /** Exists only while a unit's set is changing. */
@@ -82,10 +84,6 @@ export class ReplicaSets {
     const substitute = set.split && facts.replicaMember(set.split.substitute)
     const hasAbsent =
       inSync.length < holdersOf(set).length || (set.split !== undefined && substitute === undefined)
-    if (hasAbsent && this.#transitions.get(key)?.isBlocked !== true) {
-      this.#transitionOf(key).isBlocked = true
-      this.review(key)
-    }
     const { catchUps = [], adding = [] } = this.#transitions.get(key) ?? {}
     const joining = catchUps.filter(({ phase }) => phase === 'closing' || phase === 'complete')
     const members = new Set([...inSync, ...mirrors, ...adding, ...joining.map(({ member }) => member)])
@@ -94,7 +92,26 @@ export class ReplicaSets {
     if (members.size === 0 && hasFloor(facts)) for (const mirror of this.mirrorsOf(unit)) members.add(mirror)
     // A shard can be too large to wait for. Its mirrors still store each new record with the actor's history.
     const awaitsCopy = shardIn(key) === undefined && inSync.length <= mirrors.length
-    return { members: [...members], isBlocked: hasAbsent || awaitsCopy }
+    return { members: [...members], isBlocked: hasAbsent || awaitsCopy, hasAbsent }
+  }
+
+  /** Called for a write that waits for a holder that is down. Until then, that holder has every record and stays. */
+  dropAbsent(key: string): void {
+    const transition = this.#transitionOf(key)
+    if (transition.isBlocked) return
+    transition.isBlocked = true
+    this.review(key)
+  }
+
+  /** Whether every other node that the committed set counts on has stored a record. */
+  isOnAllReplicas({ key, member }: Unit, hasStored: (member: number) => boolean): boolean {
+    const facts = this.#deps.facts()
+    const { inSync, split } = facts.replicas(key)
+    const hasRecord = (node: string): boolean => {
+      const number = facts.replicaMember(node)?.number
+      return number !== undefined && (number === member || hasStored(number))
+    }
+    return inSync.every(hasRecord) && (split === undefined || hasRecord(split.substitute))
   }
 
   /** Must be called when a write is acknowledged, for the copies that it did not wait for. */

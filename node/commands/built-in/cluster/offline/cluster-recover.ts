@@ -17,6 +17,7 @@ import { voterIdOf } from '../../../../cluster/consensus/voter-id.ts'
 import { withOperatorClient } from '../../../../cluster/recovery/operator-client.ts'
 import { defineCommand } from '../../../framework/define.ts'
 import { folderParameters, withTrust } from './node-folder.ts'
+import type { DurableDisk } from '../../../../../runtime/contracts/disk.ts'
 import type { AddressBookEntry } from '../../../../cluster/discovery/address-book.ts'
 import type { ControlClient } from '../../../../cluster/recovery/control-protocol.ts'
 import type { FolderInput } from './node-folder.ts'
@@ -88,7 +89,7 @@ export const clusterRecover: Command = defineCommand<RecoverInput, RecoverResult
       await cp(storage.folder, `${storage.folder}.before-recovery-${atMs}`, { recursive: true })
     for (const { peer } of lost) await trust.revoke({ kind: 'peer', value: peer, atMs, reason })
     // The log may be outdated about which replicas are in sync.
-    await context.disk.replace(`${input.folder}/${restoredMarkerName}`, '')
+    await writeMarker(disk, input.folder)
     await recoverCouncil(storage, self, { peers: lost.map(({ peer }) => peer), reason, atMs })
     return { ...found, isRecovered: true }
   }),
@@ -117,6 +118,14 @@ export const clusterRecover: Command = defineCommand<RecoverInput, RecoverResult
     },
   },
 })
+
+/** The marker must be on the disk before the recovered log is. An interrupted recovery may have left it already. */
+async function writeMarker(disk: DurableDisk, folder: string): Promise<void> {
+  const exists = (await disk.names(folder)).includes(restoredMarkerName)
+  const file = await disk.open(`${folder}/${restoredMarkerName}`, exists ? 'write' : 'create')
+  await file.sync().finally(() => file.close())
+  await disk.syncFolder(folder)
+}
 
 /** A name matches several peers if a machine was replaced under it. */
 function peersNamed(wanted: string, peers: readonly AddressBookEntry[]): AddressBookEntry[] {
