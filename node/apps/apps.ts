@@ -352,6 +352,8 @@ export class Apps {
             }),
           ),
       })
+    const { cluster } = this.#node
+    if (cluster !== undefined) cluster.startingApps++
     try {
       await startRoots(app, context)
       Object.assign(context, { state: await spec.start?.(context) })
@@ -360,6 +362,8 @@ export class Apps {
       controller.abort()
       for (const command of commands) this.runner.remove(command.name)
       throw Fault.wrap(error, 'start-failed', `Cannot start the app "${name}"`)
+    } finally {
+      if (cluster !== undefined) cluster.startingApps--
     }
     if (spec.audit !== undefined) {
       const remove = this.access.onAudit((event) => void deliverAudit({ spec, context }, event))

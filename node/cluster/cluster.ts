@@ -4,6 +4,8 @@ import { anyInput, rpcMethod } from '../hosting/thread-rpc/rpc-table.ts'
 import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
 import { leasesOf, settingsOf } from './consensus/coordination.ts'
 import { groupPlacementOf } from './roots/group-placement.ts'
+import { hasRejoinedDrained } from '../../runtime/cluster/state/kept-drain.ts'
+import { perNodeMatcher } from './roots/per-node.ts'
 import type { Leases, Settings } from './consensus/coordination.ts'
 import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
@@ -85,6 +87,8 @@ export class Cluster {
   /** Undefined unless this node is a visitor. @internal */
   readonly visit: Visit | undefined
   #tick: Alarm | undefined = undefined
+  /** The number of apps that are starting. @internal */
+  startingApps = 0
   readonly #closers: (() => Promise<void>)[] = []
   /** Serves RPCs from other nodes. @internal */
   readonly peerRpc: PeerRpc
@@ -323,13 +327,21 @@ export class Cluster {
         awaitRelease: (path) =>
           awaitRelease({ ...view, clock, claims: this.#claims, call: this.call.bind(this) }, path),
         catchUp: (run) => this.councilClient.applied.catchUp(run),
-        isDraining: () => this.facts.member(this.member)?.status === 'draining',
+        isDraining: () => this.#refusesRoot(request.options.name),
         ownerOf: (path) => this.facts.under(path)?.member,
         spawnAt: async (member, wish) => (await this.call(member, 'spawn', wish)) as string,
         move: (path, node) => this.moves.move(path, { node }),
       },
       request,
     )
+  }
+
+  /** A node that rejoins while it is drained must still be able to start its apps, and keep their per-node actors. */
+  #refusesRoot(top: string = ''): boolean {
+    const self = this.facts.member(this.member)
+    if (self?.status !== 'draining') return false
+    if (!hasRejoinedDrained(this.facts, self)) return true
+    return this.startingApps === 0 && !perNodeMatcher(this.#deps.definitions)({ top, node: self.name })
   }
 
   /** Calls an RPC method on another node. @throws {Fault} `node-lost`, or the remote fault @internal */

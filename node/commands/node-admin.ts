@@ -96,10 +96,15 @@ export interface NodeAdmin {
   ): Promise<Erased>
   /** The path from this node to each other member. @throws {Fault} `cluster-missing` */
   routes(): Promise<readonly RouteLine[]>
-  /** Moves all roots off a node and stops placing new ones there. `undo` makes it accept roots again. */
+  /** Moves all roots off a node and stops placing new ones there. `undo` makes it accept roots again, and with `untilRestart` its next start does. */
   drain(
     node: string,
-    options?: { readonly undo?: boolean; readonly noMove?: boolean; readonly dryRun?: boolean },
+    options?: {
+      readonly undo?: boolean
+      readonly noMove?: boolean
+      readonly dryRun?: boolean
+      readonly untilRestart?: boolean
+    },
   ): Promise<DrainOutcome>
 }
 

@@ -9,6 +9,7 @@ npm run sim -- --replay SEED [--only N,…] runs one seed, with only these fault
   --busy           all clients use the same few actors, three times as often: provokes routing races
   --sick           adds slow syncs and links, repeated pauses and saturation, and checks that the other nodes stay fast
   --margin         second faults during recoveries and disks that return old; checks copies and votes
+  --machines       power cuts that tear writes, replaced machines, and growing and shrinking with a second fault
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
   --compatibility VALUE  of the nodes; default: the newest
@@ -36,6 +37,7 @@ export interface SimRequest {
   readonly hasTransactions?: boolean
   readonly hasSickNodes?: boolean
   readonly checksMargin?: boolean
+  readonly changesMachines?: boolean
   readonly compatibility?: Compatibility
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
@@ -65,6 +67,7 @@ export function readArguments(args: readonly string[]): Arguments {
     transactions: flag,
     sick: flag,
     margin: flag,
+    machines: flag,
     twice: flag,
     first: flag,
     json: flag,
@@ -89,10 +92,11 @@ export function readArguments(args: readonly string[]): Arguments {
       ...(values.transactions && { hasTransactions: true }),
       ...(values.sick && { hasSickNodes: true }),
       ...(values.margin && { checksMargin: true }),
+      ...(values.machines && { changesMachines: true }),
       ...(compatibility && { compatibility }),
       isTwice: values.twice,
       isFirst: values.first,
-      shrinks: !values['no-shrink'] && !values.database,
+      shrinks: !values['no-shrink'] && !values.database && !values.machines,
       isJson: values.json,
       folder,
     }

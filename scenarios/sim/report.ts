@@ -14,6 +14,7 @@ type ReportOptions = Pick<
   | 'hasTransactions'
   | 'hasSickNodes'
   | 'checksMargin'
+  | 'changesMachines'
   | 'compatibility'
 >
 
@@ -109,6 +110,7 @@ export class Report {
 
   get #workload(): string {
     if (this.#options.isDatabase) return '--database '
+    if (this.#options.changesMachines === true) return '--machines '
     if (this.#options.hasTransactions === true) return '--transactions '
     return this.#options.isBusy ? '--busy ' : ''
   }

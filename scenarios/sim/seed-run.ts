@@ -12,6 +12,7 @@ import { runLineText } from '../testing/history/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
 import { newestCompatibility } from '../../runtime/compatibility.ts'
+import { runMachinesSimulation } from './machines/machines-run.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan, PlanOptions } from './plan.ts'
 import type { SimRequest } from './arguments.ts'
@@ -27,6 +28,7 @@ export interface SeedOptions extends Partial<
     | 'hasTransactions'
     | 'hasSickNodes'
     | 'checksMargin'
+    | 'changesMachines'
     | 'compatibility'
     | 'isTwice'
     | 'isFirst'
@@ -94,8 +96,12 @@ async function run(plan: Plan, options: SeedOptions): Promise<Outcome> {
   }
 }
 
-function runWorkload(plan: Plan, { isBusy, isDatabase, hasTransactions }: SeedOptions): Promise<Outcome> {
+function runWorkload(
+  plan: Plan,
+  { isBusy, isDatabase, hasTransactions, changesMachines }: SeedOptions,
+): Promise<Outcome> {
   if (isDatabase === true) return runDatabaseSimulation(plan)
+  if (changesMachines === true) return runMachinesSimulation(plan)
   if (hasTransactions === true) return runSimulation(plan, new TransactionWorkload())
   // Only one seed in four has slow stops, because races need the quick handoffs of the others.
   const hasSlowStops = Number(plan.seed) % 4 === 3

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { copyTree, plant } from './planting.ts'
 import { checkInnocent, medianSeeds, sampleOf, tableOf } from './sim-search.ts'
-import { likelySeeds, simMutants, marginMutants } from './sim-mutants.ts'
+import { likelySeeds, simMutants, machineMutants, marginMutants } from './sim-mutants.ts'
 import type { FailedRun, Search } from './sim-search.ts'
 import type { Mutant } from './mutant.ts'
 
@@ -23,6 +23,11 @@ const usage = `npm run mutants:sim -- [--seeds N] [NAME …]  plants each bug, o
 
 Exit codes: 0 all were caught, 1 one was not, or a seed fails without any.`
 
+function modeOf(mutant: Mutant): string[] | undefined {
+  if (marginMutants.includes(mutant)) return ['--margin']
+  return machineMutants.includes(mutant) ? ['--machines'] : undefined
+}
+
 /** @returns undefined if no seed fails. A crash or a timeout is no catch, because no check has seen the bug. */
 function runSeeds(folder: string, from: number, count: number, mutant: Mutant): FailedRun | undefined {
   const numbers = [
@@ -31,7 +36,7 @@ function runSeeds(folder: string, from: number, count: number, mutant: Mutant): 
     '--seeds',
     String(count),
     // The other bugs' likely seeds were found with these defaults.
-    ...(marginMutants.includes(mutant) ? ['--margin'] : ['--compatibility', '0.4']),
+    ...(modeOf(mutant) ?? ['--compatibility', '0.4']),
   ]
   const args = ['--conditions=troupe-source', 'scenarios/sim/run.ts', '--first', '--json', ...numbers]
   const options = { cwd: folder, timeout: mutantMsMax, encoding: 'utf8', maxBuffer: 1 << 28 } as const
@@ -62,7 +67,7 @@ function search(folder: string, mutant: Mutant, seeds: number): Search {
     console.log(error.message)
   }
   takeOut()
-  if (caught !== undefined && (marginMutants.includes(mutant) || !innocentSeeds.has(caught.seed))) {
+  if (caught !== undefined && (modeOf(mutant) !== undefined || !innocentSeeds.has(caught.seed))) {
     checkInnocent(caught, (from, count) => runSeeds(folder, from, count, mutant))
     innocentSeeds.add(caught.seed)
   }

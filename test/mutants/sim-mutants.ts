@@ -238,6 +238,28 @@ export const marginMutants: readonly Mutant[] = [
   },
 ].map((mutant) => Object.assign(mutant, { tests: [] }))
 
+/** These need the simulator's `--machines`. */
+export const machineMutants: readonly Mutant[] = [
+  {
+    name: 'a torn write costs a node its copies',
+    file: 'node/cluster/mirrors/in-sync/journal-registration.ts',
+    find: '&& this.#trustsTornTail)',
+    plant: '&& false)',
+  },
+  {
+    name: 'a drained or retired node rejoins as a full member',
+    file: 'runtime/cluster/commands/retirement-handlers.ts',
+    find: 'if (last === undefined || isRetired(tables, last)) return',
+    plant: 'if (last === undefined || members.byPeer(last.peer) !== undefined) return',
+  },
+  {
+    name: 'a stopped root gets no new copy',
+    file: 'node/cluster/mirrors/in-sync/stopped-copies.ts',
+    find: 'const wanted = keys.filter((key) => this.#isWanted(key))',
+    plant: 'const wanted = keys.filter(() => false)',
+  },
+].map((mutant) => Object.assign(mutant, { tests: [] }))
+
 export const simMutants: readonly Mutant[] = [
   ...council,
   ...standing,
@@ -246,6 +268,7 @@ export const simMutants: readonly Mutant[] = [
   ...moves,
   ...journals,
   ...marginMutants,
+  ...machineMutants,
   ...mutants.filter(({ name }) => shared.has(name)),
 ]
 

@@ -151,7 +151,7 @@ export function addNodeActions(loop: Loop): void {
 }
 
 async function remove(loop: Loop, name: string, signal: AbortSignal): Promise<void> {
-  await drainNode(loop, name)
+  await drainNode(loop, name, { untilRestart: true })
   const staying = movableRoots(loop, name)
   if (staying.length > 0) throw actionFailed(`${name} still runs ${staying.slice(0, 5).join(', ')}`)
   await (await loop.findProvider()).remove(name, signal)

@@ -32,22 +32,30 @@ export function movableRoots({ app }: Loop, name: string): string[] {
 }
 
 /** Roots that cannot move stay, and follow their loss policy if the node stops. */
-export async function drainNode(loop: Loop, name: string): Promise<void> {
+export async function drainNode(
+  loop: Loop,
+  name: string,
+  { untilRestart = false }: { readonly untilRestart?: boolean } = {},
+): Promise<void> {
   if (loop.statusOf(name) === undefined) return
   if (!loop.trustedNodes.some((other) => other !== name && loop.statusOf(other) === 'up'))
     throw actionFailed(`No other node can take the actors of ${name}`)
-  await setDraining(loop, name, true)
+  await setDraining(loop, name, untilRestart ? { untilRestart } : {})
 }
 
 export async function undrainNode(loop: Loop, name: string): Promise<void> {
-  if (loop.statusOf(name) === 'draining') await setDraining(loop, name, false)
+  if (loop.statusOf(name) === 'draining') await setDraining(loop, name, { undo: true })
 }
 
 /** An action that stopped its own node resumes while that node is leaving, so the member may vanish meanwhile. */
-async function setDraining(loop: Loop, name: string, isDraining: boolean): Promise<void> {
+async function setDraining(
+  loop: Loop,
+  name: string,
+  options: { readonly undo?: boolean; readonly untilRestart?: boolean },
+): Promise<void> {
   const member = memberNumber(loop, name)
   try {
-    await loop.app.node.admin.drain(name, { undo: !isDraining })
+    await loop.app.node.admin.drain(name, { undo: false, ...options })
   } catch (error) {
     const hasLeft = async (): Promise<boolean> => memberNumber(loop, name) !== member
     if (!(await waitFor(loop.app.clock, hasLeft, departureWaitMs, loop.app.signal))) throw error
@@ -80,7 +88,7 @@ export async function replaceNode(
   request: RestartRequest,
 ): Promise<void> {
   const replaced = memberNumber(loop, name)
-  await drainNode(loop, name)
+  await drainNode(loop, name, { untilRestart: true })
   await (await loop.findProvider()).restart(name, request, signal)
   await awaitNode(loop, name, signal, replaced)
 }

@@ -81,6 +81,9 @@ function isAllowed(
       return command.member === 0 ? isOperator : isOwn(command.member)
     case 'drain':
       return isOperator || isOwn(command.number)
+    case 'keep-drain':
+    case 'undrain':
+      return isOperator || own?.name === command.node
     // Only the leader proposes removals, and it does so locally.
     case 'remove':
       return false
@@ -102,6 +105,7 @@ function isAllowed(
     case 'revoke':
     case 'pardon':
     case 'accept-loss':
+    case 'retire':
       return isOperator
   }
 }

@@ -27,7 +27,7 @@ export class Proposals {
     } catch (fault) {
       // A removed node has no rights until it has rejoined, which it does by itself.
       const isForbidden = Fault.is(fault) && fault.code === 'proposal-forbidden'
-      const isJoining = command.type === 'join' || command.type === 'up'
+      const isJoining = ['join', 'up', 'undrain'].includes(command.type)
       throw isForbidden && !isJoining && this.#isFrozen() ? notMember(`Cannot do "${command.type}"`) : fault
     }
     throw new Fault(

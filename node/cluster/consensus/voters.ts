@@ -84,9 +84,10 @@ export class VoterManager {
     return preserveQuorum(nextVoterChange(members, council.voters, council.leader), council.voters, present)
   }
 
-  /** Do not wait for a node that left gracefully or was replaced by one with different keys. */
+  /** Do not wait for a node that left gracefully, was drained, or was replaced by one with different keys. */
   #isGone(voterId: number): boolean {
     const facts = this.#deps.facts()
+    for (const { peer } of facts.keptDrains()) if (voterIdOf(peer) === voterId) return true
     const last = facts.ended().findLast(({ peer }) => voterIdOf(peer) === voterId)
     return last !== undefined && (last.end === 'left' || facts.memberByName(last.name) !== undefined)
   }

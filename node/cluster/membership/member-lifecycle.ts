@@ -17,6 +17,7 @@ import {
 import { joinRetryMs, Membership } from './membership.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { MonitorDriver } from './monitor-driver.ts'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
@@ -171,12 +172,13 @@ export class MemberLifecycle {
   }
 
   /**
-   * Joins for the first time. Resolves once the node is up.
+   * Joins for the first time. Resolves once the node is up, or drained by an operator.
    * @throws {Fault} `peers-unreachable` `disk-failed`, and those of `Membership.join`
    */
   async join(): Promise<void> {
     const { clock, councilClient } = this.#deps
     const number = await this.#membership.join()
+    if (this.#doesRestartEndDrain) await this.#membership.undrain()
     const leasesMs = Array.from(councilClient.facts.members(), leaseMsOf)
     const untilMs =
       clock.now() + admissionMsMax + Math.max(councilClient.council.storeLease?.durationMs ?? 0, ...leasesMs)
@@ -188,6 +190,12 @@ export class MemberLifecycle {
     }
     if (this.#failure !== undefined) throw this.#failure
     this.#scheduleCheck()
+  }
+
+  get #doesRestartEndDrain(): boolean {
+    const { councilClient, transport, runtime } = this.#deps
+    const { until } = councilClient.facts.keptDrainOf(transport.peer) ?? {}
+    return until === 'restart' || (until === 'undo' && !behaviourOf(runtime.host).keepsDrains)
   }
 
   /** Marks the member as up once its checks pass. Returns early if it ends. */

@@ -85,12 +85,21 @@ export class Membership {
    * Marks this member as ready to host roots.
    * @throws {Fault} `cluster-unreachable`
    */
-  async up(number: number): Promise<void> {
+  up(number: number): Promise<void> {
+    return this.#proposeUntilApplied({ type: 'up', number })
+  }
+
+  /** Ends an operator's drain of this node. @throws {Fault} `cluster-unreachable` */
+  undrain(): Promise<void> {
+    return this.#proposeUntilApplied({ type: 'undrain', node: this.#deps.self().name })
+  }
+
+  async #proposeUntilApplied(command: Command): Promise<void> {
     const { clock, self } = this.#deps
     const untilMs = clock.now() + joinMsMax
     for (;;) {
       try {
-        await this.#deps.propose({ type: 'up', number })
+        await this.#deps.propose(command)
         return
       } catch (fault) {
         if (!isTransient(fault)) throw fault
@@ -141,6 +150,7 @@ function isTransient(fault: unknown): boolean {
 }
 
 function refused(name: string, { code, why }: CommandResult & { readonly type: 'refused' }): Fault {
+  if (code === 'member-revoked') return refusalFault(`Cannot join the cluster as "${name}"`, code, { why })
   const others = 'Choose another name, or run "nodes" and "why" on a member.'
   const hint =
     code === 'name-taken'

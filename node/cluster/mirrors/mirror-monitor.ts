@@ -2,6 +2,7 @@
 import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import { nextMirrors, mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
 import { redundancyOf } from '../../../runtime/cluster/state/redundancy.ts'
+import { isRetired } from '../../../runtime/cluster/state/kept-drain.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ReplicationContext } from './replication-context.ts'
 import type { ReplicatorPool } from './replicator-pool.ts'
@@ -62,14 +63,17 @@ export class MirrorMonitor {
     const late = new Set(this.#stalledFor(mirrorLateMs))
     for (const peer of this.#everLate) if (facts().member(peer) === undefined) this.#everLate.delete(peer)
     for (const peer of late) this.#everLate.add(peer)
-    return nextMirrors([...facts().members()], {
-      of: self,
-      count,
-      late,
-      mayRelieve: (peer) => this.#evensOut() && !this.#everLate.has(peer),
-      held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
-      redundancy: redundancyOf(facts()) ?? ((voters?.() ?? 0) >= mirroredFrom ? 'mirrors' : undefined),
-    })
+    return nextMirrors(
+      [...facts().members()].filter((one) => !isRetired(facts(), one)),
+      {
+        of: self,
+        count,
+        late,
+        mayRelieve: (peer) => this.#evensOut() && !this.#everLate.has(peer),
+        held: facts().heldPlacement?.nodes.find(({ name }) => name === self.name)?.mirrors,
+        redundancy: redundancyOf(facts()) ?? ((voters?.() ?? 0) >= mirroredFrom ? 'mirrors' : undefined),
+      },
+    )
   }
 
   close(): void {

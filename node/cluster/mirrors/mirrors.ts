@@ -29,6 +29,7 @@ import { HoldMonitor } from './in-sync/hold-monitor.ts'
 import { BaselineRenewal } from './catch-up/baseline-renewal.ts'
 import { redundancyKey } from '../../../runtime/cluster/state/redundancy.ts'
 import { CopyMonitor } from './in-sync/copy-monitor.ts'
+import { StoppedCopies } from './in-sync/stopped-copies.ts'
 import type { Append, Claim, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
 import type { Erasures } from './erasure/erasures.ts'
@@ -64,6 +65,7 @@ export class Mirrors implements Mirroring {
   readonly #monitor: MirrorMonitor
   readonly #hold: HoldMonitor
   readonly #writes: PendingWrites
+  readonly #stopped: StoppedCopies
   /** The claim epochs of the actors that are running here. */
   readonly #running = new Map<string, number>()
   /** By actor, the epoch of a record that only replicas may have. Later claims must be above it. */
@@ -101,7 +103,9 @@ export class Mirrors implements Mirroring {
       ...shared,
       sets: this.sets,
       fetchEnded: (peer, key) => this.server.release(peer, key),
+      isFreeOfErased: async (rootPath) => (await this.erasures?.isFreeOfErased(rootPath)) !== false,
     })
+    this.#stopped = new StoppedCopies({ ...shared, fetcher: this.fetcher })
     this.server = this.#createServer()
     this.upgrade = new RollingUpgrade(shared)
     this.#registration = new JournalRegistration(shared)
@@ -118,6 +122,7 @@ export class Mirrors implements Mirroring {
         void this.#hold.check()
         this.baselines.check()
         this.copies.check()
+        void this.#stopped.check()
       },
     })
   }
@@ -230,8 +235,13 @@ export class Mirrors implements Mirroring {
 
   /** Called while a change is applied. */
   changed(change: ClusterChange): void {
+    if (change.type !== 'load-changed') this.copies.stateChanged()
+    if (change.type === 'replicas-changed') this.#stopped.review(change.key)
     if (change.type === 'home-changed') {
+      this.#stopped.review(change.top)
       this.server.release(change.from, change.top)
+      if (change.to !== this.#context.member())
+        this.server.release(this.fetcher.sourceOf(change.top) ?? 0, change.top)
       if ([change.from, change.to].includes(this.#context.member())) this.sets.review(change.top)
     } else if (change.type === 'shard-changed' || change.type === 'replicas-changed') {
       this.sets.review(change.type === 'shard-changed' ? shardKey(change.shard) : change.key)
@@ -244,6 +254,8 @@ export class Mirrors implements Mirroring {
   renewed(): void {
     this.server.prune((member) => this.#context.facts().member(member) !== undefined)
     this.pool.prune()
+    this.copies.stateChanged()
+    this.#stopped.review()
     this.#scheduleReview('all')
   }
 
@@ -272,6 +284,18 @@ export class Mirrors implements Mirroring {
     return [...entities].toSorted().slice(0, listedActorsMax + 1)
   }
 
+  /** The time of the newest readable local record of these actors, or 0. */
+  async lastWriteMs(ids: readonly string[]): Promise<number> {
+    const { journal } = this.#context
+    let newestMs = 0
+    for (const id of ids) {
+      const { seq = 0 } = (await journal.head(id).catch(() => undefined)) ?? {}
+      const [last] = seq === 0 ? [] : await journal.read(id, seq, 1).catch(() => [])
+      newestMs = Math.max(newestMs, last?.atMs ?? 0)
+    }
+    return newestMs
+  }
+
   /** See `sendRecords`. */
   sendTo(owner: number, keys: readonly string[]): Promise<void> {
     return sendRecords({ ...this.#context, pool: this.pool, sets: this.sets }, keys, owner)
@@ -296,7 +320,9 @@ export class Mirrors implements Mirroring {
         if (this.#damaged.pending.has(id)) return undefined
         const key = ownership.keyOf(id) ?? ''
         const isFetched = this.fetcher.sourceOf(key) === peer && ownership.ofKey(key) !== undefined
-        return isFetched || ownership.ofKey(key, peer) !== undefined ? key : undefined
+        return isFetched || ownership.ofKey(key, peer) !== undefined
+          ? key
+          : this.fetcher.stoppedRootOf(peer, id)
       },
       unitOf: (peer, id) => ownership.ofActor(id, peer),
       isRunning: (id) => {

@@ -133,6 +133,10 @@ function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: Mirro
     rpcMethod('trusted', parseKeys, (keys) => mirrors.storedActors(keys)),
   )
   peerRpc.extraMethods.set(
+    'last-write',
+    rpcMethod('trusted', parseKeys, (ids) => mirrors.lastWriteMs(ids)),
+  )
+  peerRpc.extraMethods.set(
     'is-readable',
     rpcMethod(
       'trusted',

@@ -1,9 +1,11 @@
 // Recognizes the per-node actors of the loaded apps. The cluster state does not mark them.
-import type { IsPinned } from '../../../runtime/cluster/placement/spread-plan.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 
 /** Matches a per-node actor that is on its own node. One that is elsewhere moves like any other root. */
-export function perNodeMatcher({ apps }: Pick<Definitions, 'apps'>): IsPinned {
+export function perNodeMatcher({
+  apps,
+}: Pick<Definitions, 'apps'>): (home: Pick<Home, 'top' | 'node'>) => boolean {
   const keys = [...apps.values()].flatMap(({ spec }) =>
     'perNode' in spec ? Object.keys(spec.perNode ?? {}) : [],
   )

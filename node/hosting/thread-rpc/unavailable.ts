@@ -52,7 +52,7 @@ function missingRecordsFault({ holders, isLost }: MissingRecords, path: string):
     'records-unavailable',
     `Cannot run "${path}": its records are held by ${holders.join(', ')} (${state})`,
     {
-      hint: 'Start those nodes with their journals. If a journal is gone for good, run "accept-loss NODE".',
+      hint: 'Start those nodes with their journals. If a journal is gone for good, first restore it from your backup, and only then run "accept-loss NODE".',
       details: { holders: [...holders] },
     },
   )

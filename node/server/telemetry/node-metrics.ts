@@ -56,6 +56,14 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
       statistics.copies?.shards.map((value, copies) => ({ labels: { copies: String(copies) }, value })) ?? [],
     ),
     metric(
+      'stopped_roots_by_copies',
+      'Roots that have records and do not run, by the number of their whole copies on nodes that are up.',
+      statistics.copies?.stopped?.roots.map((value, copies) => ({
+        labels: { copies: String(copies) },
+        value,
+      })) ?? [],
+    ),
+    metric(
       'diverged_copies_total',
       "Copies that differed from their owner's, and were saved in diverged/.",
       statistics.copies?.diverged ?? 0,

@@ -1,5 +1,5 @@
 // Diagnoses a running cluster from its statistics.
-import { newestFormatLevel } from '../../../runtime/format-level.ts'
+import { formatLevels, newestFormatLevel } from '../../../runtime/format-level.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { connectionFindings, lockFindings } from './connection-checks.ts'
@@ -301,8 +301,8 @@ export async function recoveryFindings({ node, backup }: Recovery): Promise<Find
   return findings
 }
 
-function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
-  const { unavailable = 0, unprotected = 0 } = cluster?.mirrors?.copies.measure() ?? {}
+export function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
+  const { unavailable = 0, unprotected = 0, stopped } = cluster?.mirrors?.copies.measure() ?? {}
   if (cluster !== undefined && unavailable > 0)
     yield problem(
       'copies',
@@ -314,6 +314,22 @@ function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
       'copies',
       `${unprotected} shards have stayed on one disk`,
       'Start or add a node. "mirrors" shows the progress of the copies.',
+    )
+  if (cluster === undefined || stopped === undefined) return
+  const report = behaviour.failsDoctorOnStoppedActors ? problem : warning
+  if (stopped.unavailable > 0)
+    yield report(
+      'copies',
+      `${stopped.unavailable} stopped actors have no whole live copy, so they cannot start`,
+      `${missingDataHint(cluster.facts)} For a node that will not return, "cluster shrink NODE" gives up its per-node actors.`,
+    )
+  if (stopped.unprotected > 0)
+    yield report(
+      'copies',
+      `${stopped.unprotected} stopped actors have stayed on one disk`,
+      cluster.facts.formatLevel < formatLevels.copiesOfStoppedActors
+        ? 'Run "cluster finalize", after which they are copied.'
+        : 'Start or add a node.',
     )
 }
 

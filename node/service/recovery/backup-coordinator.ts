@@ -9,6 +9,8 @@ import { nextCut, timeOfCut } from '../../stores/backup/continuous/timeline.ts'
 import { withCut } from '../../stores/backup/cut.ts'
 import { watchPlacement } from '../../stores/backup/placement.ts'
 import { settleAll } from '../../stores/backup/write-backup.ts'
+import { missingText } from '../../stores/backup/missing-data.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { ArchiveAccess } from '../../stores/backup/continuous/archive-access.ts'
 import type { Damage } from '../../stores/backup/continuous/archive-check.ts'
@@ -17,7 +19,8 @@ import type { Shipment } from '../../stores/backup/continuous/shipper.ts'
 import type { Writer } from '../../stores/backup/continuous/writer.ts'
 import type { CutDeps, CutPart } from '../../stores/backup/cut.ts'
 import type { Node } from '../../node.ts'
-import type { BackupHealth } from './backup-health.ts'
+import type { MissingData } from '../../stores/backup/missing-data.ts'
+import type { BackupHealth, BackupProblem } from './backup-health.ts'
 
 const checkEveryMs = 3_600_000
 /** A busy service checks sooner: after this many cuts, plus one cut for every `objectsPerCut` objects to list. */
@@ -64,6 +67,8 @@ export class BackupCoordinator {
       clock: node.runtime.host.clock,
       signal: app.signal,
       placement: cluster === undefined ? () => Promise.resolve(alone) : watchPlacement(cluster),
+      mayLackRoots: () =>
+        node.behaviour.backsUpWithoutAbsentRoots && node.formatLevel >= formatLevels.partialCuts,
       request: (member, request) =>
         parts.health.waitFor(member.name, app.peers.call(member.name, 'backup', request)),
     }
@@ -86,7 +91,7 @@ export class BackupCoordinator {
         this.#app.log.info('The backup now has the new passphrase. Remove --backup-previous-passphrase-file.')
       }
       const councilChanges = this.#councilChanges
-      await withCut(this.#cutDeps, async (parts) => {
+      await withCut(this.#cutDeps, async (parts, { missing = [] }) => {
         const [takenMs, wallMs] = [this.#app.clock.now(), this.#app.clock.wall()]
         const identityKey = await this.#identityKey()
         const contents = JSON.stringify([councilChanges, before.erasures, identityKey, describeFiles(parts)])
@@ -94,13 +99,21 @@ export class BackupCoordinator {
           const previous = await writer.confirm()
           const { atMs, offsets } = nextCut(previous, wallMs)
           const files = await this.#ship(parts, { atMs, previousMs: previous.atMs, repairs })
-          const cut = { atMs, previousMs: previous.atMs, erasures: before.erasures, files, identityKey }
+          const cut = {
+            atMs,
+            previousMs: previous.atMs,
+            erasures: before.erasures,
+            files,
+            identityKey,
+            ...(missing.length > 0 && { missing }),
+          }
           await writer.commit(cut, offsets)
           this.#last = { cut: atMs, contents }
           this.#uncheckedCuts.push(cut)
           await this.#noteLogDamage(parts)
         }
         health.backedUp(takenMs)
+        health.set('roots', missing.length === 0 ? undefined : partialProblem(missing))
       })
     })
   }
@@ -204,6 +217,14 @@ export class BackupCoordinator {
   async #identityKey(): Promise<string | undefined> {
     const file = join(this.#app.dataDir, '../identity/cluster.key')
     return existsSync(file) ? `${(await readFile(file, 'utf8')).trim()}\n` : undefined
+  }
+}
+
+function partialProblem(missing: readonly MissingData[]): BackupProblem {
+  return {
+    kind: 'partial',
+    message: `The backup's newest cuts lack ${missingText(missing)}`,
+    hint: 'The last whole cut is kept meanwhile. Start that node, or run "cluster shrink NODE" if it will not return.',
   }
 }
 

@@ -6,7 +6,7 @@ import type { Damage } from '../../stores/backup/continuous/archive-check.ts'
 /** How long a cut may wait for one node before that node is reported. */
 const slowNodeMs = 30_000
 
-export const backupProblemKinds = ['refused', 'damaged', 'slow', 'failing'] as const
+export const backupProblemKinds = ['refused', 'damaged', 'slow', 'failing', 'partial'] as const
 
 export interface BackupProblem {
   readonly kind: (typeof backupProblemKinds)[number]

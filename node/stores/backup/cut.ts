@@ -26,6 +26,8 @@ export interface CutDeps {
   readonly clock: Clock
   readonly signal?: AbortSignal | undefined
   readonly allowPartial?: boolean
+  /** Whether a cut may lack roots, provided that it has every shard. */
+  mayLackRoots?(): boolean
   placement(): Promise<Placement>
   /** Reaches the member's `BackupServer`. */
   request(member: CutMember, request: ControlRequest): Promise<unknown>
@@ -45,7 +47,9 @@ export async function withCut<T>(
   let cause = dataMoved
   for (let attempt = 0; attempt < backupAttemptsMax && deps.signal?.aborted !== true; attempt++) {
     const placement = await deps.placement()
-    if (deps.allowPartial !== true) requireComplete(placement)
+    const lacksShards = placement.missing?.some(({ shards }) => shards.length > 0) === true
+    if (deps.allowPartial !== true && (lacksShards || deps.mayLackRoots?.() !== true))
+      requireComplete(placement)
     const parts: CutPart[] = []
     const open = async (member: CutMember, kind: FolderKind): Promise<void> => {
       const opened = (await deps.request(member, { type: 'backup-open', kind })) as OpenedSnapshot
@@ -108,7 +112,7 @@ function requireComplete({ missing = [] }: Placement): void {
     'backup-incomplete',
     `Cannot back up the whole cluster: no running trusted node has a current copy of ${missingText(missing)}`,
     {
-      hint: 'Start that node, or run "accept-loss" if it is gone for good. --allow-partial backs up the rest.',
+      hint: 'Start that node. If its journal is gone for good, first restore it from your backup, and only then run "accept-loss". --allow-partial backs up the rest.',
       details: { missing },
     },
   )

@@ -55,6 +55,8 @@ export interface Manifest {
 export interface Contents extends Pick<Manifest, 'at' | 'missing' | 'unpaused' | 'leftOut'> {
   readonly files: readonly (Omit<BackupFile, 'sha256'> & Partial<BackupFile>)[]
   readonly identityKey?: SealedKey | string | undefined
+  /** For a partial cut, the time of the last whole one. */
+  readonly wholeAt?: string | undefined
   /** The paths that were erased after the cut. */
   readonly erased?: readonly string[]
   /** The token of a continuous backup's head, with which the restored data may continue that backup. */
@@ -167,6 +169,8 @@ export interface BackupSummary extends Pick<Manifest, 'unpaused' | 'leftOut'> {
   readonly hasIdentityKey: boolean
   /** Empty unless the backup is partial. */
   readonly missing: readonly MissingData[]
+  /** For a partial cut of a continuous backup, the time of the last whole cut. */
+  readonly wholeAt?: string
 }
 
 export function summarize({
@@ -174,6 +178,7 @@ export function summarize({
   files,
   identityKey,
   missing = [],
+  wholeAt,
   unpaused,
   leftOut,
 }: Contents): BackupSummary {
@@ -184,6 +189,7 @@ export function summarize({
     bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     hasIdentityKey: identityKey !== undefined,
     missing,
+    ...(wholeAt !== undefined && { wholeAt }),
     ...(unpaused && { unpaused }),
     ...(leftOut && { leftOut }),
   }

@@ -160,4 +160,22 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
       keys: list(field.replicaKey, replicaUpdatesMax),
     }),
   ],
+  'keep-drain': [
+    30,
+    record<commands.KeepDrain>({
+      type: constant('keep-drain'),
+      node: field.nodeName,
+      until: enumOf('restart', 'undo'),
+    }),
+  ],
+  undrain: [31, record<commands.Undrain>({ type: constant('undrain'), node: field.nodeName })],
+  retire: [
+    32,
+    record<commands.Retire>({
+      type: constant('retire'),
+      nodes: list(field.nodeName, membersMax),
+      ownRoots: list(field.top, Infinity),
+      isFinal: flag,
+    }),
+  ],
 })

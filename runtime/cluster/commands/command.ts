@@ -60,7 +60,7 @@ export interface Update extends Partial<Pick<Member, 'addresses' | 'labels' | 'h
   readonly number: number
 }
 
-/** Marks a member ready for roots; also cancels a drain. */
+/** Marks a member ready for roots; also cancels a drain that is not kept. */
 export interface Up {
   readonly type: 'up'
   readonly number: number
@@ -214,7 +214,10 @@ export interface ReplicaUpdate {
   readonly remove: readonly string[]
 }
 
-/** An owner declares that it has all records, and changes the in-sync replicas. Unverified and lost ones are dropped. */
+/**
+ * An owner, or any trusted member for a stopped root, declares that it has all records, and changes the in-sync
+ * replicas. Unverified and lost ones are dropped.
+ */
 export interface UpdateReplicas {
   readonly type: 'replicas'
   readonly member: number
@@ -271,6 +274,29 @@ export interface AcceptLoss {
   readonly node: string
 }
 
+/** An operator's drain, which also applies to the node's later members. The node may be away. */
+export interface KeepDrain {
+  readonly type: 'keep-drain'
+  readonly node: string
+  readonly until: 'restart' | 'undo'
+}
+
+/** Ends a node's drain, kept or not. */
+export interface Undrain {
+  readonly type: 'undrain'
+  readonly node: string
+}
+
+/** Removes drained nodes from each replica set in which a remaining node is in sync. Counts the units that need them. */
+export interface Retire {
+  readonly type: 'retire'
+  readonly nodes: readonly string[]
+  /** Their per-node roots, which end with them. */
+  readonly ownRoots: readonly string[]
+  /** If set, nothing changes while a unit needs the nodes. Afterwards, their machines can never join again. */
+  readonly isFinal: boolean
+}
+
 export type Command =
   | Join
   | Update
@@ -301,3 +327,6 @@ export type Command =
   | Stopping
   | EndHold
   | Behind
+  | KeepDrain
+  | Undrain
+  | Retire

@@ -1,6 +1,9 @@
 // Command handlers for claiming, releasing and moving roots. Each validates before it mutates.
 import { homeBytes, homesBytesMax, homesMax, isMirrored } from '../state/home.ts'
 import { memberUnknown, refused, siteOf } from './result.ts'
+import { formatLevels } from '../../format-level.ts'
+import { hasRejoinedDrained } from '../state/kept-drain.ts'
+import { noReplicas } from '../state/replica-set.ts'
 import type { CommandResult, ClaimResult, Refusal } from './result.ts'
 import type { HomeCause } from '../state/change.ts'
 import type { Claim, ClaimHomes, HomeMark, RehomeHomes, ReleaseHomes, SettleHomes } from './command.ts'
@@ -15,7 +18,7 @@ export function claimHomes(tables: StateTables, { member: number, claims }: Clai
   const isNew = claims.some(
     ({ top: rootPath }) => !rootPath.includes('$') || !rootPath.startsWith(`${member.name}/`),
   )
-  if (member.status === 'draining' && isNew) return draining(member)
+  if (member.status === 'draining' && isNew && !hasRejoinedDrained(tables, member)) return draining(member)
   return { type: 'claims', results: claims.map((claim) => claimHome(tables, member, claim)) }
 }
 
@@ -96,6 +99,10 @@ export function assignHome(
 
 export function releaseHome(tables: StateTables, home: Home, cause: 'released' | 'stopped'): void {
   tables.homes.remove(home)
+  const set = tables.replicas.replicas(home.top)
+  // A copy that began before this run of the root must not count.
+  if (set !== noReplicas && tables.formatLevel >= formatLevels.copiesOfStoppedActors)
+    tables.replicas.put(home.top, { ...set, version: set.version + 1 })
   tables.replicas.rootStopped(home.top)
   const { top: rootPath, member, epoch } = home
   tables.emit({ type: 'home-changed', top: rootPath, from: member, to: 0, epoch, cause, home })

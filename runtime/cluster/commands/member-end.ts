@@ -11,8 +11,11 @@ import { placeShards } from '../placement/shard-placement.ts'
 import { releaseOf, shardHosts, typesIn } from '../placement/shard-hosts.ts'
 import { groupOf, shardCount } from '../placement/shard-of.ts'
 import { beginHold, endHold } from './placement-hold.ts'
+import { isMirrored } from '../state/home.ts'
+import { hasRejoinedDrained, isRetired } from '../state/kept-drain.ts'
+import { setWithout } from '../state/retirement.ts'
 import type { ShardPlacementFacts } from '../placement/shard-placement.ts'
-import { replicaSetsVersion, shardKey } from '../state/replica-set.ts'
+import { holdersOf, replicaSetsVersion, shardKey } from '../state/replica-set.ts'
 import type { AssignmentDeps } from '../state/failover-plan.ts'
 import type { Shard } from '../state/cluster-facts.ts'
 import type { Decision, Ended, MemberEnd } from '../state/decision.ts'
@@ -32,9 +35,15 @@ export function endMember(
   tables.expectedBack.delete(number)
   members.remove(member)
   const endsVisit = isVisitor(member) && tables.formatLevel >= formatLevels.visitorEnds
-  const fates = endsVisit
-    ? Array.from(homes.of(number), (home) => ({ home, to: 'stopped' as const }))
-    : planFailover(homes.of(number), assignmentDeps(tables))
+  const retires = isRetired(tables, member)
+  // No root may wait for a node that cannot return.
+  const { ending = [], others = [] } = Object.groupBy(homes.of(number), (home) =>
+    endsVisit || (retires && !isMirrored(home)) ? 'ending' : 'others',
+  )
+  const fates = [
+    ...ending.map((home) => ({ home, to: 'stopped' as const })),
+    ...planFailover(others, assignmentDeps(tables)),
+  ]
   const count = (isSo: (to: number | 'stopped') => boolean): number =>
     fates.filter(({ to }) => isSo(to)).length
   const ended: Ended = {
@@ -56,6 +65,7 @@ export function endMember(
     if (to === 'stopped') releaseHome(tables, home, 'stopped')
     else assignHome(tables, home, { to: members.get(to), cause: 'lost' })
   }
+  if (retires) leaveReplicaSets(tables, name)
   endLeases(tables, number)
   const successor = member.mirrors.find((one) => members.get(one)?.status === 'up')
   // Logs of cluster version 1 must replay with its rule.
@@ -63,6 +73,16 @@ export function endMember(
     noteShards(tables, tables.shards.failOver(number, successor))
   rebalanceShards(tables)
   return ended
+}
+
+/** A retired node is still in the sets of the roots that ran on it until its end. */
+function leaveReplicaSets(tables: StateTables, node: string): void {
+  for (const [key, set] of tables.replicas.replicaSets()) {
+    if (!holdersOf(set).includes(node)) continue
+    const rest = setWithout(set, [node])
+    if (rest.inSync.length > 0) tables.setReplicas(key, rest)
+    else if (holdersOf(rest).length === 0 && tables.replicas.stopped.has(key)) tables.replicas.delete(key)
+  }
 }
 
 /** Assigns unassigned roots that now have an eligible member. */
@@ -76,7 +96,8 @@ function assignmentDeps(tables: StateTables): AssignmentDeps {
   const { members, replicas } = tables
   const named = (node: string, definitions: readonly string[]): number | undefined => {
     const member = members.byName(node)
-    if (member?.status !== 'up') return undefined
+    if (member === undefined || member.status === 'joining') return undefined
+    if (member.status === 'draining' && !hasRejoinedDrained(tables, member)) return undefined
     return definitions.every((one) => hosting(member.hosts, one) !== 'none') ? member.number : undefined
   }
   return { spread: spreadOf(tables), replicas, named }

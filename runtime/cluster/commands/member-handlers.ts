@@ -6,6 +6,7 @@ import { memberUnknown, refused } from './result.ts'
 import { migrateReplicas } from './replica-migration.ts'
 import { migrateEntityTypes } from './shard-handlers.ts'
 import { releaseHold } from './status-handlers.ts'
+import { isRetired } from '../state/kept-drain.ts'
 import type { CommandResult, Refusal } from './result.ts'
 import type { Finalize, Join, Leave, Mirror, Unrevoke, Remove, Revoke, Update } from './command.ts'
 import type { Decision } from '../state/decision.ts'
@@ -28,6 +29,10 @@ export function join(tables: StateTables, command: Join): CommandResult {
     const why = `its node has started again as "${name}"`
     endMember(tables, older, { end: 'superseded', decision: { why, atMs, by: 0, facts: [] } })
   }
+  // Another machine has taken over the name.
+  for (const kept of tables.keptDrains.values())
+    if (kept.node === name && kept.peer !== peer && kept.until !== 'never')
+      tables.keptDrains.delete(kept.peer)
   const member = members.add({
     peer,
     uid,
@@ -144,6 +149,7 @@ function joinRefusal(
 ): Refusal | undefined {
   const { members, revoked, ended, formatLevel } = tables
   if (revoked.has(peer)) return refused('member-revoked', `peer ${peer} is revoked`)
+  if (isRetired(tables, { peer })) return refused('member-revoked', 'it was retired by "cluster shrink"')
   if (supportedLevel < formatLevel)
     return refused(
       'member-outdated',

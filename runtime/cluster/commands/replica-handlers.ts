@@ -8,6 +8,8 @@ import { memberUnknown, refused } from './result.ts'
 import { endHold } from './placement-hold.ts'
 import { formatLevels } from '../../format-level.ts'
 import { isMirrored } from '../state/home.ts'
+import { isRetired } from '../state/kept-drain.ts'
+import { stoppedEpochOf } from '../state/stopped-roots.ts'
 import type {
   AcceptLoss,
   RegisterJournal,
@@ -62,7 +64,9 @@ function admitJournal(
   const { name: node } = member
   const isShorter = position < known.position && condition !== 'restored'
   // The original journal may be back after a start with the wrong folder, without the records written meanwhile.
-  const mayBeOriginal = known.lostPosition > 0 && position >= known.lostPosition
+  // A node calls its journal intact only if that has the replacement's marker.
+  const isReplacement = condition === 'intact' && tables.formatLevel >= formatLevels.retiredNodes
+  const mayBeOriginal = known.lostPosition > 0 && position >= known.lostPosition && !isReplacement
   const stillLost = mayBeOriginal ? 0 : known.lostPosition
   const lostPosition = isShorter ? known.position : stillLost
   tables.replicas.journals.set(node, {
@@ -126,14 +130,24 @@ export function updateReplicas(tables: StateTables, { member, updates }: UpdateR
     replicas.replicaMember(members.get(number)?.name ?? '')?.name
   const owner = registeredName(member)
   if (owner === undefined) return memberUnknown(member)
-  const current = updates.filter((update) => isCurrent(tables, member, update))
-  for (const { key, add, remove } of current) {
+  const isRetiredMember = (number: number): boolean => isRetired(tables, members.get(number) ?? { peer: '' })
+  const mayCopyStopped = members.get(member)?.status === 'up' && replicas.journalOf(owner)?.isTrusted === true
+  const isStopped = ({ key, epoch, version }: ReplicaUpdate): boolean =>
+    tables.formatLevel >= formatLevels.copiesOfStoppedActors &&
+    version > 0 &&
+    replicas.replicas(key).version === version &&
+    stoppedEpochOf(key, tables.homes.get(key)) === epoch
+  const stopped = new Set(mayCopyStopped ? updates.filter(isStopped) : [])
+  const current = updates.filter((update) => stopped.has(update) || isCurrent(tables, member, update))
+  for (const update of current) {
+    const { key, add, remove } = update
     const kept = replicas.replicas(key).inSync.filter((node) => !remove.includes(node))
-    const added = add.flatMap((number) => registeredName(number) ?? [])
+    const added = add.filter((one) => !isRetiredMember(one)).flatMap((number) => registeredName(number) ?? [])
     const inSync = [owner, ...kept, ...added]
-    const isSole = inSync.every((node) => node === owner)
+    const isSole = !stopped.has(update) && inSync.every((node) => node === owner)
     tables.setReplicas(key, { inSync, split: isSole ? splitCopyOf(tables, key, owner) : undefined })
   }
+  if (stopped.values().some(({ epoch }) => epoch > 0)) assignWaitingRoots(tables)
   if (current.some(({ key }) => shardIn(key) !== undefined)) rebalanceShards(tables)
   return { type: 'counted', count: current.length }
 }

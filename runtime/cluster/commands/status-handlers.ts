@@ -12,14 +12,16 @@ import type { CommandResult } from './result.ts'
 export function up(tables: StateTables, { number }: Up): CommandResult {
   const { members, replicas, heldPlacement } = tables
   const member = replicas.replicaMember(members.get(number)?.name ?? '')
+  const isDrained = tables.keptDrains.has(members.get(number)?.peer ?? '')
   // A node with a new name may be the absent node's replacement, and gets its share at once.
   if (
+    !isDrained &&
     member !== undefined &&
     isTrusted(member) &&
     heldPlacement?.nodes.every(({ name }) => name !== member.name) === true
   )
     endHold(tables)
-  const answer = setStatus(tables, number, 'up')
+  const answer = setStatus(tables, number, isDrained ? 'draining' : 'up')
   if (answer.type === 'done') assignWaitingRoots(tables)
   return answer
 }

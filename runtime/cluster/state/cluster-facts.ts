@@ -1,4 +1,5 @@
 // Read-only view of the cluster state. Returned values are immutable.
+import type { KeptDrain } from './kept-drain.ts'
 import type { HeldPlacement } from './held-placement.ts'
 import type { ReplicaFacts } from './replica-set.ts'
 import type { ShardGroups } from '../placement/shard-of.ts'
@@ -53,6 +54,12 @@ export interface ClusterFacts extends ReplicaFacts {
   readonly heldPlacement?: HeldPlacement | undefined
   /** Whether the member's stop or failure would begin a hold. @internal */
   isExpectedBack(member: number): boolean
+  /** An operator's drain of the machine with these keys. @internal */
+  keptDrainOf(peer: string): KeptDrain | undefined
+  /** @internal */
+  keptDrains(): Iterable<KeptDrain>
+  /** The roots that have a replica set and no home. @internal */
+  stoppedRoots(): Iterable<string>
   /** The position in the log of `node` at which its copy of a shard equalled that of `other`. @internal */
   baselineOf(shard: number, node: string, other: string): number | undefined
   member(number: number): Member | undefined

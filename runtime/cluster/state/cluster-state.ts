@@ -23,6 +23,8 @@ import {
   updateReplicas,
   markBehind,
 } from '../commands/replica-handlers.ts'
+import { keepDrain, retire, undrain } from '../commands/retirement-handlers.ts'
+import type { KeptDrain } from './kept-drain.ts'
 import type { HeldPlacement } from './held-placement.ts'
 import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { CommandResult } from '../commands/result.ts'
@@ -88,6 +90,18 @@ export class ClusterState implements ClusterFacts {
 
   isExpectedBack(member: number): boolean {
     return this.#tables.expectedBack.has(member)
+  }
+
+  keptDrainOf(peer: string): KeptDrain | undefined {
+    return this.#tables.keptDrainOf(peer)
+  }
+
+  keptDrains(): Iterable<KeptDrain> {
+    return this.#tables.keptDrains.values()
+  }
+
+  stoppedRoots(): Iterable<string> {
+    return this.#tables.replicas.stopped.values()
   }
 
   baselineOf(shard: number, node: string, other: string): number | undefined {
@@ -257,6 +271,12 @@ function perform(tables: StateTables, command: Command): CommandResult {
       return releaseHold(tables, command)
     case 'accept-loss':
       return acceptLoss(tables, command)
+    case 'keep-drain':
+      return keepDrain(tables, command)
+    case 'undrain':
+      return undrain(tables, command)
+    case 'retire':
+      return retire(tables, command)
     case 'set':
       return setSetting(tables, command)
   }

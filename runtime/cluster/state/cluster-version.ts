@@ -22,6 +22,9 @@ const since: Readonly<Partial<Record<Command['type'], number>>> = {
   stopping: 7,
   'end-hold': 7,
   behind: 8,
+  'keep-drain': 9,
+  undrain: 9,
+  retire: 9,
 }
 
 /** The lowest version that supports a command. */

@@ -1,30 +1,37 @@
-// Counts the shards that have records by their whole copies on nodes that are up.
+// Counts the shards and the stopped roots that have records, by their whole copies on nodes that are up.
 import { redundancyOf } from './redundancy.ts'
 import { holdersOf, inSyncMembers, shardKey } from './replica-set.ts'
+import { stoppedRootsOf } from './stopped-roots.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 
-export interface LiveCopies {
-  /** The number of shards with no copy, with one, with two and so on. Those with none are unavailable. */
-  readonly shards: readonly number[]
-  /** The shards with one copy that should have a second by now: they are mirrored, and no hold explains it. */
-  readonly unprotected: number
+/** The number of shards with no copy, with one, with two and so on. Those with none are unavailable. */
+export function shardsByCopies(facts: ClusterFacts): number[] {
+  return countByCopies(
+    facts,
+    facts.shards().map(({ shard }) => shardKey(shard)),
+  )
 }
 
-/** @param isMirrored false with `mirrors: 0` */
-export function liveCopiesOf(facts: ClusterFacts, isMirrored: boolean): LiveCopies {
-  const copies = facts
-    .shards()
-    .map(({ shard }) => facts.replicas(shardKey(shard)))
-    .filter((set) => holdersOf(set).length > 0)
-    .map((set) => inSyncMembers(facts, set).length)
-  const shards = Array.from(
-    { length: Math.max(2, ...copies) + 1 },
-    (_, count) => copies.filter((one) => one === count).length,
-  )
+export function stoppedRootsByCopies(facts: ClusterFacts): number[] {
+  return countByCopies(facts, stoppedRootsOf(facts))
+}
+
+/** Whether data should have a second copy by now: the cluster has mirrors, and no hold explains a missing one. */
+export function expectsSecondCopy(facts: ClusterFacts): boolean {
   const hasMirrors =
     redundancyOf(facts) === 'floor' || [...facts.members()].some(({ mirrors }) => mirrors.length > 0)
-  const isExpected = isMirrored && hasMirrors && facts.heldPlacement === undefined
-  return { shards, unprotected: isExpected ? (shards[1] ?? 0) : 0 }
+  return hasMirrors && facts.heldPlacement === undefined
+}
+
+function countByCopies(facts: ClusterFacts, keys: Iterable<string>): number[] {
+  const counts = [0, 0, 0]
+  for (const key of keys) {
+    const set = facts.replicas(key)
+    if (holdersOf(set).length === 0) continue
+    const copies = inSyncMembers(facts, set).length
+    counts[copies] = (counts[copies] ?? 0) + 1
+  }
+  return Array.from(counts, (count) => count ?? 0)
 }
 
 export interface CopyStatistics {
@@ -34,6 +41,14 @@ export interface CopyStatistics {
   readonly unavailable: number
   /** The mirrored shards with one copy, once there have been some for a minute outside a hold. */
   readonly unprotected: number
+  /** The same three counts for the roots that have records and do not run. Absent before release 0.8.0. */
+  readonly stopped?:
+    | {
+        readonly roots: readonly number[]
+        readonly unavailable: number
+        readonly unprotected: number
+      }
+    | undefined
   /** The copies that this process has saved in `diverged/`. */
   readonly diverged: number
 }

@@ -38,12 +38,16 @@ export class ReplicaTable implements ReplicaFacts {
     this.#sets.set(key, set)
   }
 
+  delete(key: string): void {
+    this.stopped.delete(key)
+    this.#sets.delete(key)
+  }
+
   /** The set is kept, because a root that is spawned under the same name continues from the same records. */
   rootStopped(rootPath: string): void {
     if (this.#sets.has(rootPath)) this.stopped.add(rootPath)
     if (this.stopped.size <= stoppedRootsMax) return
     const [oldest = ''] = this.stopped
-    this.stopped.delete(oldest)
-    this.#sets.delete(oldest)
+    this.delete(oldest)
   }
 }

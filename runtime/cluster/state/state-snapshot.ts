@@ -11,13 +11,25 @@ import { homesMax } from './home.ts'
 import { StateTables } from './state-tables.ts'
 import { membersMax } from './member.ts'
 import { revokedPeersMax } from '../commands/member-handlers.ts'
-import { constant, flag, fromBytes, list, optional, record, toBytes, uint } from '../../bytes/schema.ts'
+import {
+  constant,
+  enumOf,
+  flag,
+  fromBytes,
+  list,
+  optional,
+  record,
+  toBytes,
+  uint,
+} from '../../bytes/schema.ts'
 import { shardCount, shardGroupsMax } from '../placement/shard-of.ts'
 import { shardGroupsVersion } from '../placement/shard-hosts.ts'
 import { ByteReader } from '../../bytes/byte-reader.ts'
 import { replicaSetsVersion } from './replica-set.ts'
 import { stoppedRootsMax } from './replica-table.ts'
 import { baselinesMax } from './baseline-table.ts'
+import { keptDrainsMax } from './kept-drain.ts'
+import type { KeptDrain } from './kept-drain.ts'
 import type { HeldNode, HeldPlacement } from './held-placement.ts'
 import type { Baseline, LogPosition } from './baseline-table.ts'
 import type { Fields } from '../../bytes/schema.ts'
@@ -34,7 +46,8 @@ const formats = {
   withoutPins: 5,
   withoutBaselines: 6,
   withoutSplits: 7,
-  current: 8,
+  withoutKeptDrains: 8,
+  current: 9,
 } as const
 
 interface Snapshot {
@@ -57,6 +70,7 @@ interface Snapshot {
   readonly baselines: readonly Baseline[]
   readonly expectedBack: readonly number[]
   readonly heldPlacement: HeldPlacement | undefined
+  readonly keptDrains: readonly KeptDrain[]
 }
 
 interface KeyedSet extends ReplicaSet {
@@ -95,6 +109,7 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
     baselines: tables.baselines.all(),
     expectedBack: [...tables.expectedBack],
     heldPlacement: tables.heldPlacement,
+    keptDrains: [...tables.keptDrains.values()],
   })
 }
 
@@ -103,7 +118,8 @@ function formatAt(formatLevel: number): keyof typeof schemas {
   if (formatLevel < shardGroupsVersion) return formats.withoutGroups
   if (formatLevel < formatLevels.pinnedShards) return formats.withoutPins
   if (formatLevel < formatLevels.baselines) return formats.withoutBaselines
-  return formatLevel < formatLevels.splitCopies ? formats.withoutSplits : formats.current
+  if (formatLevel < formatLevels.splitCopies) return formats.withoutSplits
+  return formatLevel < formatLevels.retiredNodes ? formats.withoutKeptDrains : formats.current
 }
 
 /** @throws {Fault} `snapshot-malformed` */
@@ -153,6 +169,7 @@ function tablesOf(snapshot: Snapshot): StateTables {
   for (const baseline of snapshot.baselines) tables.baselines.put(baseline)
   for (const number of snapshot.expectedBack) tables.expectedBack.add(number)
   tables.heldPlacement = snapshot.heldPlacement
+  for (const drain of snapshot.keptDrains) tables.keptDrains.set(drain.peer, drain)
   return tables
 }
 
@@ -243,6 +260,7 @@ const fields: Fields<Snapshot> = {
   baselines: constant([]),
   expectedBack: constant([]),
   heldPlacement: constant(undefined),
+  keptDrains: constant([]),
 }
 
 const logPosition = record<LogPosition>({ node: field.nodeName, position: uint() })
@@ -261,11 +279,21 @@ const fieldsWithBaselines: Fields<Snapshot> = {
   heldPlacement: optional(heldPlacement),
 }
 
+const fieldsWithSplits: Fields<Snapshot> = {
+  ...fieldsWithBaselines,
+  replicas: list(record<KeyedSet>({ ...setFields, split: optional(splitCopy) }), setsMax),
+}
+
+const keptDrain = record<KeptDrain>({
+  peer: field.peer,
+  node: field.nodeName,
+  member: uint(),
+  until: enumOf('restart', 'undo', 'never'),
+})
+
 const schemas = {
-  [formats.current]: record<Snapshot>({
-    ...fieldsWithBaselines,
-    replicas: list(record<KeyedSet>({ ...setFields, split: optional(splitCopy) }), setsMax),
-  }),
+  [formats.current]: record<Snapshot>({ ...fieldsWithSplits, keptDrains: list(keptDrain, keptDrainsMax) }),
+  [formats.withoutKeptDrains]: record<Snapshot>(fieldsWithSplits),
   [formats.withoutSplits]: record<Snapshot>(fieldsWithBaselines),
   [formats.withoutBaselines]: record<Snapshot>(fields),
   [formats.withoutPins]: record<Snapshot>({ ...fields, shards: list(record<Shard>(unpinned), shardsMax) }),

@@ -5,6 +5,7 @@ import { ShardTable } from './shard-table.ts'
 import { ReplicaTable } from './replica-table.ts'
 import { BaselineTable } from './baseline-table.ts'
 import { shardIn } from './replica-set.ts'
+import type { KeptDrain } from './kept-drain.ts'
 import type { HeldPlacement } from './held-placement.ts'
 import type { ReplicaSet } from './replica-set.ts'
 import type { ClusterChange } from './change.ts'
@@ -20,6 +21,8 @@ export class StateTables {
   /** The members whose stop or failure begins a hold. */
   readonly expectedBack: Set<number> = new Set()
   heldPlacement: HeldPlacement | undefined = undefined
+  /** By peer, the oldest first. */
+  readonly keptDrains: Map<string, KeptDrain> = new Map()
   readonly leases: Map<string, Lease> = new Map()
   readonly settings: Map<string, string> = new Map()
   readonly revoked: Set<string> = new Set()
@@ -28,6 +31,10 @@ export class StateTables {
   /** The last members that have ended, the oldest first. */
   ended: readonly Ended[] = []
   #changes: ClusterChange[] = []
+
+  keptDrainOf(peer: string): KeptDrain | undefined {
+    return this.keptDrains.get(peer)
+  }
 
   /** Replaces a replica set; omitted lists become empty. */
   setReplicas(key: string, { inSync = [], unverified = [], lost = [], split }: Partial<ReplicaSet>): void {

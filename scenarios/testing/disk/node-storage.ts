@@ -104,6 +104,18 @@ export class NodeStorage {
     return path
   }
 
+  /** Leaves the stopped node's log as a power cut can: longer by bytes whose write never finished. @internal */
+  tearLastWrite(random: Random): void {
+    const path = this.#disk
+      .files()
+      .filter((one) => /^\/journal\/.*\d{16}\.log$/.test(one))
+      .toSorted()
+      .at(-1)
+    if (path === undefined) return
+    const torn = Buffer.alloc(1 + random.integer(1_024), random.integer(2) * random.integer(256))
+    this.#disk.put(path, Buffer.concat([this.#disk.contents(path), torn]))
+  }
+
   /** Simulates power loss. */
   crash(random: Random): void {
     this.#disk = this.#disk.crash(random)

@@ -1,18 +1,19 @@
 // Erases an actor from every trusted node of an embedded cluster. Each node passes its erasures on to all members,
 // so a node that was away learns of them when it returns.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
-import { endSubtree } from '../../../journal/end-subtree.ts'
+import { endSubtree, streamsWithin } from '../../../journal/end-subtree.ts'
 import { ErasureLog, parseErasures } from './erasure-log.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { findInAncestors, isPath } from '../../../../runtime/path.ts'
+import { findInAncestors, isPath, prefixesOf } from '../../../../runtime/path.ts'
 import { holdersOf, shardIn, writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
-import { LocalEraser } from './local-eraser.ts'
+import { findOlder, LocalEraser } from './local-eraser.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { recordsUnavailable } from '../../../hosting/thread-rpc/unavailable.ts'
 import { rpcMethod, rpcTable } from '../../../hosting/thread-rpc/rpc-table.ts'
 import { threadEpochs } from '../../../hosting/threads/directory/cluster-directory.ts'
+import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
@@ -101,6 +102,22 @@ export class Erasures {
         (name) => facts.journalOf(name)?.isTrusted === true && !facts.memberByName(name),
       ),
     }
+  }
+
+  /** Repeats an erasure if a root's records have arrived after it. @returns true if they need none */
+  async isFreeOfErased(rootPath: string): Promise<boolean> {
+    const journal = this.#deps.journal.own
+    if (this.#eraser.isBusy) return false
+    if ((await this.log.after(0, 1)).length === 0) return true
+    for (const id of await streamsWithin(journal, rootPath))
+      for (const path of [id, ...prefixesOf(id)]) {
+        const erasure = await this.log.lastOf(path)
+        const bound = erasure && (new Map(erasure.ended).get(id) ?? erasure.epoch)
+        if (erasure === undefined || (await findOlder(journal, id, bound ?? 0)) === undefined) continue
+        await this.#eraser.offer([{ ...erasure, id: digestOf(`${erasure.id} ${journal.tip}`) }])
+        return false
+      }
+    return true
   }
 
   /** Passes the log on to the members that lack some of it. Call when the members change. */

@@ -4,7 +4,7 @@ import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { streamsWithin } from '../../../journal/end-subtree.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Erasure, ErasureLog } from './erasure-log.ts'
-import type { Journal } from '../../../../runtime/contracts/journal.ts'
+import type { Journal, JournalHead, JournalRecord } from '../../../../runtime/contracts/journal.ts'
 
 export interface LocalEraserDeps {
   /** The local journal, without replication. */
@@ -25,6 +25,10 @@ export class LocalEraser {
 
   constructor(deps: LocalEraserDeps) {
     this.#deps = deps
+  }
+
+  get isBusy(): boolean {
+    return this.#waiting.size > 0
   }
 
   /**
@@ -80,10 +84,9 @@ export async function endIfOlder(
   id: string,
   bound: number,
 ): Promise<void> {
-  const head = await journal.head(id)
-  if (head === undefined || head.isEnded) return
-  const [last] = await journal.read(id, head.seq, 1)
-  if (last !== undefined && last.epoch >= bound) return
+  const older = await findOlder(journal, id, bound)
+  if (older === undefined) return
+  const { head, last } = older
   const owner = head.epoch
   await journal.follow(id, owner)
   try {
@@ -94,4 +97,16 @@ export async function endIfOlder(
   } finally {
     journal.release(id, owner)
   }
+}
+
+/** The end of a stream that is still readable, although it was last written before the bound. */
+export async function findOlder(
+  journal: Journal,
+  id: string,
+  bound: number,
+): Promise<{ readonly head: JournalHead; readonly last: JournalRecord | undefined } | undefined> {
+  const head = await journal.head(id)
+  if (head === undefined || head.isEnded) return undefined
+  const [last] = await journal.read(id, head.seq, 1)
+  return last !== undefined && last.epoch >= bound ? undefined : { head, last }
 }

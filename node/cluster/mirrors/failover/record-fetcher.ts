@@ -1,4 +1,5 @@
-// Brings an owner in sync before it uses a unit: from one in-sync replica, or by merging the unverified and split copies.
+// Brings this node in sync for a unit that it owns, or for a stopped root: from one in-sync replica, or by merging the
+// unverified and split copies.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault } from '../ownership.ts'
@@ -13,6 +14,9 @@ import {
   shardIn,
   splitMembers,
 } from '../../../../runtime/cluster/state/replica-set.ts'
+import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
+import { findInAncestors } from '../../../../runtime/path.ts'
+import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { ReplicaQuery } from './replica-query.ts'
@@ -33,6 +37,8 @@ export interface RecordFetcherDeps extends ReplicationContext {
   readonly updates: UpdateQueue
   /** The member may no longer send the unit's records. */
   fetchEnded(member: number, key: string): void
+  /** Whether no erasure applies to the local records of a root. If one does, it is carried out. */
+  isFreeOfErased(rootPath: string): Promise<boolean>
 }
 
 /** A unit with its replica set at the start of a fetch. The result counts only if neither has changed. */
@@ -43,6 +49,8 @@ export class RecordFetcher {
   readonly #running = new Map<string, Promise<void>>()
   /** By unit, the member that may send records now. */
   readonly #sources = new Map<string, number>()
+  /** The stopped roots that are being fetched, as they were when that began. */
+  readonly #stopped = new Map<string, Pick<ReplicaUpdate, 'epoch' | 'version'>>()
   #isMerging = false
 
   constructor(deps: RecordFetcherDeps) {
@@ -51,6 +59,47 @@ export class RecordFetcher {
 
   sourceOf(key: string): number | undefined {
     return this.#sources.get(key)
+  }
+
+  /** The stopped root of an actor whose records the member may send now. */
+  stoppedRootOf(source: number, id: string): string | undefined {
+    const { facts, ownership } = this.#deps
+    if (this.#stopped.size === 0) return undefined
+    return findInAncestors(id, (key) => {
+      const began = this.#sources.get(key) === source ? this.#stopped.get(key) : undefined
+      const isUnchanged =
+        began?.version === facts().replicas(key).version &&
+        began.epoch === stoppedEpochOf(key, facts().home(key))
+      return isUnchanged && (ownership.keyOf(id) ?? key) === key ? key : undefined
+    })
+  }
+
+  /**
+   * Fetches a stopped root and joins its in-sync set, unless the root or its set changes meanwhile.
+   * @throws {Fault} `records-unreachable`
+   */
+  async copyStopped(key: string, remove: readonly string[]): Promise<void> {
+    const { facts, member, updates, isFreeOfErased } = this.#deps
+    const [set, epoch] = [facts().replicas(key), stoppedEpochOf(key, facts().home(key))]
+    if (epoch === undefined || this.#running.has(key)) return
+    const update = { key, epoch, version: set.version, add: [], remove }
+    const copy = async (): Promise<void> => {
+      for (const source of await this.#sourcesOf({ key, set, member: member() }))
+        await this.#pull(source, [key])
+      // The source may not have carried out an erasure that this node has finished.
+      if (await isFreeOfErased(key)) await updates.submit(update)
+    }
+    this.#stopped.set(key, update)
+    const running = copy().finally(() => {
+      this.#stopped.delete(key)
+      this.#running.delete(key)
+    })
+    // A spawn on this node waits for the copy, and then makes its own attempts.
+    this.#running.set(
+      key,
+      running.catch(() => undefined),
+    )
+    await running
   }
 
   /**
@@ -163,7 +212,7 @@ export class RecordFetcher {
     await Promise.all(submitted)
   }
 
-  async #sourcesOf({ key, set, member }: Fetch): Promise<Member[]> {
+  async #sourcesOf({ key, set, member }: Pick<Fetch, 'key' | 'set' | 'member'>): Promise<Member[]> {
     const facts = this.#deps.facts()
     const [missing] = missingHolders(facts, set)
     // A holder can leave while this fetch waits for its turn.

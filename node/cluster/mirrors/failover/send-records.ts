@@ -1,7 +1,11 @@
-// Sends local records to the owner of their units, which has asked for them.
+// Sends local records to a node that has asked for them: the owner of their units, or the next holder of a stopped root.
 import { actorPages } from '../list-records.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { transferAll } from '../transfer-records.ts'
+import { noReplicas } from '../../../../runtime/cluster/state/replica-set.ts'
+import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
+import { prefixesOf } from '../../../../runtime/path.ts'
+import { streamsWithin } from '../../../journal/end-subtree.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
 import type { ReplicaSets } from '../in-sync/replica-sets.ts'
@@ -21,6 +25,8 @@ export async function sendRecords(
   owner: number,
 ): Promise<void> {
   const { clock, member, ownership, pool, sets } = deps
+  const [first = ''] = keys
+  if (keys.length === 1 && isStopped(deps, first)) return await sendStopped(deps, first, owner)
   const foreign = keys.find((key) => ownership.ofKey(key, owner) === undefined)
   if (foreign !== undefined) throw notOwnerFault(foreign)
   const replicator = pool.open(owner, {
@@ -33,6 +39,34 @@ export async function sendRecords(
   })
   try {
     for await (const ids of actorPages(deps, keys)) await transferAll(replicator, ids, clock)
+  } finally {
+    pool.close(replicator)
+  }
+}
+
+function isStopped({ facts }: SendRecordsDeps, key: string): boolean {
+  return stoppedEpochOf(key, facts().home(key)) !== undefined && facts().replicas(key) !== noReplicas
+}
+
+/** The lowest epoch. A replica is opened with its own or the local one if that is higher, and any later home fences it. */
+const stoppedEpoch = 1
+
+async function sendStopped(deps: SendRecordsDeps, key: string, to: number): Promise<void> {
+  const { clock, facts, journal, member, ownership, pool, sets } = deps
+  const { version } = facts().replicas(key)
+  const isOwn = (id: string): boolean => (ownership.keyOf(id) ?? key) === key
+  // Of two nested roots, either may have written to a stream last.
+  const isShared = (id: string): boolean =>
+    [id, ...prefixesOf(id)].some((path) => path !== key && facts().replicas(path) !== noReplicas)
+  const replicator = pool.open(to, {
+    ownerOf: (id) =>
+      isStopped(deps, key) && facts().replicas(key).version === version && isOwn(id)
+        ? stoppedEpoch
+        : undefined,
+    keepsNewer: (id) => !sets.has(key, member()) || isShared(id),
+  })
+  try {
+    await transferAll(replicator, (await streamsWithin(journal, key)).filter(isOwn), clock)
   } finally {
     pool.close(replicator)
   }

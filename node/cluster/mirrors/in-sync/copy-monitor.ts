@@ -1,5 +1,9 @@
-// Reports the shards' live copies, without the gaps that every failover or move has for a moment.
-import { liveCopiesOf } from '../../../../runtime/cluster/state/live-copies.ts'
+// Reports the live copies of shards and stopped roots, without the gaps that every failover or move has for a moment.
+import {
+  expectsSecondCopy,
+  shardsByCopies,
+  stoppedRootsByCopies,
+} from '../../../../runtime/cluster/state/live-copies.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { CopyStatistics } from '../../../../runtime/cluster/state/live-copies.ts'
 
@@ -9,17 +13,26 @@ const singleForMs = 60_000
 const unavailableForMs = 10_000
 const checkEveryMs = 2_000
 
+type Gaps = Pick<CopyStatistics, 'unavailable' | 'unprotected'>
+
 export class CopyMonitor {
   diverged = 0
   readonly #context: ReplicationContext
   #checkedMs: number
   /** When each count was last zero. */
-  readonly #clearMs: { unavailable: number; unprotected: number }
+  readonly #clearMs: Record<'shards' | 'stopped', { unavailable: number; unprotected: number }>
+  /** Kept until the cluster state changes, because there can be 100,000 stopped roots. */
+  #stoppedRoots: readonly number[] | undefined = undefined
 
   constructor(context: ReplicationContext) {
     this.#context = context
     this.#checkedMs = context.clock.now()
-    this.#clearMs = { unavailable: this.#checkedMs, unprotected: this.#checkedMs }
+    const clearMs = { unavailable: this.#checkedMs, unprotected: this.#checkedMs }
+    this.#clearMs = { shards: { ...clearMs }, stopped: { ...clearMs } }
+  }
+
+  stateChanged(): void {
+    this.#stoppedRoots = undefined
   }
 
   /** Call periodically. */
@@ -28,17 +41,27 @@ export class CopyMonitor {
   }
 
   measure(): CopyStatistics {
-    const { clock, facts, count } = this.#context
-    const nowMs = (this.#checkedMs = clock.now())
-    const { shards, unprotected } = liveCopiesOf(facts(), count > 0)
-    const [unavailable = 0] = shards
-    if (unavailable === 0) this.#clearMs.unavailable = nowMs
-    if (unprotected === 0) this.#clearMs.unprotected = nowMs
+    const { clock, facts } = this.#context
+    this.#checkedMs = clock.now()
+    const shards = shardsByCopies(facts())
+    const roots = (this.#stoppedRoots ??= stoppedRootsByCopies(facts()))
     return {
       shards,
-      unavailable: nowMs - this.#clearMs.unavailable >= unavailableForMs ? unavailable : 0,
-      unprotected: nowMs - this.#clearMs.unprotected >= singleForMs ? unprotected : 0,
+      ...this.#lastingGaps('shards', shards),
+      stopped: { roots, ...this.#lastingGaps('stopped', roots) },
       diverged: this.diverged,
+    }
+  }
+
+  #lastingGaps(kind: 'shards' | 'stopped', [unavailable = 0, single = 0]: readonly number[]): Gaps {
+    const { facts, count } = this.#context
+    const [nowMs, clearMs] = [this.#checkedMs, this.#clearMs[kind]]
+    const unprotected = count > 0 && expectsSecondCopy(facts()) ? single : 0
+    if (unavailable === 0) clearMs.unavailable = nowMs
+    if (unprotected === 0) clearMs.unprotected = nowMs
+    return {
+      unavailable: nowMs - clearMs.unavailable >= unavailableForMs ? unavailable : 0,
+      unprotected: nowMs - clearMs.unprotected >= singleForMs ? unprotected : 0,
     }
   }
 }

@@ -166,7 +166,7 @@ function clusterStatistics({
     ...(slowness && { slowness }),
     syncMs: meter.syncMs,
     // Without a quorum nobody removes dead members, so their copies would still be counted.
-    ...(copies && { copies: cluster.isFrozen ? { ...copies, shards: [] } : copies }),
+    ...(copies && { copies: cluster.isFrozen ? { ...copies, shards: [], stopped: undefined } : copies }),
     view: cluster.facts.view,
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)

@@ -208,7 +208,7 @@ export async function downloadCut(
   if (!isContinuous) return undefined
   const atMs = at === undefined ? Infinity : timeOf('at', at, clock.wall()).getTime()
   const archive = await Archive.open(objectStore(backup, signal), await passphraseOf(context, input))
-  return await download(archive, { atMs, clock, node, signal, progress })
+  return await download(archive, { atMs, clock, node, wholeCluster, signal, progress })
 }
 
 /** Where a service with this journal in its data folder looks for the key, unless it has one. */
@@ -230,12 +230,13 @@ async function passphraseOf(
 
 function summaryText(
   action: string,
-  { nodes, bytes, at, missing: gaps, unpaused, leftOut = [], logGaps = [] }: BackupSummary,
+  { nodes, bytes, at, missing: gaps, wholeAt, unpaused, leftOut = [], logGaps = [] }: BackupSummary,
   style: Style,
 ): string {
   const done = style.paint('good', `${style.characters.ok} ${action} ${style.safe(nodes.join(', '))}`)
   const line = `${done}: ${sizeText(bytes)} as of ${style.safe(at)}`
   const warnings = gaps.length === 0 ? [] : [`This backup is partial. It lacks ${missingText(gaps)}.`]
+  if (wholeAt !== undefined) warnings.push(`The last whole cut has them, and restores with --at ${wholeAt}.`)
   for (const gap of logGaps)
     warnings.push(
       `Records are missing in the journal of ${style.safe(gap, 300)}. Restore an earlier time with --at, or keep the rest with "troupe journal accept".`,

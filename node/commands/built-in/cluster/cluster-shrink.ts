@@ -1,20 +1,29 @@
-// cluster shrink: takes a cluster below its floor of three voters and two disks.
+// cluster shrink: removes nodes for good, also below the floor of three voters and two disks.
+//
+// Each call repeats the steps until one has to wait: drain, copy, lower the floor, move the votes, retire.
 import { defineCommand } from '../../framework/define.ts'
 import { text } from '../../framework/parameters.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
 import { requireMember } from '../../framework/require-member.ts'
 import { isOpen, keepsJournal } from '../../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../../runtime/faults/fault-class.ts'
-import { awaitedNodes } from '../../../../runtime/cluster/state/held-placement.ts'
-import { runDrain } from './drain.ts'
-import { pollUntil } from '../../../cluster/shutdown/poll.ts'
+import { awaitCopies, orderDrain, runDrain } from './drain.ts'
 import { hasFloor, floorVoters, setRedundancy } from '../../../../runtime/cluster/state/redundancy.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { unitAt, wantedCopiesOf } from '../../../cluster/mirrors/ownership.ts'
-import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { perNodeMatcher } from '../../../cluster/roots/per-node.ts'
+import { missingHolders, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { lastMemberOf } from '../../../../runtime/cluster/state/kept-drain.ts'
+import { fateOf } from '../../../../runtime/cluster/state/retirement.ts'
+import { nextCopyOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
+import { behaviourOf } from '../../../../runtime/compatibility.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
 import type { Command } from '../../framework/define.ts'
+import type { MainContext } from '../../framework/context.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
+import type { Departure } from '../../../../runtime/cluster/state/retirement.ts'
 
+const listedRootsMax = 5
 /** How long one call waits for the copies and the votes. */
 const shrinkWaitMs = 20_000
 
@@ -26,13 +35,17 @@ export interface ShrinkResult {
   readonly remaining: readonly string[]
   /** What keeps the named nodes from stopping for good; null once nothing does. */
   readonly waitingFor: string | null
+  /** Whether the nodes can never rejoin. Otherwise a restart makes them members again. */
+  readonly isRetired: boolean
+  /** The per-node roots that end with the nodes. Their records stay in those journals. Absent before 0.8.0. */
+  readonly endingRoots?: readonly string[]
 }
 
 export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
   name: 'cluster shrink',
   summary: 'Remove nodes for good, also if fewer than three remain.',
   details:
-    'Drains the nodes, waits until the others have their records, and removes their votes. Repeat it until it says that they can stop; until then the exit code is 1. ' +
+    'Drains the nodes, waits until the others have their records, and removes their votes and their copies. Their per-node actors end with them, and their machines cannot rejoin. Repeat it until it says that they can stop; until then the exit code is 1. ' +
     'A cluster of one or two nodes has one voter, and accepts writes on one disk if it has no second.',
   risk: 'high',
   role: 'admin',
@@ -44,9 +57,9 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
     const cluster = requireCluster(context.node, 'cluster shrink')
     const { facts } = cluster
     // A node that is away is still known by its journal.
-    const present = nodes
-      .filter((name) => facts.memberByName(name) !== undefined || facts.journalOf(name) === undefined)
-      .map((name) => requireMember(facts, name, 'cluster shrink'))
+    for (const name of nodes)
+      if (facts.journalOf(name) === undefined && ![...facts.keptDrains()].some(({ node }) => node === name))
+        requireMember(facts, name, 'cluster shrink')
     const remaining = [...facts.members()]
       .filter((one) => isOpen(one) && keepsJournal(one) && !nodes.includes(one.name))
       .map(({ name }) => name)
@@ -58,48 +71,110 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
           hint: 'Name fewer nodes. "nodes" lists them all.',
         },
       )
+    const isFinal =
+      behaviourOf(context.node.runtime.host).keepsDrains && facts.formatLevel >= formatLevels.retiredNodes
+    const shrink = { nodes, isFinal, endsFloor: remaining.length < floorVoters }
     // All are marked first, so that none gets the actors of another.
-    for (const { number } of present) await cluster.drain(number)
-    for (const node of nodes) {
-      if (
-        facts.memberByName(node) === undefined &&
-        !awaitedNodes(facts.heldPlacement, facts.members()).includes(node)
-      )
-        continue
-      const { roots } = await runDrain({ node, undo: false, noMove: false, dryRun: false }, context)
-      if (roots > 0)
-        return { remaining, waitingFor: `${roots} roots on ${node}, which "drain ${node}" lists` }
-    }
-    const { clock } = context.node.runtime.host
-    const untilMs = clock.now() + shrinkWaitMs
-    const waitFor = async (isSo: () => boolean): Promise<boolean> => {
-      await pollUntil(clock, () => isSo() || context.signal.aborted, untilMs - clock.now())
-      return isSo()
-    }
-    if (!(await waitFor(() => uncopiedUnits(cluster.facts, nodes) === 0)))
-      return {
-        remaining,
-        waitingFor: `the copies of ${uncopiedUnits(cluster.facts, nodes)} roots and shards`,
-      }
-    const { council, proposals } = cluster.councilClient
-    if (hasFloor(cluster.facts) && remaining.length < floorVoters)
-      await proposals.order(setRedundancy('mirrors'))
-    const haveVotesMoved = await waitFor(() =>
-      present.every(({ peer }) => !council.voters.includes(voterIdOf(peer))),
-    )
-    return { remaining, waitingFor: haveVotesMoved ? null : 'the votes to move' }
+    for (const node of nodes) await orderDrain(cluster, node, isFinal ? 'undo' : 'restart')
+    const departure = departureOf(cluster.facts, nodes, context)
+    const endingRoots = [...cluster.facts.replicaSets()]
+      .filter(([key, set]) => departure.ownRoots.includes(key) && fateOf(departure, key, set) === 'ends')
+      .map(([key]) => key)
+    const waitingFor = await advance(shrink, context)
+    return { remaining, waitingFor, isRetired: isFinal && waitingFor === null, endingRoots }
   },
 })
 
-/** The running roots and the shards that still depend on the nodes that leave. */
-function uncopiedUnits(facts: ClusterFacts, leaving: readonly string[]): number {
+interface Shrink {
+  readonly nodes: readonly string[]
+  readonly isFinal: boolean
+  readonly endsFloor: boolean
+}
+
+/** @returns what the shrink still waits for, or null */
+async function advance({ nodes, isFinal, endsFloor }: Shrink, context: MainContext): Promise<string | null> {
+  const cluster = requireCluster(context.node, 'cluster shrink')
+  for (const node of nodes) {
+    if (cluster.facts.memberByName(node) === undefined) continue
+    const { roots } = await runDrain(
+      { node, undo: false, noMove: false, dryRun: false, untilRestart: !isFinal },
+      context,
+    )
+    if (roots > 0) return `${roots} roots on ${node}, which "drain ${node}" lists`
+  }
+  const { clock } = context.node.runtime.host
+  const untilMs = clock.now() + shrinkWaitMs
+  const waitFor = async (isSo: () => boolean): Promise<boolean> => {
+    await awaitCopies(clock, context.signal, untilMs - clock.now(), isSo)
+    return isSo()
+  }
+  const uncopied = (): string[] =>
+    uncopiedUnits(cluster.facts, departureOf(cluster.facts, nodes, context), isFinal)
+  if (!(await waitFor(() => uncopied().length === 0))) return describeUncopied(cluster.facts, uncopied())
+  const { council, proposals } = cluster.councilClient
+  if (hasFloor(cluster.facts) && endsFloor) await proposals.order(setRedundancy('mirrors'))
+  const keepsDrains = cluster.facts.formatLevel >= formatLevels.retiredNodes
+  // Without a kept drain, an absent node loses its vote only after ten minutes.
+  const seats = nodes.flatMap((node) => {
+    const member = keepsDrains ? lastMemberOf(cluster.facts, node) : cluster.facts.memberByName(node)
+    return member === undefined ? [] : [voterIdOf(member.peer)]
+  })
+  if (!(await waitFor(() => !seats.some((seat) => council.voters.includes(seat))))) return 'the votes to move'
+  if (!keepsDrains) return null
+  // Under the floor, a draining node may have been a mirror until now.
+  const isMirrorLeft = (): boolean =>
+    [...cluster.facts.members()].some(
+      (one) =>
+        isOpen(one) && one.mirrors.some((mirror) => nodes.includes(cluster.facts.member(mirror)?.name ?? '')),
+    )
+  if (!(await waitFor(() => !isMirrorLeft()))) return 'the mirrors to move'
+  const { ownRoots } = departureOf(cluster.facts, nodes, context)
+  const result = await proposals.propose({ type: 'retire', nodes, ownRoots, isFinal })
+  if (result.type === 'refused') return `a node that has joined meanwhile (${result.why})`
+  return isFinal && result.type === 'counted' && result.count > 0
+    ? describeUncopied(cluster.facts, uncopied())
+    : null
+}
+
+function departureOf(facts: ClusterFacts, nodes: readonly string[], context: MainContext): Departure {
+  const isPerNode = perNodeMatcher(context.node.definitions)
+  const keys = Iterator.from(facts.replicaSets()).map(([key]) => key)
+  return {
+    nodes,
+    ownRoots: keys
+      .filter((top) => nodes.some((node) => top.endsWith(node) && isPerNode({ top, node })))
+      .toArray(),
+    nameOf: (member) => facts.member(member)?.name,
+    home: (key) => facts.home(key),
+    shards: facts.shards(),
+  }
+}
+
+/** The roots and shards that still depend on the nodes that leave, or lack a copy on those that remain. */
+function uncopiedUnits(facts: ClusterFacts, departure: Departure, isFinal: boolean): string[] {
+  const { nodes: leaving } = departure
   const nameOf = (member: number): string => facts.member(member)?.name ?? ''
-  return [...facts.replicaSets()].filter(([key, { inSync }]) => {
+  const copiesStopped = facts.formatLevel >= formatLevels.copiesOfStoppedActors
+  const uncopied = [...facts.replicaSets()].filter(([key, set]) => {
+    const fate = fateOf(departure, key, set)
+    if (isFinal && fate === 'needs-them') return true
+    if (copiesStopped && fate !== 'unaffected' && nextCopyOf(facts, key) !== undefined) return true
     const unit = unitAt(facts, key)
-    if (unit?.isMirrored !== true) return false
+    if (unit?.isMirrored !== true || (unit.member === 0 && shardIn(key) === undefined)) return false
     // Such a root belongs to its node, or the drain would have reported it.
     if (leaving.includes(nameOf(unit.member))) return shardIn(key) !== undefined
     const wanted = [unit.member, ...wantedCopiesOf(facts, unit)].map(nameOf)
-    return wanted.some((node) => !leaving.includes(node) && !inSync.includes(node))
-  }).length
+    return wanted.some((node) => !leaving.includes(node) && !set.inSync.includes(node))
+  })
+  return uncopied.map(([key]) => key)
+}
+
+function describeUncopied(facts: ClusterFacts, keys: readonly string[]): string {
+  const roots = keys.filter((key) => shardIn(key) === undefined)
+  const more = roots.length > listedRootsMax ? ', …' : ''
+  const named = roots.length === 0 ? '' : ` (${roots.slice(0, listedRootsMax).join(', ')}${more})`
+  const copies = `the copies of ${keys.length} roots and shards${named}`
+  const holders = [...new Set(keys.flatMap((key) => missingHolders(facts, facts.replicas(key))))]
+  if (holders.length === 0) return copies
+  return `${copies}. Some are only on ${holders.join(', ')}: start those nodes or restore their journals, and only then run "accept-loss NODE"`
 }

@@ -8,6 +8,12 @@ import { unlessAborted, within } from '../../../../runtime/scheduling/timeout.ts
 import { defineCommand } from '../../framework/define.ts'
 import { perNodeMatcher } from '../../../cluster/roots/per-node.ts'
 import { awaitedNodes } from '../../../../runtime/cluster/state/held-placement.ts'
+import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
+import { nextCopyOf, stoppedRootsOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
+import { behaviourOf } from '../../../../runtime/compatibility.ts'
+import { formatLevels } from '../../../../runtime/format-level.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
+import type { KeepDrain } from '../../../../runtime/cluster/commands/command.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
@@ -22,6 +28,7 @@ export interface DrainInput {
   readonly undo: boolean
   readonly noMove: boolean
   readonly dryRun: boolean
+  readonly untilRestart: boolean
 }
 
 /** A root still on the node, with its planned target or the reason it could not move. */
@@ -44,6 +51,8 @@ export interface DrainResult {
   readonly staying: readonly RemainingRoot[]
   /** Shards that the node still owns or is handing off. */
   readonly shards: number
+  /** Stopped roots that the node holds, and whose copies on other nodes are incomplete. Absent if there are none. */
+  readonly stoppedRoots?: number
 }
 
 /** Maximum remaining roots listed. */
@@ -55,7 +64,7 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   details:
     'Named and unnamed roots move with their state; the per-node actors of apps stay and are not counted. Entities move with their shards. For a node that is away, it ends the wait for its return. ' +
     'Roots that cannot move keep running and are reported, and the exit code is 1. An interrupt skips the remaining moves. ' +
-    '--undo makes the node accept roots again but does not move any back.',
+    'The drain lasts until --undo, also through a restart of the node. --undo makes the node accept roots again but does not move any back.',
   risk: 'high',
   role: 'operate',
   parameters: {
@@ -63,6 +72,7 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
     undo: flag('accept new roots again'),
     noMove: flag('leave existing roots on the node'),
     dryRun: flag('show where each root would go without changing anything'),
+    untilRestart: flag('end the drain when the node next starts'),
   },
   examples: ['drain b', 'drain b --dry-run', 'drain b --undo'],
   view: async () => (await import('./drain.view.ts')).drain,
@@ -70,18 +80,22 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
 })
 
 export async function runDrain(
-  { node: name, undo, noMove, dryRun }: DrainInput,
+  { node: name, undo, noMove, dryRun, untilRestart }: DrainInput,
   { node, ...context }: MainContext,
 ): Promise<DrainResult> {
   const cluster = requireCluster(node, 'drain')
-  const absent = undo ? undefined : await drainAbsent(cluster, name, dryRun)
-  if (absent !== undefined) return absent
+  const until = untilRestart || !behaviourOf(node.runtime.host).keepsDrains ? 'restart' : 'undo'
+  if (isAway(cluster.facts, name, undo)) {
+    if (!dryRun) await (undo ? orderUndrain(cluster, name) : orderDrain(cluster, name, until))
+    const status = undo ? 'up' : 'draining'
+    return { node: name, number: 0, status, moved: 0, pausedMsMax: 0, roots: 0, staying: [], shards: 0 }
+  }
   const { number } = requireMember(cluster.facts, name, 'drain')
   const isPerNode = perNodeMatcher(node.definitions)
   const isWanted = (home: Home): boolean => !isPerNode(home)
   const nothingMoved: DrainProgress = { moved: 0, pausedMsMax: 0, faults: new Map(), isWanted }
   if (dryRun) return await answerOf(cluster, name, nothingMoved)
-  const order = undo ? cluster.councilClient.proposals.order({ type: 'up', number }) : cluster.drain(number)
+  const order = undo ? orderUndrain(cluster, name) : orderDrain(cluster, name, until)
   await unlessAborted<unknown>(context.signal, order)
   if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
   const report = progressReporter(cluster, number, context.progress)
@@ -93,28 +107,59 @@ export async function runDrain(
     timeoutMs,
     report,
   })
+  await awaitCopies(
+    node.runtime.host.clock,
+    context.signal,
+    shardsMsMax,
+    () => uncopiedStoppedRoots(cluster.facts, name) === 0,
+  )
   return await answerOf(cluster, name, away)
 }
 
-/** Ends the wait for a node's return. @returns undefined if the cluster does not wait for it */
-async function drainAbsent(
-  { facts, councilClient }: Cluster,
-  name: string,
-  isDryRun: boolean,
-): Promise<DrainResult | undefined> {
-  const held = facts.heldPlacement
-  if (held === undefined || !awaitedNodes(held, facts.members()).includes(name)) return undefined
-  if (!isDryRun) await councilClient.proposals.order({ type: 'end-hold', since: held.since })
-  return {
-    node: name,
-    number: 0,
-    status: 'draining',
-    moved: 0,
-    pausedMsMax: 0,
-    roots: 0,
-    staying: [],
-    shards: 0,
-  }
+/** Whether the node is no member, and the command still applies: the cluster waits for it, or has kept its drain. */
+function isAway(facts: ClusterFacts, name: string, undo: boolean): boolean {
+  if (facts.memberByName(name) !== undefined) return false
+  if (undo) return [...facts.keptDrains()].some(({ node, until }) => node === name && until !== 'never')
+  return awaitedNodes(facts.heldPlacement, facts.members()).includes(name)
+}
+
+/** Also ends the wait for a node that is away. Before format level 9, a drain ends with the node's membership. */
+export async function orderDrain(cluster: Cluster, node: string, until: KeepDrain['until']): Promise<void> {
+  const { facts, councilClient } = cluster
+  const [member, held] = [facts.memberByName(node), facts.heldPlacement]
+  if (facts.formatLevel >= formatLevels.retiredNodes)
+    await councilClient.proposals.order({ type: 'keep-drain', node, until })
+  else if (member !== undefined) await cluster.drain(member.number)
+  else if (held !== undefined && awaitedNodes(held, facts.members()).includes(node))
+    await councilClient.proposals.order({ type: 'end-hold', since: held.since })
+}
+
+async function orderUndrain({ facts, councilClient }: Cluster, node: string): Promise<void> {
+  await councilClient.proposals.order(
+    facts.formatLevel >= formatLevels.retiredNodes
+      ? { type: 'undrain', node }
+      : { type: 'up', number: requireMember(facts, node, 'drain').number },
+  )
+}
+
+/** A check visits every replica set, so it runs only a few times a second. */
+const copiesPollMs = 200
+
+export async function awaitCopies(
+  clock: Clock,
+  signal: AbortSignal,
+  timeoutMs: number,
+  isDone: () => boolean,
+): Promise<void> {
+  const untilMs = clock.now() + timeoutMs
+  while (!isDone() && !signal.aborted && clock.now() < untilMs) await pause(clock, copiesPollMs)
+}
+
+function uncopiedStoppedRoots(facts: ClusterFacts, node: string): number {
+  if (facts.formatLevel < formatLevels.copiesOfStoppedActors) return 0
+  const isUncopied = (key: string): boolean =>
+    holdersOf(facts.replicas(key)).includes(node) && nextCopyOf(facts, key) !== undefined
+  return stoppedRootsOf(facts).filter(isUncopied).toArray().length
 }
 
 /** How long `drain` waits for shards with running work, unless the stop timeout is longer. */
@@ -215,6 +260,7 @@ async function answerOf(
   const remaining = planDrain(facts, number, { nameless, isWanted }).filter(
     ({ top }) => faults.get(top)?.details?.['isPerNode'] !== true,
   )
+  const stoppedRoots = uncopiedStoppedRoots(facts, node)
   const staying = remaining
     .slice(0, stayingMax)
     .map(({ top: rootPath, to = null }) => ({ path: rootPath, to, fault: faults.get(rootPath) ?? null }))
@@ -227,5 +273,6 @@ async function answerOf(
     roots: remaining.length,
     staying,
     shards: shardsOn(facts, number),
+    ...(stoppedRoots > 0 && { stoppedRoots }),
   }
 }

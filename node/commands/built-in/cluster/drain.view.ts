@@ -10,6 +10,7 @@ export const drain: ViewOf<typeof command> = {
     const { status, roots, staying } = data
     const more = roots - staying.length
     const name = style.safe(data.node, 120)
+    if (data.number === 0 && status === 'up') return `${name} is away, and accepts roots when it returns.`
     if (data.number === 0)
       return `${name} is away. A drain ends the wait for it, and "mirrors" shows the new copies.`
     const left = `  ${style.characters.more} ${more} more; see them with "homes --node ${name}"`
@@ -30,8 +31,10 @@ function headOf({ node, status, moved, pausedMsMax }: DrainResult, style: Style)
 }
 
 /** `2 roots and 1 shard there`. */
-function stockOf({ roots, shards }: DrainResult): string {
-  return `${roots} root${roots === 1 ? '' : 's'} and ${shards} shard${shards === 1 ? '' : 's'} there`
+function stockOf({ roots, shards, stoppedRoots = 0 }: DrainResult): string {
+  const stopped =
+    stoppedRoots === 0 ? '' : `; stopped actors that are not copied elsewhere yet: ${stoppedRoots}`
+  return `${roots} root${roots === 1 ? '' : 's'} and ${shards} shard${shards === 1 ? '' : 's'} there${stopped}`
 }
 
 function stayingText({ path, to, fault }: RemainingRoot, style: Style): string {

@@ -6,9 +6,15 @@ import { defineCommand } from '../../framework/define.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { listedActorsMax } from '../../../cluster/mirrors/mirrors.ts'
 import { preparedTransactions } from '../../admin/statistics/prepared-transactions.ts'
+import { dateText } from '../../framework/date-text.ts'
 import type { PreparedTransaction } from '../../admin/statistics/prepared-transactions.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { Command } from '../../framework/define.ts'
+
+/** The roots whose last surviving write the preview looks up. */
+const datedRootsMax = 100
+
+type Kind = readonly [name: string, actors: string[]]
 
 export interface AcceptLossInput {
   readonly holder: string
@@ -26,6 +32,8 @@ export interface AcceptLossResult {
   readonly hasMoreActors: boolean
   /** Live entities that wait for a decider in those shards. Each transaction may take effect in part. Absent from 0.2.0. */
   readonly transactions?: readonly PreparedTransaction[]
+  /** For each entity type and root in `actors`, the newest write that a live node has, or null. Absent before 0.8.0. */
+  readonly returnsTo?: readonly { readonly kind: string; readonly at: string | null }[]
   readonly isAccepted: boolean
   /** The nodes that records are still waiting for. */
   readonly waitingFor: readonly string[]
@@ -35,7 +43,7 @@ export const acceptLoss: Command<AcceptLossInput, AcceptLossResult> = defineComm
   name: 'accept-loss',
   summary: 'Give up the records that only a lost node has.',
   details:
-    'Actors that wait for the node continue from the newest copy on a live node, or empty if there is none. Acknowledged writes may be lost. Without --confirm, only shows what is waiting.',
+    "Actors that wait for the node continue from the newest copy on a live node, or empty if there is none. Acknowledged writes may be lost, so first restore the node's journal from your backup. Without --confirm, only shows what is waiting.",
   risk: 'high',
   role: 'admin',
   parameters: { holder: nodeName('the node whose journal is gone'), confirm: flag('accept the loss') },
@@ -55,7 +63,12 @@ export const acceptLoss: Command<AcceptLossInput, AcceptLossResult> = defineComm
       affected.map(({ key }) => key),
       (key) => (shardIn(key) === undefined ? 'roots' : 'shards'),
     )
-    const known = [...roots.toSorted(), ...(await knownEntities(cluster, shards))]
+    const entities = await knownEntities(cluster, shards)
+    const known = [...roots.toSorted(), ...entities]
+    const returnsTo = await newestWrites(cluster, [
+      ...Map.groupBy(entities, (path) => `${path.split('/', 1).join()}/*`),
+      ...known.slice(0, Math.min(roots.length, datedRootsMax)).map((root): Kind => [root, [root]]),
+    ])
     const transactions = (await preparedTransactions(node)).filter(({ decider }) =>
       shards.some((key) => shardIn(key) === cluster.facts.shardOf(decider)?.shard),
     )
@@ -69,6 +82,7 @@ export const acceptLoss: Command<AcceptLossInput, AcceptLossResult> = defineComm
       shards: shards.length,
       ...listed,
       transactions,
+      returnsTo,
       isAccepted,
       waitingFor,
     }
@@ -86,4 +100,21 @@ async function knownEntities(cluster: Cluster, shards: readonly string[]): Promi
         : ((await cluster.call(number, 'stored-actors', shards).catch(() => [])) as string[]),
     )
   return [...new Set((await Promise.all(lists)).flatMap((list) => list ?? []))].toSorted()
+}
+
+async function newestWrites(
+  cluster: Cluster,
+  kinds: readonly Kind[],
+): Promise<NonNullable<AcceptLossResult['returnsTo']>> {
+  const members = [...cluster.facts.members()].filter(isTrusted)
+  const lookups = kinds.map(async ([kind, actors]) => {
+    const times = members.map(async ({ number }) =>
+      number === cluster.member
+        ? ((await cluster.mirrors?.lastWriteMs(actors)) ?? 0)
+        : ((await cluster.call(number, 'last-write', actors).catch(() => 0)) as number),
+    )
+    const newestMs = Math.max(0, ...(await Promise.all(times)))
+    return { kind, at: newestMs === 0 ? null : dateText(newestMs) }
+  })
+  return await Promise.all(lookups)
 }

@@ -5,6 +5,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { backupDamaged } from '../manifest.ts'
 import { ArchiveKeys, headerName } from './archive-keys.ts'
 import { lastCutUpTo, timeOfCut } from './timeline.ts'
+import type { MissingData } from '../missing-data.ts'
 import type { SnapshotFile } from '../file-snapshot.ts'
 import type { FolderKind } from '../manifest.ts'
 import type { ObjectStore } from './stores/contract.ts'
@@ -32,6 +33,8 @@ export interface Cut {
   readonly previousMs: number
   readonly files: readonly ShippedFile[]
   readonly identityKey?: string | undefined
+  /** The roots that it lacks, because their nodes were down. Absent in a whole cut. */
+  readonly missing?: readonly MissingData[]
   /** From which a lost `latest` is rebuilt. Absent in a cut of version 0.3.0. */
   readonly head?: Head
 }
@@ -56,6 +59,8 @@ export interface Head extends Timeline {
   readonly holder?: Holder | undefined
   /** The holder writes again within this time. 0 once it has stopped. */
   readonly leaseMs?: number
+  /** While the newest cut lacks roots, the last whole cut, which does not expire. 0 if there was none. */
+  readonly wholeMs?: number | undefined
 }
 
 export function tokenOf({ token, atMs }: Head): string {
@@ -184,14 +189,16 @@ export class Archive {
     return erased
   }
 
-  /** Keeps what restores `expiredMs` and every later time. A cut uses only its predecessor's data and newer data. */
+  /** Keeps the last whole cut, `expiredMs` and every later time. A cut uses only its predecessor's data and newer data. */
   async prune(): Promise<void> {
     const head = await this.latest()
     const oldest = await this.lastCutNumber(head.expiredMs, head)
     if (oldest === 0) return
-    const kept = [await this.cut(oldest), await this.cut(head.atMs)]
+    const whole = await this.findCut(head.wholeMs ?? 0)
+    const kept = [await this.cut(oldest), await this.cut(head.atMs), ...(whole === undefined ? [] : [whole])]
     const used = new Set(kept.flatMap(({ files }) => files.map(({ prefix }) => prefix)))
-    const isExpired = (name: string): boolean => cutNumberIn(name) < oldest && !used.has(prefixOf(name))
+    const isExpired = (name: string): boolean =>
+      cutNumberIn(name) < oldest && name !== `cuts/${head.wholeMs}` && !used.has(prefixOf(name))
     for (const prefix of ['cuts/', 'data/'])
       for await (const page of this.store.pages(prefix))
         for (const [name] of page.filter(([listed]) => isExpired(listed))) await this.store.remove(name)

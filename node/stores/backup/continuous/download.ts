@@ -10,6 +10,8 @@ import { tokenOf } from './archive.ts'
 import { eraseAgain } from './erase-again.ts'
 import { nameOfRange, rangesOf } from './file-ranges.ts'
 import { timeOfCut } from './timeline.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
 import type { ByteProgress } from '../durable-copy.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Contents } from '../manifest.ts'
@@ -23,6 +25,8 @@ export interface DownloadOptions {
   readonly clock: Clock
   /** Leaves out the other nodes, if the cut has this one. */
   readonly node?: string | undefined
+  /** All nodes must then get the same cut. Otherwise a node that was down gets the last whole cut. */
+  readonly wholeCluster?: boolean | undefined
   /** Leaves the logs as they were shipped. */
   readonly keepsErased?: boolean
   readonly signal?: AbortSignal | undefined
@@ -39,11 +43,17 @@ export interface Download extends Contents, AsyncDisposable {
 /** Takes the last cut up to `atMs`, and writes nothing to the backup. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
 export async function download(
   archive: Archive,
-  { atMs, clock, node, signal, keepsErased, progress }: DownloadOptions,
+  { atMs, clock, node, wholeCluster, signal, keepsErased, progress }: DownloadOptions,
 ): Promise<Download> {
   const head = await archive.latest()
-  const cut = await archive.cutAt(head, atMs)
-  if (cut.atMs === head.atMs && atMs > timeOfCut(head, head.atMs)) await archive.requireCurrent(head)
+  const found = await archive.cutAt(head, atMs)
+  if (found.atMs === head.atMs && atMs > timeOfCut(head, head.atMs)) await archive.requireCurrent(head)
+  const wholeMs = found.head?.wholeMs ?? 0
+  const wholeAt = wholeMs === 0 ? undefined : new Date(timeOfCut(head, wholeMs)).toISOString()
+  const isAbsent =
+    wholeAt !== undefined && node !== undefined && !found.files.some((file) => file.node === node)
+  if (isAbsent && wholeCluster === true) throw notInCut(node, wholeAt)
+  const cut = (isAbsent ? await archive.findCut(wholeMs) : undefined) ?? found
   const erased = keepsErased === true ? [] : await archive.erasedSince(cut)
   await using cleanup = new AsyncDisposableStack()
   const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-restore-'))).path
@@ -74,6 +84,7 @@ export async function download(
     ...(ofApps.length === 0 && {
       leftOut: ['the files of pipelines and of the academy, if the service had any'],
     }),
+    ...(cut.missing !== undefined && { missing: cut.missing, wholeAt }),
     identityKey: cut.identityKey,
     folder,
     journals,
@@ -81,6 +92,16 @@ export async function download(
     token: tokenOf(head),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   }
+}
+
+function notInCut(node: string, wholeAt: string): Fault {
+  return new Fault(
+    'node-unknown',
+    `Cannot restore "${escapeText(node, 100)}": this cut does not have that node`,
+    {
+      hint: `Restore the other nodes, and then this one without --whole-cluster. Or restore all nodes from the last whole cut, with --at ${wholeAt}.`,
+    },
+  )
 }
 
 async function* chunksOf(archive: Archive, file: ShippedFile): AsyncGenerator<Uint8Array> {

@@ -100,7 +100,8 @@ export class Writer {
       const previous = await this.#confirm()
       if (previous.atMs !== cut.previousMs) throw changedMeanwhile('latest')
       const archive = await this.#deps.access.current()
-      const head = { ...previous, atMs: cut.atMs, offsets, leaseMs: busyLeaseMs }
+      const wholeMs = cut.missing === undefined ? undefined : (previous.wholeMs ?? previous.atMs)
+      const head = { ...previous, atMs: cut.atMs, offsets, leaseMs: busyLeaseMs, wholeMs }
       await archive.put(`cuts/${cut.atMs}`, JSON.stringify({ ...cut, head }))
       return await this.#write(head)
     })

@@ -123,7 +123,11 @@ export const clusterRecover: Command = defineCommand<RecoverInput, RecoverResult
 async function writeMarker(disk: DurableDisk, folder: string): Promise<void> {
   const exists = (await disk.names(folder)).includes(restoredMarkerName)
   const file = await disk.open(`${folder}/${restoredMarkerName}`, exists ? 'write' : 'create')
-  await file.sync().finally(() => file.close())
+  try {
+    await file.sync()
+  } finally {
+    await file.close()
+  }
   await disk.syncFolder(folder)
 }
 

@@ -30,6 +30,7 @@ export class StockedCluster extends TestCluster {
   /** By path. */
   acknowledged = new Map<string, string[]>()
   processes = []
+  moreApps = []
   nodeOptions = { compatibility: '0.6' }
   #notes = 0
 
@@ -47,7 +48,11 @@ export class StockedCluster extends TestCluster {
 
   async boot(name: string, version = 1) {
     this.processes.push(
-      await this.begin(name, { apps: [apps[version - 1]], strict: false, ...this.nodeOptions }),
+      await this.begin(name, {
+        apps: [apps[version - 1], ...this.moreApps],
+        strict: false,
+        ...this.nodeOptions,
+      }),
     )
   }
 

@@ -1,0 +1,42 @@
+// A crash that tears the last write costs a node its copies only if the write was acknowledged.
+import { expect, test } from 'vitest'
+import { Machines } from './machines.ts'
+
+function editLog(cluster, name: string, edit: (log: Buffer) => Buffer) {
+  const disk = cluster.diskOf(name)
+  const file = disk.files().findLast((one) => /^\/journal\/.*\d\.log$/.test(one))
+  disk.put(file, edit(Buffer.from(disk.contents(file))))
+}
+
+test.each([
+  ['0.8', true],
+  ['0.7', false],
+])('with %s, two nodes serve everything after a torn write: %s', async (compatibility, serves) => {
+  await using cluster = await Machines.open(compatibility)
+  await cluster.all('kill', 'abc')
+  editLog(cluster, 'a', (log) => Buffer.concat([log, Buffer.alloc(512)]))
+  await cluster.all('boot', 'ab')
+  await cluster.advance(6_000)
+  expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0] === 0).toBe(serves)
+  if (serves) await cluster.expectAllServed()
+})
+
+test('an acknowledged write that the disk tears is fetched from the other holder', async () => {
+  await using cluster = await Machines.open()
+  await cluster.fill(12)
+  await cluster.all('kill', 'abc')
+  editLog(cluster, 'a', (log) => log.subarray(0, -3))
+  await cluster.all('boot', 'abc')
+  await cluster.settle()
+  await cluster.expectAllServed()
+  await cluster.checkCopies()
+})
+
+test('a replaced machine keeps its copies once its journal is longer than the lost one', async () => {
+  await using cluster = await Machines.open()
+  await cluster.replace('a')
+  await cluster.fill(200)
+  await cluster.all('kill', 'abc')
+  await cluster.all('boot', 'ab')
+  await cluster.expectAllServed()
+})
