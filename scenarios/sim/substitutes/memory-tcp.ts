@@ -110,7 +110,9 @@ export class TcpEnd {
       },
       _destroy: (error: Error | null, done: (error: Error | null) => void) => {
         this.#close()
-        done(error)
+        // The stream would emit the error outside the socket's process, where a missing listener ends the test.
+        done(null)
+        if (error !== null) process.nextTick(() => this.#enter(() => socket.emit('error', error)))
         process.nextTick(() => this.#enter(() => socket.emit('close', error !== null)))
       },
       resetAndDestroy: () => {
