@@ -16,7 +16,7 @@ jobs:
         script: >-
           ${{ fromJSON(format('["run checks", "run unit", "run integration", "run clusters"{0}]',
           (github.event_name == 'schedule' || github.ref_type == 'tag')
-          && ', "long coverage", "long seeds", "long releases", "long tests", "long package"' || '')) }}
+          && ', "long oldest", "long defaults", "long seeds", "long releases", "long tests", "long package"' || '')) }}
     runs-on: ubuntu-latest
     # The tests install their servers from Debian, and create network namespaces.
     container:
