@@ -18,7 +18,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Recipes',
     'recipes/',
-    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers graphql-subscriptions better-auth on-call own-tables python-worker vue-and-svelte',
+    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers tcp-gateway graphql-subscriptions better-auth on-call own-tables python-worker vue-and-svelte',
   ],
   [
     'Operate',
@@ -43,7 +43,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration compatibility upgrade-earlier entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
+    'api/README commands console configuration compatibility upgrade-earlier earlier-releases entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
   ],
   [
     'Internals',

@@ -61,7 +61,7 @@ export function isShownOnly({ note }: Block): boolean {
 
 /** Validates a block's language tag and annotation. */
 export function fenceErrors({ place, language, note }: Block): string[] {
-  if (aliases.includes(language) && !note.startsWith('no-run '))
+  if (aliases.includes(language) && !/^(no-run|tutorial) /.test(note))
     return [`${place}: call it \`ts\` or \`sh\`, or it does not run`]
   if (language !== 'ts' && language !== 'sh') return []
   if (note === 'no-run') return [`${place}: \`no-run\` gives no reason`]

@@ -104,7 +104,9 @@ export class SelfCheck {
     const fault = new Fault(
       'member-outdated',
       `Cannot run beside the node "${old.name}": it runs Troupe 0.1.0, which cannot read what this release stores`,
-      { hint: 'Stop all nodes, then start them all with this release; see docs/operations/upgrade.md.' },
+      {
+        hint: 'Stop all nodes, then start them all with this release; see docs/reference/upgrade-earlier.md.',
+      },
     )
     return { fault, action: 'fail' }
   }

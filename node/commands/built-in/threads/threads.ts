@@ -53,7 +53,7 @@ export const threads: Command<ThreadsInput, ThreadList> = defineCommand({
   summary: 'List the threads of the node with their actor counts and load.',
   details:
     'Thread 0 is the main thread. A "silent" thread did not respond: it is about to be replaced, or blocked by the actor that is named below the table. ' +
-    'The spare thread replaces the next one that is lost.',
+    'A new thread replaces one that is lost, or the spare if the node has one.',
   risk: 'low',
   role: 'view',
   parameters: { node: acrossNodes('this one') },
