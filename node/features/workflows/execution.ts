@@ -11,6 +11,7 @@ import { childStep } from './child.ts'
 import { checkWorkflowName, workflowFull, workflowInvalid, workflowStepsMax } from './faults.ts'
 import { checkQueued } from './tickets.ts'
 import { watchRaces } from './races.ts'
+import { stepObservers } from './steps/step-failpoint.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { Owner } from '../../../runtime/context.ts'
@@ -180,6 +181,7 @@ export class Execution {
     const request = { ...step, options: copyOptions(step.options), key: this.#nextKey(prefix) }
     const resolvers = Promise.withResolvers<unknown>()
     this.requests.set(request.key, request)
+    for (const observe of stepObservers) observe(request)
     this.#pending.set(request, { ...resolvers, turn: this.delivered })
     // The function may await this step only after it has failed.
     resolvers.promise.catch(() => undefined)

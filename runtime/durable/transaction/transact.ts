@@ -59,8 +59,9 @@ async function transact(
   const holder = `${cause?.to.path ?? metadata?.['caller'] ?? 'a program'} on ${host.name}`
   const input = options.input === undefined ? undefined : payloadDigest(options.input)
   const releaseKey = claimCommandKey(idempotencyKey, refs)
+  const observed = bodyObserver.wrap?.(body) ?? body
   const attempt = (): Promise<unknown> =>
-    outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(body))
+    outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()
   const operation = new Operation(host.operations, meteredAs, 'commit', host.clock.now())
   try {
@@ -111,3 +112,6 @@ function checked(entities: unknown, body: unknown, options: TransactOptions): Lo
     size === 0 ? usage : 'Use a workflow for more.',
   )
 }
+
+/** Lets a simulation see the asks of a body. `wrap` is called in the context of the transaction's caller. */
+export const bodyObserver: { wrap?: ((body: Body) => Body) | undefined } = {}

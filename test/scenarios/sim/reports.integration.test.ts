@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
-import { defineActor, defineApp, defineCommand, defineEntity, param } from 'troupe'
+import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
 
@@ -126,6 +126,24 @@ test('a request that is repeated without a key', async () => {
 test('a write after an overtaken read', async () => {
   const report = await reportOf((client) => client.call('bump', { key: 'a' }), { only: [] }, 2)
   expectFirstCause(report, 'race', 'is based on read()')
+})
+
+test("a workflow's transaction after an overtaken read", async () => {
+  const claim = defineWorkflow('claim', async (flow) => {
+    const { coins } = await flow.ask(purse, 'a', 'read') // flow read
+    await flow.sleep('think', 500)
+    await flow.transact('write', [[purse, 'a']], async (one) => {
+      await one.ask('set', coins + 1) // flow write
+    })
+  })
+  const report = await simulateApp(defineApp({ name: 'claims', entities: [purse, claim] }), {
+    only: [],
+    troubleMs: 100,
+    setup: ({ node }) => Promise.all(['x', 'y'].map((key) => node.entity(claim, key).ask('start'))),
+    workload: () => undefined,
+    check: async ({ node }) => (await node.entity(purse, 'a').ask('read')).coins === 2,
+  }).catch(String)
+  expectFirstCause(report!, 'flow write', lineOf('flow read').slice(0, -2))
 })
 
 test('skipped occurrences of a timer', async () => {

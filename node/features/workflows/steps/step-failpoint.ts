@@ -1,6 +1,9 @@
-// Lets a simulation make the function of a step throw.
+// Lets a simulation observe the steps of a workflow, and make the function of a step throw.
 import type { Host } from '../../../../runtime/cell.ts'
 import type { StepRequest } from './step-request.ts'
 
 /** Called before each attempt on that host. What it throws counts as thrown by the step. */
 export const stepFailpoints: WeakMap<Host, (path: string, request: StepRequest) => void> = new WeakMap()
+
+/** Called within the workflow's own call of `flow`, also in a replay. */
+export const stepObservers: Set<(request: StepRequest) => void> = new Set()

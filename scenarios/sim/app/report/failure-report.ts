@@ -94,11 +94,14 @@ export function unrepeatableReport(one: Outcome, other: Outcome, { recording }: 
   ].join('\n  ')
 }
 
-/** The actors that the failure names, or else those that the check has asked and those whose key the failure names. */
+/** The actors that the failure names and their receivers, or else those that the check has asked or whose key it names. */
 function concernedActors({ flaws }: Outcome, { sent, handled }: Recording): Set<string> {
   const words = new Set(flaws.flatMap((flaw) => flaw.split(/[\s:"',]+/)))
-  const named = handled.map(({ to }) => to).filter((path) => path.includes('/') && words.has(path))
-  if (named.length > 0) return new Set(named)
+  const named = [...new Set(handled.map(({ to }) => to))].filter(
+    (path) => path.includes('/') && words.has(path),
+  )
+  const theirs = sent.filter(({ from, kind }) => kind !== 'call' && named.includes(from)).map(({ to }) => to)
+  if (named.length > 0) return new Set([...named, ...theirs])
   const asked = sent.filter(({ isFromCheck, to }) => isFromCheck && to !== '')
   const keyed = handled.filter(({ to }) => words.has(/\/(\D.{2,})$/.exec(to)?.[1] ?? '/'))
   return new Set([...asked, ...keyed].map(({ to }) => to))

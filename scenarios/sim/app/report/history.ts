@@ -108,8 +108,14 @@ export function firstScreenOf(
   const actors = new Set(suspicions[0]?.actors)
   const distanceOf = (line: HistoryLine, index: number): number => {
     if (first.has(line.source) || isFailure(line)) return -2
-    if (isKept(line)) return -1 / (2 + Math.abs(index - anchor))
-    return Math.abs(index - anchor) / (line.actors?.some((one) => actors.has(one)) === true ? 4 : 1)
+    if (isKept(line) && line.fault?.phase !== 'end') return -1 / (2 + Math.abs(index - anchor))
+    const named = line.actors ?? line.text.split(/[\s:"]+/)
+    const closeness = named.some((one) => actors.has(one))
+      ? 400
+      : named.some((one) => concerned.has(one))
+        ? 100
+        : 1
+    return Math.abs(index - anchor) / closeness
   }
   return lines
     .map((line, index) => ({ line, index, distance: distanceOf(line, index) }))

@@ -2,6 +2,7 @@
 //
 // It must not change the run. So it only wraps synchronous calls, sets no timer, draws no random value, and reads how
 // a request has ended from its promise after the run, because a `then` would hide an unhandled rejection.
+import { AsyncResource } from 'node:async_hooks'
 import { inspect } from 'node:util'
 import { Cell } from '../../../../runtime/cell.ts'
 import { contextErrand, contextMessage, contextOwner } from '../../../../runtime/context.ts'
@@ -20,6 +21,10 @@ import { CallSite } from './call-site.ts'
 import { changesOf, digestOf, fieldsOf } from './fields.ts'
 import { linkToSenders, markLostChanges } from './recording.ts'
 import { runningResource } from '../../../../runtime/lifecycle/resource-owner.ts'
+import { stepObservers } from '../../../../node/features/workflows/steps/step-failpoint.ts'
+import { bodyObserver } from '../../../../runtime/durable/transaction/transact.ts'
+import type { Body } from '../../../../runtime/durable/transaction/coordinator.ts'
+import type { StepRequest } from '../../../../node/features/workflows/steps/step-request.ts'
 import type { Metadata } from '../../../../runtime/messaging/call-message.ts'
 import type { App } from '../../../../node/apps/app.ts'
 import type { AskOptions, Self, TellOptions, TimerOptions } from '../../../../runtime/actor.ts'
@@ -39,6 +44,7 @@ export class MessageRecorder implements Disposable {
   readonly #sent: Sent[] = []
   readonly #handled: Handled[] = []
   readonly #sites = new Map<Sent | Handled, CallSite>()
+  readonly #stepSites = new Map<string | undefined, CallSite>()
   readonly #replies = new Map<Sent, unknown>()
   readonly #byEnvelope = new WeakMap<Envelope, Handled>()
   readonly #definitions = new Set<ActorDefinition>()
@@ -75,7 +81,9 @@ export class MessageRecorder implements Disposable {
     this.#observe(ActorSelf.prototype, 'cancel', (self: Self, [key]: [string]) =>
       this.#send('cancel', messageOf(self.path, key, undefined), { key }),
     )
+    this.#observeTransactions()
     this.#observeState()
+    this.#observeSteps()
   }
 
   /** Covers the actors whose definitions the app does not list. */
@@ -95,7 +103,14 @@ export class MessageRecorder implements Disposable {
         this.#send(
           kind,
           message,
-          { from, caller: from, work: `user ${from}`, attempt: `user ${from}`, key },
+          {
+            from,
+            caller: from,
+            work: `user ${from}`,
+            attempt: `user ${from}`,
+            sequence: `user ${from}`,
+            key,
+          },
           reply,
         )
       }
@@ -147,7 +162,8 @@ export class MessageRecorder implements Disposable {
 
   /** Call after the run. */
   read(): Recording {
-    for (const [one, site] of this.#sites) one.place = site.line() ?? one.place
+    for (const [one, site] of this.#sites)
+      one.place = site.line() ?? this.#stepSites.get(one.place)?.line() ?? one.place
     for (const [one, reply] of this.#replies)
       one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(inspect(reply, { depth: 0 }))
     // The others are Troupe's own, or repeat a user's request.
@@ -205,6 +221,7 @@ export class MessageRecorder implements Disposable {
         errand ??
         actor,
       attempt: step === undefined ? (parent ?? errand ?? actor) : `${describeCaller()} ${node}`,
+      sequence: step === undefined ? (parent ?? errand ?? actor) : owner?.path,
       isAnswered: true,
       isFromTest,
       isFromCheck: isFromTest && this.#isInCheck,
@@ -225,6 +242,29 @@ export class MessageRecorder implements Disposable {
       return result
     }
     this.#undo.defer(replaceMember(holder, member, observed))
+  }
+
+  #observeTransactions(): void {
+    bodyObserver.wrap = (body): Body => {
+      const asCaller = AsyncResource.bind((message: Message) => this.#send('ask', message))
+      const observed = (entity: Parameters<Body>[number]): typeof entity =>
+        observing(entity, (_, [name, payload], reply) => {
+          asCaller(messageOf(entity.path, String(name), payload))
+          return reply
+        })
+      return (...entities) => body(...entities.map(observed))
+    }
+    this.#undo.defer(() => void (bodyObserver.wrap = undefined))
+  }
+
+  /** The ask of `flow.ask` is sent later, from a stack without the workflow. */
+  #observeSteps(): void {
+    const observe = ({ name }: StepRequest): void => {
+      const step = `${contextOwner()?.path} step "${name}"`
+      if (!this.#stepSites.has(step)) this.#stepSites.set(step, new CallSite())
+    }
+    stepObservers.add(observe)
+    this.#undo.defer(() => void stepObservers.delete(observe))
   }
 
   /** A function does not know its own line, but most handlers begin by reading the state. */

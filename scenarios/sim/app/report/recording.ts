@@ -36,6 +36,8 @@ export interface Sent extends Moment, Message {
   readonly work: unknown
   /** Equal within one attempt at that work. */
   readonly attempt: unknown
+  /** Equal where a later request can depend on an earlier reply: in one handler, command or run, or for one user. */
+  readonly sequence: unknown
   /** An idempotency key, or the key of a timer. */
   readonly key?: string | undefined
   readonly timer?: { readonly ms: number; readonly isDurable: boolean; readonly catchesUp: boolean }

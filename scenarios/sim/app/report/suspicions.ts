@@ -148,9 +148,9 @@ function* overtakenReads({ handled }: Recording, time: TimeText): Generator<Susp
   for (const own of Map.groupBy(handled, ({ to }) => to).values())
     for (const [index, write] of own.entries()) {
       const { sent } = write
-      if (sent?.attempt === undefined || write.isLost || write.outcome !== 'returned') continue
+      if (sent?.sequence === undefined || write.isLost || write.outcome !== 'returned') continue
       const earlier = own.slice(Math.max(0, index - lookBack), index)
-      const isOwn = (one: Handled): boolean => one.sent?.attempt === sent.attempt
+      const isOwn = (one: Handled): boolean => one.sent?.sequence === sent.sequence
       const read = earlier.findLast(
         (one) => isOwn(one) && one.changes.length === 0 && one.name !== write.name,
       )
