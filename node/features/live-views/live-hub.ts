@@ -64,6 +64,7 @@ interface Entry {
 export class LiveHub implements ChangeSources {
   readonly #node: HubNode
   readonly #monitor: ChangeMonitor
+  readonly #cache: RecordCache
   readonly #records: RecordClient
   readonly #replicas: ReplicaPool
   readonly #wakers = new Map<string, QueryWaker>()
@@ -72,7 +73,8 @@ export class LiveHub implements ChangeSources {
   constructor(node: HubNode) {
     this.#node = node
     this.#monitor = new ChangeMonitor(node)
-    this.#records = new RecordClient(node, this.#monitor, new RecordCache(node.queries))
+    this.#cache = new RecordCache(node.queries)
+    this.#records = new RecordClient(node, this.#monitor, this.#cache)
     this.#replicas = new ReplicaPool(this.#monitor.clock, (entity) => this.#replicaOf(entity))
   }
 
@@ -114,7 +116,7 @@ export class LiveHub implements ChangeSources {
    * @param loans a large state is a lazy copy, valid until they end; see `ReplicaPool`
    */
   stateOf(entity: LiveEntity, loans: Loans): Promise<unknown> {
-    return this.#replicas.borrow(entity, loans)
+    return this.#cache.stateOf(entity.definition, entity.path, () => this.#replicas.borrow(entity, loans))
   }
 
   watchComputed(computed: Computed, watcher: Watcher): Watch {

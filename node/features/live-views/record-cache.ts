@@ -1,5 +1,8 @@
-// Keeps the current records of the entities that reads get, until they are written.
+// Keeps the current records of the entities that reads get, and the states that they replay to, until they are written.
+import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { typeOf } from '../queries/freshness/change-follower.ts'
+import { isRef } from '../../../runtime/messaging/ref.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
 import type { FollowedTypes } from '../queries/freshness/change-follower.ts'
 import type { LazyQueries } from '../queries/lazy-queries.ts'
@@ -7,11 +10,15 @@ import type { LazyQueries } from '../queries/lazy-queries.ts'
 /** Estimated bytes of the records that a node keeps for the `get` of reads. The oldest of the largest type go first. */
 export const cachedRecordBytesMax = 33_554_432
 const overheadBytes = 400
+/** An entity with this many bytes of records has its state in the `ReplicaPool` instead. */
+export const largeBytes = 32_768
 
 /** It exists from the start of its read, so that a write during the read removes it too. */
 interface Entry {
   page: RecordPage | undefined
   bytes: number
+  /** Never handed out. `unsafe`: a copy would share a part of it, such as an instance of a class. */
+  replayed?: { readonly definition: ActorDefinition; readonly state: unknown } | 'unsafe'
 }
 
 interface CachedType {
@@ -23,6 +30,7 @@ export class RecordCache {
   readonly #queries: LazyQueries
   readonly #types = new Map<string, CachedType>()
   #bytes = 0
+  #following: Awaited<ReturnType<LazyQueries['following']>> | undefined = undefined
 
   constructor(queries: LazyQueries) {
     this.#queries = queries
@@ -30,7 +38,7 @@ export class RecordCache {
 
   /** The page reflects every write that was acknowledged before the call. */
   async through(path: string, read: () => Promise<RecordPage>): Promise<RecordPage> {
-    const following = await this.#queries.following()
+    const following = (this.#following ??= await this.#queries.following())
     const [type, scope, follower] = [typeOf(path), { paths: [path] }, following.follower()]
     const cached = this.#types.get(type) ?? this.#addType(type, following.followed)
     if (cached.entries.has(path) || !follower.covers(type, scope)) {
@@ -48,6 +56,33 @@ export class RecordCache {
     } finally {
       if (entry.page === undefined && cached.entries.get(path) === entry) this.#remove(cached, path)
     }
+  }
+
+  /**
+   * The caller's own copy of the state, which reflects every write that was acknowledged before the call.
+   * @param replay reads the records `through` this cache
+   */
+  async stateOf(definition: ActorDefinition, path: string, replay: () => Promise<unknown>): Promise<unknown> {
+    const cached = this.#types.get(definition.name)
+    const entry = cached?.entries.get(path)
+    if (cached === undefined || entry?.page === undefined || entry.replayed === 'unsafe')
+      return await replay()
+    const { replayed } = entry
+    if (replayed?.definition === definition) {
+      const isChecked = await this.#following?.follower().check(definition.name, { paths: [path] })
+      return isChecked === true && cached.entries.get(path) === entry
+        ? copyData(replayed.state)
+        : await replay()
+    }
+    const state = await replay()
+    // If the entry has stayed, no write was reported since before the replay.
+    if (cached.entries.get(path) === entry && entry.replayed === undefined && isWholeAndSmall(entry)) {
+      let isSafe = true
+      const copy = copyData(state, { kept: (value) => (isSafe &&= isRef(value)) })
+      entry.replayed = isSafe ? { definition, state: copy } : 'unsafe'
+      this.#grow(cached, entry, entry.bytes)
+    }
+    return state
   }
 
   #addType(type: string, followed: FollowedTypes): CachedType {
@@ -68,7 +103,11 @@ export class RecordCache {
     const bytes = page.records.reduce((sum, { body }) => sum + body.byteLength + overheadBytes, overheadBytes)
     if (bytes > cachedRecordBytesMax / 8) return
     entry.page = copyOf(page)
-    entry.bytes = bytes
+    this.#grow(cached, entry, bytes)
+  }
+
+  #grow(cached: CachedType, entry: Entry, bytes: number): void {
+    entry.bytes += bytes
     cached.bytes += bytes
     this.#bytes += bytes
     if (this.#bytes <= cachedRecordBytesMax) return
@@ -85,6 +124,11 @@ export class RecordCache {
     cached.bytes -= bytes
     this.#bytes -= bytes
   }
+}
+
+/** `ReplicaPool` keeps the larger states, and lends them without copying all of them. */
+function isWholeAndSmall({ page, bytes }: Entry): boolean {
+  return bytes < largeBytes && (page?.records.at(-1)?.seq ?? 0) === page?.lastSeq
 }
 
 /** A decoded state may share the memory of its record. */

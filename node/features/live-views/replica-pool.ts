@@ -3,12 +3,11 @@
 // A read gets a lazy copy, so a replica must not advance while it is lent. Reads share a replica that is still current.
 // A read that finds only outdated, lent replicas builds another.
 import { lazyCopy } from './lazy-copy.ts'
+import { largeBytes } from './record-cache.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AppClock } from '../../platform/app-clock.ts'
 import type { CommittedState, LiveEntity, StateReplica } from './state-replica.ts'
 
-/** An entity with fewer bytes of records is rebuilt for each read. */
-const largeBytes = 32_768
 /** Bytes of records behind all kept replicas. */
 const keptBytesMost = 33_554_432
 /** Updates by other reads that a read waits for, before it builds a replica of its own. */

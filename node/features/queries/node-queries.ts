@@ -8,24 +8,22 @@ import { Fault } from '../../../runtime/fault.ts'
 import { allShards, servesShard } from './shard-owners.ts'
 import { EntityChanges } from './entity-changes.ts'
 import { EntityWalk } from './entity-walk.ts'
-import { isConclusive, runQuery } from './queries.ts'
+import { runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite/sqlite-database.ts'
 import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
-import { copyResult, queryText } from './query-text.ts'
-import { entityPath } from '../../../runtime/entity-key.ts'
+import { ClusterQueries } from './backends/cluster-queries.ts'
+import { LoneQueries } from './backends/lone-queries.ts'
+import { ownerSource } from './backends/owner-source.ts'
+import { StoreSource } from './backends/store-source.ts'
 import { FollowedTypes } from './freshness/change-follower.ts'
-import { ClusterCache, clusterResult } from './freshness/cluster-cache.ts'
 import { LoneFollower } from './freshness/lone-follower.ts'
 import { OwnerFollower } from './freshness/owner-follower.ts'
 import { StoreFollower } from './freshness/store-follower.ts'
 import { OwnerQueries } from './owner-queries.ts'
-import { resultKey } from './result-cache.ts'
-import { SharedReads } from './shared-reads.ts'
 import { BuildPace } from './versions/build-pace.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
+import type { BackendContext, QueryBackend } from './backends/query-backend.ts'
 import type { ChangeFollower } from './freshness/change-follower.ts'
-import type { ClusterResult } from './freshness/cluster-cache.ts'
-import type { RecordDecoder } from './freshness/record-writes.ts'
 import type { ShardQuery } from './owner-queries.ts'
 import type { QueryAccess, QuerySource } from './queries.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
@@ -36,9 +34,6 @@ import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Matches } from './indexes/index-reader.ts'
 import type { Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type { QueryPlan } from './query-plan.ts'
-
-/** How long a cache waits for the rows of changed entities before it drops what they may affect. */
-const lookupMs = 1_000
 
 export interface NodeQueriesDeps {
   readonly host: Host
@@ -58,35 +53,89 @@ export class NodeQueries {
   readonly followed: FollowedTypes = new FollowedTypes()
   readonly #deps: NodeQueriesDeps
   readonly #codec: BodyCodec
-  readonly #decoder: RecordDecoder
+  readonly #context: BackendContext
   readonly #isShared: boolean
-  /** Of a lone node or a shared store. */
-  readonly #journalFollower: ChangeFollower
+  /** A node with its own journal is alone until it has joined a cluster. */
+  #backend: QueryBackend
   #owners: OwnerQueries | undefined = undefined
-  readonly #caches = new Map<string, ClusterCache>()
-  readonly #loneReads = new SharedReads<Matches>()
-  readonly #clusterReads = new SharedReads<ClusterResult>()
 
   constructor(deps: NodeQueriesDeps) {
     const { host, folder } = deps
-    const { durability, clock, random } = host
+    const { durability, clock } = host
     this.#deps = deps
     this.walk = new EntityWalk(deps)
     this.changes = new EntityChanges(deps, this.walk)
     this.#codec = hostCodec(() => host)
-    const isLocal = durability !== undefined && durability.journal.isShared !== true
+    this.#isShared = durability?.journal.isShared === true
+    const isLocal = durability !== undefined && !this.#isShared
     const database: IndexDatabase | undefined = isLocal
       ? new SqliteDatabase(durability.journal, folder)
       : deps.database
-    this.#decoder = { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition }
-    this.#isShared = durability?.journal.isShared === true
+    this.indexes = database && this.#openIndexes(database)
+    const context: BackendContext = {
+      host,
+      decoder: { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition },
+      followed: this.followed,
+      indexes: this.indexes,
+      definitionOf: (type) => this.#definitionOf(type),
+      run: (...query) => this.#run(...query),
+      readLocal: (request, isChecked) => this.#readLocal(request, isChecked),
+    }
+    this.#context = context
+    if (!this.#isShared) {
+      this.#backend = new LoneQueries(context)
+      return
+    }
     const tail = durability && database?.openTail?.(durability.journal)
-    this.#journalFollower =
+    const follower =
       tail === undefined
         ? new LoneFollower(this.followed, durability?.journal)
-        : new StoreFollower(this.followed, tail, { ...this.#decoder, clock })
-    if (durability === undefined || database === undefined) return
-    this.indexes = new Indexes({
+        : new StoreFollower(this.followed, tail, { ...context.decoder, clock })
+    this.#backend = new ClusterQueries(context, new StoreSource(context, follower, () => deps.cluster()))
+  }
+
+  /** Undefined outside an embedded cluster. */
+  owners(): OwnerQueries | undefined {
+    const [cluster, lone] = [this.#deps.cluster(), this.#backend]
+    if (cluster === undefined || !(lone instanceof LoneQueries)) return this.#owners
+    const { clock, durability } = this.#deps.host
+    const journal = durability?.journal
+    const follower = new OwnerFollower(this.followed, { ...this.#context.decoder, clock, cluster, journal })
+    this.#owners = new OwnerQueries({
+      cluster,
+      follower,
+      journal,
+      readLocal: (request) => this.#readLocal(request),
+    })
+    lone.close()
+    this.#backend = new ClusterQueries(this.#context, ownerSource(this.#owners))
+    return this.#owners
+  }
+
+  follower(): ChangeFollower {
+    return this.#currentBackend().follower
+  }
+
+  query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
+    return this.#currentBackend().query(type, query, access)
+  }
+
+  /** Answers another node. */
+  readOwn(request: ShardQuery): Promise<Matches> {
+    return this.owners()?.readShards(request) ?? this.#readLocal(request)
+  }
+
+  #currentBackend(): QueryBackend {
+    this.owners()
+    return this.#backend
+  }
+
+  #openIndexes(database: IndexDatabase): Indexes | undefined {
+    const deps = this.#deps
+    const { host } = deps
+    const { durability, clock, random } = host
+    if (durability === undefined) return undefined
+    return new Indexes({
       database,
       durability,
       clock,
@@ -96,169 +145,10 @@ export class NodeQueries {
       buildsOnline: () => behaviourOf(host).buildsIndexesOnline,
       mayHaveOldWriters: () =>
         this.#isShared && (deps.cluster()?.facts.formatLevel ?? 0) < formatLevels.atomicIndexRows,
-      dropCachedResults: (type) => this.#caches.get(type)?.reset(),
+      dropCachedResults: (type) => this.#backend.dropCached(type),
       inform: (message) => host.events.emit('log', { path: host.name }, { level: 'info', message }),
       warn: (message) => host.events.emit('log', { path: host.name }, { level: 'warn', message }),
     })
-  }
-
-  /** Undefined outside an embedded cluster. */
-  owners(): OwnerQueries | undefined {
-    const cluster = this.#deps.cluster()
-    if (this.#owners !== undefined || this.#isShared || cluster === undefined) return this.#owners
-    const { clock, durability } = this.#deps.host
-    const journal = durability?.journal
-    const follower = new OwnerFollower(this.followed, { ...this.#decoder, clock, cluster, journal })
-    this.#owners = new OwnerQueries({
-      cluster,
-      follower,
-      journal,
-      readLocal: (request) => this.#readLocal(request),
-    })
-    return this.#owners
-  }
-
-  follower(): ChangeFollower {
-    return this.owners()?.follower ?? this.#journalFollower
-  }
-
-  /** Access rules apply to the cached rows, so only a query without any can reuse a finished answer. */
-  query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
-    const isAlone = !this.#isShared && this.#deps.cluster() === undefined
-    return isAlone ? this.#queryAlone(type, query, access) : this.#queryCluster(type, query, access)
-  }
-
-  /** Answers another node. */
-  readOwn(request: ShardQuery): Promise<Matches> {
-    return this.owners()?.readShards(request) ?? this.#readLocal(request)
-  }
-
-  async #queryAlone(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult> {
-    const text = access === undefined ? queryText(query) : undefined
-    const reader = text === undefined ? undefined : this.indexes?.of(this.#definitionOf(type)).own
-    const results = reader?.index.results
-    const known = text !== undefined && reader?.isCurrent === true ? results?.answerTo(text) : undefined
-    if (known !== undefined) return copyResult(known)
-    let part: Matches | undefined
-    const answer = await this.#run(type, query, access, async (plan) => {
-      plan.text = text
-      part = await this.#share(this.#loneReads, type, plan, (shared) =>
-        this.#readLocal({ type, plan: shared, shards: allShards }),
-      )
-      return [part]
-    })
-    if (text === undefined || part === undefined) return answer
-    results?.keepAnswer(text, part.rows, answer)
-    return copyResult(answer)
-  }
-
-  async #queryCluster(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult> {
-    const text = access === undefined ? queryText(query) : undefined
-    const cache = this.#caches.get(type)
-    const cachedPlan = text === undefined ? undefined : cache?.results.planOf(text)
-    const isValidated = cachedPlan !== undefined && (await cache?.validate(cachedPlan)) === true
-    const known = text !== undefined && isValidated ? cache?.results.answerTo(text) : undefined
-    if (known !== undefined) return copyResult(known)
-    let result: ClusterResult | undefined
-    const answer = await this.#run(type, query, access, async (plan) => {
-      // The rows of changed entities are looked up once.
-      const isRepeatable = access?.paths === undefined
-      plan.text = text
-      result = await this.#share(this.#clusterReads, type, plan, (shared, hasWaited) =>
-        this.#readThroughCache(type, shared, { isValidated: isValidated && !hasWaited, isRepeatable }),
-      )
-      return result.parts
-    })
-    if (text === undefined || result === undefined) return answer
-    this.#cacheOf(type).results.keepAnswer(text, result.rows, answer)
-    return copyResult(answer)
-  }
-
-  /** The shared read ends with the first caller's timeout, after which the other callers ask again. */
-  #share<Result>(
-    reads: SharedReads<Result>,
-    type: string,
-    plan: QueryPlan,
-    read: (plan: QueryPlan, hasWaited: boolean) => Promise<Result>,
-  ): Promise<Result> {
-    const { clock } = this.#deps.host
-    const untilMs = clock.now() + plan.timeoutMs
-    const key = `${type} ${plan.staleMs} ${plan.allowIncomplete} ${Math.ceil(plan.timeoutMs / 1_000)} ${plan.deadlineMs} ${resultKey(plan, 'all')}`
-    return reads.run(key, (hasWaited) =>
-      read(hasWaited ? { ...plan, timeoutMs: Math.max(0, untilMs - clock.now()) } : plan, hasWaited),
-    )
-  }
-
-  async #readThroughCache(
-    type: string,
-    plan: QueryPlan,
-    { isValidated, isRepeatable }: { readonly isValidated: boolean; readonly isRepeatable: boolean },
-  ): Promise<ClusterResult> {
-    const cache = this.#cacheOf(type)
-    const key = resultKey(plan, 'all')
-    // An owner brings its own table up to date, so an embedded node checks only to use a cached result.
-    const needsCheck = this.#isShared || cache.results.planOf(key) !== undefined
-    const isChecked = isValidated || !needsCheck || (await cache.validate(plan))
-    if (!isChecked || !isRepeatable || !this.follower().covers(type, plan))
-      return await this.#readCluster(type, plan, isChecked)
-    const exact = { ...plan, staleMs: 0, listsCounted: plan.paths === undefined }
-    const result = await cache.results.through(key, plan, () =>
-      this.#isShared ? this.#readThroughRows(type, exact) : this.#readCluster(type, exact, true),
-    )
-    // The sooner a check follows a large count, the likelier it is that new entities can be added to the count.
-    if (
-      result.counted === undefined &&
-      plan.paths === undefined &&
-      result.precedesReportedWrites?.() === false
-    )
-      await this.follower().check(type, {})
-    return result
-  }
-
-  /** Call after a check. */
-  async #readThroughRows(type: string, plan: QueryPlan): Promise<ClusterResult> {
-    const { clock } = this.#deps.host
-    const untilMs = clock.now() + plan.timeoutMs
-    const part = await this.#cacheOf(type).rows.find(plan)
-    if (part !== undefined)
-      return { rows: part.rows, tallies: part.tallies, counted: part.counted, parts: [part] }
-    return await this.#readCluster(type, { ...plan, timeoutMs: Math.max(0, untilMs - clock.now()) }, true)
-  }
-
-  async #readCluster(type: string, plan: QueryPlan, isChecked: boolean): Promise<ClusterResult> {
-    const { parts, isSettled } = await (this.owners()?.read(type, plan) ??
-      this.#readStore(type, plan, isChecked))
-    const precedesReportedWrites = this.follower().afterRead?.()
-    return { ...clusterResult(parts, isSettled && isConclusive(type, plan, parts)), precedesReportedWrites }
-  }
-
-  #cacheOf(type: string): ClusterCache {
-    const known = this.#caches.get(type)
-    if (known !== undefined) return known
-    const definition = this.#definitionOf(type)
-    const cache = new ClusterCache({
-      definition,
-      follower: this.follower(),
-      codec: this.#codec,
-      readTable: async (plan) => {
-        const { parts, isProvisional } = await this.#readCluster(type, plan, true)
-        return isProvisional === true ? undefined : parts[0]
-      },
-      readRows: async (paths) => {
-        const { rows, isComplete } = await this.query(type, { timeoutMs: lookupMs }, { paths })
-        return isComplete
-          ? new Map(rows.map(({ key, fields }) => [entityPath(definition, key), fields]))
-          : undefined
-      },
-    })
-    this.#caches.set(type, cache)
-    this.followed.listen(type, cache)
-    if (this.#isShared && this.indexes !== undefined) {
-      const index = this.indexes.of(definition)
-      index.reset()
-      this.followed.listen(type, index)
-    }
-    return cache
   }
 
   #run(
@@ -318,20 +208,6 @@ export class NodeQueries {
     throw new Fault('journal-missing', `Cannot query "${type}": this node has no access to the records`, {
       hint: 'Start the node with a journal, or query a trusted node of the store.',
     })
-  }
-
-  /** During a rolling release on a shared store, only the upgraded nodes can index the states that they have written. */
-  async #readStore(type: string, plan: QueryPlan, isChecked: boolean): ReturnType<OwnerQueries['read']> {
-    const cluster = this.#deps.cluster()
-    const request = { type, plan, shards: allShards }
-    const own = await this.#readLocal(request, isChecked)
-    if (cluster === undefined || own.backlog?.isUnusable !== true) return { parts: [own], isSettled: true }
-    const newestFirst = [...cluster.facts.members()].map(({ number }) => number).toSorted((a, b) => b - a)
-    for (const member of newestFirst.filter((number) => number !== cluster.member)) {
-      const other = (await cluster.call(member, 'query', request).catch(() => own)) as Matches
-      if (other.backlog?.isUnusable !== true) return { parts: [other], isSettled: false }
-    }
-    return { parts: [own], isSettled: false }
   }
 
   #definitionOf(type: string): ActorDefinition {

@@ -56,6 +56,8 @@ export interface QueryPlan {
   readonly deadlineMs?: number | undefined
   /** The `queryText` under which the asking node caches it. */
   text?: string | undefined
+  /** The index need not cache the result too. */
+  readonly isKeptByCaller?: boolean
 }
 
 const options = [

@@ -30,6 +30,6 @@ function isExactInJson(value: unknown, depthLeft: number): boolean {
   return true
 }
 
-function isPlainObject(value: unknown): value is Record<string, unknown> {
+export function isPlainObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 }

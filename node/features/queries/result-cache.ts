@@ -1,7 +1,7 @@
 // Keeps the results of one type's queries until a write affects them. The user of a cache reports all writes to it first.
 //
-// The node that writes an index's table knows each row before and after a write, and calls `changed`. A node that follows
-// the writes of others knows only the new row, and calls `dropDependents` and `dropMatching`.
+// A user that knows a row before and after a write calls `changed`. One that knows only the new row calls
+// `dropDependents` and `dropMatching`.
 import { toBase64, toHex } from '../../../runtime/bytes/text-encodings.ts'
 import { MatchedRow, MatcherSet, PlanMatcher } from './plan-matcher.ts'
 import { hasWords, usedFields } from './query-plan.ts'
@@ -53,6 +53,7 @@ export class ResultCache<Result extends Cached> {
   readonly #unkeyed = new Set<Entry<Result>>()
   #bytes = 0
   #writing = 0
+  #largeCounts = 0
 
   get isEmpty(): boolean {
     return this.#entries.size + this.#readings.size === 0
@@ -61,6 +62,11 @@ export class ResultCache<Result extends Cached> {
   /** The results of queries without `keys`. */
   get unkeyedCount(): number {
     return this.#unkeyed.size
+  }
+
+  /** Whether `dropDependents` would drop a result for any entity, because it does not list those that it has counted. */
+  get hasLargeCounts(): boolean {
+    return this.#largeCounts > 0
   }
 
   /** @param key the plan's `resultKey` */
@@ -95,10 +101,11 @@ export class ResultCache<Result extends Cached> {
     return this.#use(key)?.answer
   }
 
-  /** Does nothing if a write has affected these rows since they were found. */
-  keepAnswer(key: string, rows: Result['rows'], answer: QueryResult): void {
+  /** @returns false if these rows are not cached, as when a write has affected them since they were found */
+  keepAnswer(key: string, rows: Result['rows'], answer: QueryResult): boolean {
     const entry = this.#entries.get(key)
     if (entry?.result.rows === rows) entry.answer = answer
+    return entry?.answer === answer
   }
 
   /** Drops the results that an entity was a part of. */
@@ -127,10 +134,7 @@ export class ResultCache<Result extends Cached> {
     extend?: (result: Result, plan: QueryPlan) => Result | undefined,
   ): void {
     const row = new MatchedRow(path, fields, compared)
-    for (const reading of this.#readings) {
-      const { matcher } = reading
-      reading.isAffected ||= matcher.labels.some((label) => row.labels.has(label)) && matcher.mayInclude(row)
-    }
+    this.#affectReadings(row)
     for (const entry of new Set(this.#matchers.including(row))) {
       const { key, matcher, result, unreadAdditions } = entry
       const extended = unreadAdditions < unreadAdditionsMost ? extend?.(result, matcher.plan) : undefined
@@ -165,25 +169,34 @@ export class ResultCache<Result extends Cached> {
     const [before, after] = versions
     const moved =
       before && after && new Set(compared.filter((field) => textOf(before[field]) !== textOf(after[field])))
-    for (const fields of versions)
-      for (const entry of fields === null
-        ? []
-        : this.#matchers.including(new MatchedRow(id, fields, compared))) {
+    for (const row of versions.flatMap((fields) =>
+      fields === null ? [] : new MatchedRow(id, fields, compared),
+    )) {
+      this.#affectReadings(row)
+      for (const entry of this.#matchers.including(row)) {
         const { plan } = entry.matcher
         // A like, for example, changes no count of tags, and only the pages that show its article.
         const keepsItsPlace =
           moved !== null && !hasWords(plan) && !usedFields(plan).some((field) => moved.has(field))
-        if (!keepsItsPlace || entry.result.rows.some((row) => row.id === id)) this.#remove(entry)
+        if (!keepsItsPlace || entry.result.rows.some((one) => one.id === id)) this.#remove(entry)
       }
+    }
   }
 
   clear(): void {
     this.#entries.clear()
     this.#matchers = new MatcherSet()
-    this.#bytes = 0
+    this.#bytes = this.#largeCounts = 0
     this.#dependents = undefined
     this.#unkeyed.clear()
     for (const reading of this.#readings) reading.isAffected = true
+  }
+
+  #affectReadings(row: MatchedRow): void {
+    for (const reading of this.#readings) {
+      const { matcher } = reading
+      reading.isAffected ||= matcher.labels.some((label) => row.labels.has(label)) && matcher.mayInclude(row)
+    }
   }
 
   #use(key: string): Entry<Result> | undefined {
@@ -212,6 +225,7 @@ export class ResultCache<Result extends Cached> {
     this.#bytes += entry.bytes
     if (matcher.plan.paths === undefined) {
       this.#unkeyed.add(entry)
+      if (result.counted === undefined) this.#largeCounts++
       this.#addDependent(entry)
     }
     for (const oldest of this.#entries.values()) {
@@ -224,7 +238,9 @@ export class ResultCache<Result extends Cached> {
     if (!this.#entries.delete(entry.key)) return
     this.#matchers.delete(entry)
     this.#bytes -= entry.bytes
-    if (!this.#unkeyed.delete(entry) || this.#dependents === undefined) return
+    if (!this.#unkeyed.delete(entry)) return
+    if (entry.result.counted === undefined) this.#largeCounts--
+    if (this.#dependents === undefined) return
     for (const path of dependenciesOf(entry.result)) {
       const entries = this.#dependents.get(path)
       if (entries?.delete(entry) === true && entries.size === 0) this.#dependents.delete(path)

@@ -4,13 +4,13 @@ import { queryRowsMax } from '../query-plan.ts'
 import { ResultCache } from '../result-cache.ts'
 import { withNewRow } from '../new-rows.ts'
 import { encodeFields } from '../indexes/row-data.ts'
-import { RowCache } from './row-cache.ts'
-import type { RowCacheDeps } from './row-cache.ts'
+import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
+import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 import type { Matches } from '../indexes/index-reader.ts'
 import type { QueryPlan } from '../query-plan.ts'
 import type { Cached } from '../result-cache.ts'
-import type { EntityWrite, WriteListener } from './change-follower.ts'
+import type { ChangeFollower, EntityWrite, WriteListener } from './change-follower.ts'
 
 /** Running so few queries again costs less than looking up the changed rows. */
 const rerunEntries = 2
@@ -21,15 +21,16 @@ export interface ClusterResult extends Cached {
   readonly precedesReportedWrites?: (() => boolean) | undefined
 }
 
-export interface ClusterCacheDeps extends RowCacheDeps {
+export interface ClusterCacheDeps {
+  readonly definition: ActorDefinition
+  readonly follower: ChangeFollower
+  readonly codec: CommitCodec
   /** The current fields of those of the entities that are in the index; undefined if the index is incomplete. */
   readRows(paths: readonly string[]): Promise<ReadonlyMap<string, IndexFields> | undefined>
 }
 
 export class ClusterCache implements WriteListener {
   readonly results: ResultCache<ClusterResult> = new ResultCache()
-  /** Used on a shared store. */
-  readonly rows: RowCache
   readonly #deps: ClusterCacheDeps
   /** Changed entities whose new fields are not known, and that may therefore belong to any result without `keys`. */
   readonly #unread = new Set<string>()
@@ -37,12 +38,9 @@ export class ClusterCache implements WriteListener {
 
   constructor(deps: ClusterCacheDeps) {
     this.#deps = deps
-    this.rows = new RowCache(deps)
   }
 
-  written(write: EntityWrite): void {
-    const { path, seq, fields } = write
-    this.rows.written(write)
+  written({ path, seq, fields }: EntityWrite): void {
     if (this.results.isEmpty) return
     // An entity's first record cannot remove it from a result.
     if (seq > 1 || fields === undefined) this.results.dropDependents(path)
@@ -54,7 +52,6 @@ export class ClusterCache implements WriteListener {
 
   reset(): void {
     this.results.clear()
-    this.rows.reset()
     this.#unread.clear()
   }
 

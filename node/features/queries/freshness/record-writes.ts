@@ -42,7 +42,7 @@ export function writesOf(records: readonly ChangedRecord[], decoder: RecordDecod
   return { writes, overflowed }
 }
 
-function fieldsOf(
+export function fieldsOf(
   { id, seq, kind, body }: ChangedRecord,
   key: string,
   { codec, definitionOf }: RecordDecoder,

@@ -73,9 +73,17 @@ export function isCaughtUp(backlog: Backlog | null): boolean {
   return backlog === null || (!backlog.isListing && backlog.waiting === backlog.failed)
 }
 
+/** A cache in front of the table. */
+export interface IndexListener {
+  updated(update: IndexUpdate): void
+  /** Any row may have changed without a record in the journal. */
+  reset(): void
+}
+
 export class EntityIndex {
   readonly definition: ActorDefinition
-  /** Undefined on a shared store. */
+  listener: IndexListener | undefined = undefined
+  /** For the queries that no `listener` caches. Undefined on a shared store. */
   readonly results: ResultCache<Found & { readonly shards: readonly number[] }> | undefined
   readonly #deps: EntityIndexDeps
   readonly #source: TableSource
@@ -112,6 +120,17 @@ export class EntityIndex {
   forgetResults(): void {
     this.results?.clear()
     this.#isClean = false
+    this.listener?.reset()
+  }
+
+  /** The fields that the table can compare. */
+  get columns(): string[] {
+    return [...(this.#table?.fields.keys() ?? [])]
+  }
+
+  /** The table is known to reflect all records before this position. */
+  get completeBefore(): number {
+    return this.#isClean && this.#table !== undefined ? this.#position : 0
   }
 
   /** Call after the table's file has been deleted. */
@@ -126,6 +145,7 @@ export class EntityIndex {
 
   update(update: IndexUpdate): void {
     if (this.#updates.size < updatesMax) this.#updates.set(update[0], update)
+    this.listener?.updated(update)
   }
 
   /** Runs a task on the table. After a failure the table is opened again, in case it was dropped or damaged. */
@@ -285,11 +305,11 @@ export class EntityIndex {
     const table = await this.#source.open()
     const build = new TableBuild(this.#deps, this.definition, table)
     await build.resume()
-    this.forgetResults()
     this.#stored.clear()
     this.#position = this.#savedPosition = 0
     this.#build = build
     this.#table = table
+    this.forgetResults()
     return table
   }
 

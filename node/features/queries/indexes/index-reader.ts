@@ -56,11 +56,6 @@ export class IndexReader {
     this.#deps = deps
   }
 
-  /** Whether the index of a lone node is known to have every write. */
-  get isCurrent(): boolean {
-    return this.index.isCompleteAt(this.#lastPosition)
-  }
-
   /** The writes of other types do not matter. */
   get #lastPosition(): number {
     const { journal } = this.#deps.durability
@@ -95,6 +90,11 @@ export class IndexReader {
     }
   }
 
+  /** Reads the table as it is, for a caller that has the writes which it lacks. @throws {Fault} as `read` */
+  readAsStored(plan: QueryPlan, shards: readonly number[]): Promise<Matches> {
+    return this.index.withTable((table) => this.#find(table, plan, shards, null))
+  }
+
   /** What the table still lacks of the query's entities after a full catch-up. */
   async #backlogOf(
     table: IndexTable,
@@ -121,7 +121,7 @@ export class IndexReader {
       ...(await new MatchFinder(this.#deps, table, plan, shards).find()),
       shards,
     })
-    const { shards: _, ...found } = await ((backlog === null
+    const { shards: _, ...found } = await ((backlog === null && plan.isKeptByCaller !== true
       ? this.index.results?.through(resultKey(plan, keyOf(shards)), plan, find)
       : undefined) ?? find())
     const isEmpty = found.rows.length + found.total + (found.tallies?.length ?? 0) === 0

@@ -91,7 +91,7 @@ export class SqliteDatabase implements IndexDatabase {
 
   async changes(type: string, from: number, to: number): Promise<ChangePage> {
     if ((this.#journal.endOf?.(type) ?? Infinity) <= from) return { changes: [], next: to }
-    const recent = this.#recent(type, from)?.filter(({ position }) => position < to)
+    const recent = this.#journal.recent?.(type, from)?.filter(({ position }) => position < to)
     if (recent !== undefined)
       return { changes: [...(changesByType(recent).get(type)?.values() ?? [])], next: to }
     if (this.#scan?.from !== from) this.#scan = { from, page: this.#read(from, to) }
@@ -136,12 +136,6 @@ export class SqliteDatabase implements IndexDatabase {
 
   get #exists(): boolean {
     return this.#path === undefined || existsSync(this.#path)
-  }
-
-  /** Without replicas, entities update the index themselves, so keeping their records in memory would not pay. */
-  #recent(type: string, from: number): readonly RecentRecord[] | undefined {
-    const isReplicated = this.#journal.settled !== undefined
-    return isReplicated ? this.#journal.recent?.(type, from) : undefined
   }
 
   async #read(from: number, to: number): Scan['page'] {

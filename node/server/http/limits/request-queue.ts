@@ -7,7 +7,8 @@ import { Fault } from '../../../../runtime/fault.ts'
 export const requestWaitMsMax = 3_000
 /** Clients' requests that wait for the main thread. */
 export const queuedRequestsMax = 100_000
-const sliceMs = 10
+/** A write needs about seven turns of the event loop, and waits for one slice of other requests in each. */
+const sliceMs = 2
 /** A queue whose oldest request is younger is a burst. */
 const standingMs = 1_000
 /** A command runs in later microtasks, so its time shows only after all frames of the same packet were admitted. */

@@ -58,6 +58,8 @@ test('an index reads the journal only where its own type has records', async () 
   const { durability } = node.runtime.host
   // Without the entities' own updates, the index depends on the journal as a replica's does.
   vi.spyOn(durability!.indexer!, 'update').mockReturnValue()
+  // The same holds once the records are no longer in memory.
+  vi.spyOn(durability!.journal, 'recent').mockReturnValue(undefined)
   const feed = vi.spyOn(durability!.journal, 'feed')
   const [model, other] = [new QueryModel(item, 3), counter()]
   for (let count = 1; count <= 3; count++) {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { BodyCodec } from '../../../../../node/journal/commit-codec.ts'
 import { aggregate } from '../../../../../node/features/queries/aggregates.ts'
 import { RowCache } from '../../../../../node/features/queries/freshness/row-cache.ts'
-import { RowSets } from '../../../../../node/features/queries/freshness/row-sets.ts'
+import { RowMemory } from '../../../../../node/features/queries/freshness/row-memory.ts'
 import { meetsConditions, placeOf } from '../../../../../node/features/queries/plan-matcher.ts'
 import { planQuery } from '../../../../../node/features/queries/query-plan.ts'
 import { encodeFields } from '../../../../../node/features/queries/indexes/row-data.ts'
@@ -41,7 +41,9 @@ function storeOf(seed, count) {
   const cache = new RowCache({
     definition: card,
     codec,
-    follower: { check, covers: () => true, afterRead },
+    follower: { check, afterRead },
+    rowsMost: 200,
+    reportsFields: true,
     async readTable(plan) {
       counts.reads++
       await meanwhile()
@@ -85,12 +87,24 @@ test('leaves a value with many rows to the table after one attempt', async () =>
   expect(counts.reads).toBe(1)
 })
 
-test('drops the oldest sets whole when its memory is full', () => {
-  const [sets, data] = [new RowSets(), new Uint8Array(3_000_000)]
-  const names = ['a', 'b', 'c', 'd']
-  for (const name of names) {
-    sets.open(name, 'value', () => true)
-    for (const path of ['card/1', 'card/2']) sets.addRow(name, path, data)
-  }
-  expect(names.map((name) => sets.get(name)?.rows.size)).toEqual([undefined, undefined, 2, 2])
+test('evicts unused rows one by one, and with them the completeness of their groups', () => {
+  const [memory, data] = [new RowMemory(0, 11_000), new Uint8Array(1_000)]
+  const keys = [1, 2, 3, 4]
+  for (const key of keys)
+    memory.put({
+      path: `card/${key}`,
+      key: `${key}`,
+      fields: { rank: key % 2 },
+      data,
+      stamp: key,
+      isUsed: key === 1,
+    })
+  memory.markWhole('rank', [0, 1], { precedesReportedWrites: () => true })
+  memory.evict()
+  expect(keys.filter((key) => memory.get(`card/${key}`) !== undefined)).toEqual([1, 3, 4])
+  expect([0, 1].map((rank) => memory.grouped('rank')!.groups.get(rank)!.whole !== undefined)).toEqual([
+    false,
+    true,
+  ])
+  expect(memory.forgottenStamp).toBe(2)
 })

@@ -1,0 +1,39 @@
+// How a node answers queries: alone, from the owners of an embedded cluster, or from a shared store.
+import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
+import type { Host } from '../../../../runtime/cell.ts'
+import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ChangeFollower, FollowedTypes } from '../freshness/change-follower.ts'
+import type { RecordDecoder } from '../freshness/record-writes.ts'
+import type { Matches } from '../indexes/index-reader.ts'
+import type { Indexes } from '../indexes/indexes.ts'
+import type { ShardQuery } from '../owner-queries.ts'
+import type { QueryAccess } from '../queries.ts'
+import type { QueryPlan } from '../query-plan.ts'
+
+export interface QueryBackend {
+  readonly follower: ChangeFollower
+  /** Access rules apply to the cached rows, so only a query without any can reuse a finished answer. */
+  query(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult>
+  /** Call after the type's table has changed without a record in the journal. */
+  dropCached(type: string): void
+}
+
+/** What the backends share. */
+export interface BackendContext {
+  readonly host: Host
+  readonly decoder: RecordDecoder
+  readonly followed: FollowedTypes
+  /** Undefined on a node that stores no records. */
+  readonly indexes: Indexes | undefined
+  /** @throws {Fault} `index-unknown` */
+  definitionOf(type: string): ActorDefinition
+  /** Validates and plans a query, and makes its result from the parts that `read` finds. */
+  run(
+    type: string,
+    query: Query,
+    access: QueryAccess | undefined,
+    read: (plan: QueryPlan) => Promise<readonly Matches[]>,
+  ): Promise<QueryResult>
+  /** Reads this node's table. See `IndexReader.read`. */
+  readLocal(request: ShardQuery, isChecked?: boolean): Promise<Matches>
+}

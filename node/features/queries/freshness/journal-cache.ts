@@ -1,0 +1,209 @@
+// On a node without a cluster: the rows and results of one type, which follow the journal's durable records.
+//
+// Before a query, `catchUp` applies the new records to memory in the same turn. SQLite gets them later, in the background's
+// batches, so a query waits for it only if memory lacks the answer. A write's stamp is its position in the journal.
+//
+// A record does not always show the entity's fields, and a large count needs the previous fields too. Such a write is
+// pending until `settle` has read what is missing. Invariant: nothing is answered from memory, and nothing that the table
+// returns is kept, while a write is pending.
+import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
+import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
+import { withNewRow } from '../new-rows.ts'
+import { isConclusive } from '../queries.ts'
+import { queryRowsMax } from '../query-plan.ts'
+import { ResultCache, resultKey } from '../result-cache.ts'
+import { decodeFields } from '../indexes/row-data.ts'
+import { computeFields, keyOf } from '../indexes/stored-states.ts'
+import { changesPerCheck } from './change-follower.ts'
+import { fieldsOf } from './record-writes.ts'
+import { RowCache } from './row-cache.ts'
+import type { RecentRecord } from '../../../../runtime/contracts/journal.ts'
+import type { IndexFields, IndexUpdate } from '../../../../runtime/contracts/query.ts'
+import type { EntityIndex, IndexListener } from '../indexes/entity-index.ts'
+import type { Matches } from '../indexes/index-reader.ts'
+import type { IndexStore } from '../indexes/stored-states.ts'
+import type { QueryPlan } from '../query-plan.ts'
+import type { RecordDecoder } from './record-writes.ts'
+
+/** Updates that no query has needed. The journal keeps no more recent records either. */
+const updatesMost = 1_000
+
+export interface JournalCacheDeps extends IndexStore {
+  readonly index: EntityIndex
+  readonly decoder: RecordDecoder
+  readonly rowBytesMax?: number | undefined
+  /** @param isAsStored skips the table's catch-up */
+  read(plan: QueryPlan, isAsStored: boolean): Promise<Matches>
+}
+
+/** An entity's fields; null if it is not in the index, and undefined if they are not known. */
+type Version = IndexFields | null | undefined
+
+/** The records of one entity that memory does not reflect yet. */
+interface Pending {
+  readonly firstSeq: number
+  readonly last: Pick<RecentRecord, 'seq' | 'position'>
+  readonly before: Version
+  readonly after: Version
+}
+
+export class JournalCache implements IndexListener {
+  readonly results: ResultCache<Matches> = new ResultCache()
+  readonly rows: RowCache
+  readonly #deps: JournalCacheDeps
+  /** The fields that actors have computed, which save decoding their records. */
+  readonly #updates = new Map<string, IndexUpdate>()
+  #pending = new Map<string, Pending>()
+  /** Counts the writes that have been pending, so that a read can tell whether there was one meanwhile. */
+  #pendingCount = 0
+  /** The records before this position are applied or pending. */
+  #position = 0
+  readonly #settle = coalesce(() => this.#readPending())
+
+  constructor(deps: JournalCacheDeps) {
+    const { index, durability } = deps
+    this.#deps = deps
+    this.rows = new RowCache({
+      definition: index.definition,
+      codec: deps.decoder.codec,
+      follower: { check: () => Promise.resolve(true) },
+      rowsMost: queryRowsMax,
+      reportsFields: true,
+      bytesMax: deps.rowBytesMax,
+      storedStamp: () => index.completeBefore - 1,
+      readTable: async (plan, isAsStored) => {
+        const matches = await this.#read(plan, isAsStored)
+        return matches.isProvisional === true ? undefined : matches
+      },
+    })
+    durability.journal.recent?.(index.definition.name, durability.journal.tip)
+    index.listener = this
+    this.reset()
+  }
+
+  reset(): void {
+    const { index, durability } = this.#deps
+    const { journal } = durability
+    this.#position = journal.tip
+    const stamp = Math.min(journal.tip, journal.endOf?.(index.definition.name) ?? Infinity) - 1
+    this.rows.reset({ stamp, columns: index.columns })
+    this.results.clear()
+    this.#updates.clear()
+    this.#pending = new Map()
+  }
+
+  updated(update: IndexUpdate): void {
+    const [path, seq, after] = update
+    const pending = this.#pending.get(path)
+    if (pending?.last.seq === seq) return this.#take(path, { ...pending, after })
+    if (this.#updates.size >= updatesMost) this.#updates.clear()
+    this.#updates.set(path, update)
+  }
+
+  /** Applies the records that have become durable. @returns whether memory now reflects all of them */
+  catchUp(): boolean {
+    const { index, durability } = this.#deps
+    const { journal } = durability
+    const { name } = index.definition
+    if (this.#position < journal.tip && this.#position < (journal.endOf?.(name) ?? Infinity)) {
+      const [records, { memory }] = [journal.recent?.(name, this.#position), this.rows]
+      this.#position = journal.tip
+      if (records === undefined) this.reset()
+      // A reset has passed over the remaining records.
+      for (const record of records ?? []) if (this.rows.memory === memory) this.#takeRecord(record)
+    }
+    return this.#pending.size === 0
+  }
+
+  /** Reflects every write that was acknowledged before the call. @throws {Fault} those of the table */
+  async find(plan: QueryPlan): Promise<Matches> {
+    if (!this.catchUp()) await this.#settle()
+    if (!this.catchUp()) return await this.#deps.read(plan, false)
+    const found = await this.rows.find(plan)
+    if (found !== undefined) return found
+    // A cached result may be older than the call by now, but not older than the writes before it.
+    return await this.results.through(resultKey(plan, 'all'), plan, () => this.#read(plan, false))
+  }
+
+  async #read(plan: QueryPlan, isAsStored: boolean): Promise<Matches> {
+    const [wasCurrent, pendingCount] = [this.catchUp(), this.#pendingCount]
+    const matches = await this.#deps.read(plan, isAsStored)
+    // The table may be ahead of memory.
+    const isCurrent = this.catchUp() && wasCurrent && pendingCount === this.#pendingCount
+    const mayKeep = isCurrent && isConclusive(this.#deps.index.definition.name, plan, [matches])
+    return mayKeep ? matches : { ...matches, isProvisional: true }
+  }
+
+  #takeRecord(record: RecentRecord): void {
+    const { index, decoder } = this.#deps
+    const { id, seq, kind } = record
+    const key = kind === 'snapshot' ? undefined : keyOf(index.definition, id)
+    if (key === undefined) return
+    const update = this.#updates.get(id)
+    if (update !== undefined && update[1] <= seq) this.#updates.delete(id)
+    const after = update?.[1] === seq ? update[2] : fieldsOf(record, key, decoder)
+    const row = this.rows.memory.get(id)
+    const { firstSeq, before } = this.#pending.get(id) ?? {
+      firstSeq: seq,
+      before: row === undefined && seq === 1 ? null : row?.fields,
+    }
+    this.#take(id, { firstSeq, last: record, before, after })
+  }
+
+  #take(path: string, write: Pending): void {
+    const isKnown = write.after !== undefined && (write.before !== undefined || !this.results.hasLargeCounts)
+    if (isKnown) return this.#apply(path, write)
+    this.#pendingCount++
+    if (this.#pending.set(path, write).size > changesPerCheck) this.reset()
+  }
+
+  #apply(id: string, { last, before, after }: Pending): void {
+    const { results, rows } = this
+    const { index } = this.#deps
+    this.#pending.delete(id)
+    const row = rows.written({ path: id, fields: after }, last.position)
+    // Only the table can tell whether the entity can be indexed, and whether there is a column for a further field.
+    if (row === undefined || after === undefined) return this.reset()
+    if (results.isEmpty) return
+    if (before === undefined) results.dropDependents(id)
+    else if (before !== null) return results.changed(id, [before, after], index.columns)
+    const { data } = row
+    if (after === null || data === null) return
+    results.dropMatching(id, after, comparedFields(index.definition, after), (found, plan) => {
+      // Only the table can tell whether `ne` still fits its field.
+      if (before !== null || plan.conditions.some(({ operator }) => operator === '<>')) return undefined
+      const extended = withNewRow(found, plan, { id, fields: after, data })
+      return extended === found ? found : { ...extended, types: [], hasNoRows: false }
+    })
+  }
+
+  /** Never throws. After a failure, the query reads the table, which reports a failure that lasts. */
+  async #readPending(): Promise<void> {
+    const { index, decoder } = this.#deps
+    const pending = this.#pending
+    const lacking = (version: 'before' | 'after'): string[] =>
+      [...pending].flatMap(([path, write]) => (write[version] === undefined ? [path] : []))
+    const asked = new Map(pending)
+    try {
+      const [stored, computed] = await Promise.all([
+        index.withTable((table) => table.rowsOf(this.results.hasLargeCounts ? lacking('before') : [])),
+        computeFields(this.#deps, index.definition, lacking('after')),
+      ])
+      this.catchUp()
+      const states = new Map(computed.map((state) => [state.id, state]))
+      for (const [path, write] of pending) {
+        const [old, state] = [stored.get(path), states.get(path)]
+        if (this.#pending !== pending) return
+        if (state !== undefined && 'error' in state) return this.reset()
+        const after = state?.seq === write.last.seq ? state.fields : write.after
+        // A write that came during the reads stays pending.
+        if (after === undefined && asked.get(path) !== write) continue
+        const isPrevious = old?.seq === write.firstSeq - 1 && old.dirty >= 0
+        const read = isPrevious ? old.data && decodeFields(decoder.codec, old.data.slice()) : undefined
+        this.#apply(path, { ...write, before: write.before === undefined ? read : write.before, after })
+      }
+    } catch {
+      this.reset()
+    }
+  }
+}
