@@ -8,6 +8,7 @@ const copied = [
   'index.ts',
   'package.json',
   'tsconfig.json',
+  'node-types.d.ts',
   'vitest.config.ts',
   'runtime',
   'supervisors',

@@ -68,6 +68,9 @@ export class ReleaseTree implements Disposable {
     for (const path of ['dist', 'package.json'])
       fs.cpSync(join(root, path), this.at(path), { recursive: true })
     this.#replaceImplementation((path) => this.at(`dist/${path.replace(/\.ts$/, '.js')}`))
+    // Its examples are compiled with today's types of Node.js, which need this correction.
+    const files = `{ "files": [${JSON.stringify(join(root, 'node-types.d.ts'))}],`
+    this.#write('tsconfig.json', fs.readFileSync(this.at('tsconfig.json'), 'utf8').replace('{', files))
     // A release's test support imports this module, which is not in the package.
     this.#write(
       'node/inspector/web-build.ts',

@@ -5,6 +5,7 @@ import { cursorText } from '../../../../actors/pipelines/connectors/http/cursor-
 import { serveInProcess } from '../../../support/serve.ts'
 import { api, eventually } from '../fixtures.ts'
 import { spentQuota, styles, ticketApi } from './ticket-api.ts'
+import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 const service = await serveInProcess({ apps: ['pipelines'] })
 afterAll(() => service.stop())
@@ -132,6 +133,7 @@ test.for([
   ['truncated', graph({}, { truncated: true })],
   ['incomplete_results', graph({}, { incomplete_results: true })],
 ])('"%s" fails a pipeline that was created strict, and warns in any other', async ([text, page]) => {
+  useDefaultsBefore('createsStrictPipelines')
   const url = await api(() => page)
   const [strict, other] = [await sync(url, { records }, { strict: true }), await sync(url, { records })]
   await strict.save('again', {})
@@ -196,6 +198,7 @@ test.for([
   { strict: false, mode: 'append', written: [6, 0, 0] },
   { strict: true, mode: 'append', written: [5, 1, 0] },
 ])('equal records on two pages all arrive: $mode, strict $strict', async ({ written, ...options }) => {
+  if (!options.strict) useDefaultsBefore('createsStrictPipelines')
   for (const ids of [
     [1, 2, 2, 3, 4, 5],
     [1, 2, 2, 3, 4, 4],

@@ -6,6 +6,7 @@ import { ClusterDesks } from '../../../console/fixtures/cluster-console.ts'
 import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
 import { teller } from '../teller.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
+import { useDefaultsBefore } from '../../../../support/defaults.ts'
 
 const load = ['../account.ts', '../teller.ts'].map((file) => new URL(file, import.meta.url).pathname)
 const askerFile = new URL('../asker.ts', import.meta.url).pathname
@@ -54,7 +55,10 @@ test.each([
   expect(await deposit(cluster)).toEqual(all(2))
 })
 
+const heldByC = /held by c \(\w+\)$/
+
 test('keeps all writes when growing from one node and shrinking to another', async () => {
+  useDefaultsBefore('keepsFloor')
   await using cluster = await open(['a'])
   await restart(cluster, ['b', 'c'])
   expect(await deposit(cluster)).toEqual(all(2))
@@ -70,7 +74,7 @@ test('entities without a live replica name their holder and wait for it', async 
   await cluster.advance(10_000)
   const [fault] = await readFaults(cluster)
   expect(fault.message).toContain('held by c (down)')
-  expect(fault.cause).toMatchObject({ code: 'records-unavailable', details: { holders: ['c'] } })
+  expect(fault.cause).toMatchObject({ code: 'records-unavailable', message: expect.stringMatching(heldByC) })
   await restart(cluster, ['c'])
   expect(await deposit(cluster)).toEqual(all(2))
 })
@@ -186,7 +190,7 @@ test('a stop that cannot hand off its shards warns and remains their holder', as
   await cluster.through(cluster.stop('c'))
   for (const journal of journals) journal.letGo()
   expect(warnings.join()).toContain('Stopping with the last live replica')
-  expect((await readFaults(cluster))[0].cause.details.holders).toEqual(['c'])
+  expect((await readFaults(cluster))[0].cause.message).toMatch(heldByC)
   await restart(cluster, ['c'])
   expect(await deposit(cluster)).toEqual(all(2))
 })
