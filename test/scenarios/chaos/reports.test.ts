@@ -79,6 +79,15 @@ test('reports a failed injection without counting it', () => {
   expect(htmlReport(report, log)).toContain('1 of 1 kind<')
 })
 
+test.each([
+  [2, '2 of 12 faults met work in progress, too few to trust a pass. Run "troupe chaos run'],
+  [10, '10 of 12 faults met work in progress\n'],
+])('says that %i faults met work in progress', (count, expected) => {
+  const done = Array.from({ length: 12 }, (_, index) => ({ ...report.done[0], metWork: index < count }))
+  const summary = { ...report, done, holds: true, silentMsMax: 0, report: '' }
+  expect(runText(summary as never, new Style({ env: {}, isTerminal: false }))).toContain(expected)
+})
+
 test('the JUnit report has a failure for each broken guarantee, and skips what is unknown', () => {
   const text = junitReport(report)
   expect(text.match(/<failure/g)).toHaveLength(1)
