@@ -9,4 +9,6 @@ export interface Mutant {
   readonly plant: string
   /** The tests that must detect it. Default: the kernel tests. */
   readonly tests?: readonly string[]
+  /** Runs only the tests whose names contain this. */
+  readonly testName?: string | undefined
 }

@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { appMutants } from './app-mutants.ts'
 import { mutants } from './mutants.ts'
+import { rowMutants } from './row-mutants.ts'
 import { simMutants } from './sim-mutants.ts'
 
-const all = [...new Set([...mutants, ...simMutants, ...appMutants])]
+const all = [...new Set([...mutants, ...simMutants, ...appMutants, ...rowMutants])]
 const secondEdits = appMutants.flatMap(({ name, also }) => (also === undefined ? [] : { name, ...also }))
 const top = join(import.meta.dirname, '../..')
 
@@ -21,6 +22,6 @@ test('each search string occurs exactly once in its file', () => {
 test('each mutant has a unique name, changes the code and lists existing tests', () => {
   expect(new Set(all.map(({ name }) => name)).size).toBe(all.length)
   expect(all.filter(({ find, plant }) => find === plant)).toEqual([])
-  const named = mutants.flatMap(({ tests = [] }) => tests)
+  const named = all.flatMap(({ tests = [] }) => tests)
   expect(named.filter((path) => !existsSync(join(top, path)))).toEqual([])
 })

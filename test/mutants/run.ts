@@ -1,8 +1,11 @@
-// Applies each mutant to a copy of the tree and reports which test detects it.
+// Applies each mutant to a copy of the tree and reports which test detects it. With --rows, the mutants invert the
+// rows of the compatibility table. Further arguments select mutants by name.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { copyTree, plant } from './planting.ts'
 import { mutants } from './mutants.ts'
+import { rowMutants } from './row-mutants.ts'
+import type { Mutant } from './mutant.ts'
 
 /** Timeout per mutant; a hang counts as detection. */
 const mutantMsMax = 180_000
@@ -18,8 +21,10 @@ const kernelTests: readonly string[] = [
 ]
 
 /** The first failing test, `hang`, or nothing if the bug was not seen. */
-function catcher(folder: string, tests: readonly string[]): string | undefined {
-  const args = ['node_modules/vitest/vitest.mjs', 'run', '--bail=1', '--reporter=default', ...tests]
+function catcher(folder: string, { tests = kernelTests, testName }: Mutant): string | undefined {
+  if (tests.length === 0) return undefined
+  const only = testName === undefined ? [] : ['-t', RegExp.escape(testName)]
+  const args = ['node_modules/vitest/vitest.mjs', 'run', '--bail=1', '--reporter=default', ...only, ...tests]
   const run = spawnSync(process.execPath, args, {
     cwd: folder,
     env: { ...process.env, NO_COLOR: '1' },
@@ -33,18 +38,19 @@ function catcher(folder: string, tests: readonly string[]): string | undefined {
 }
 
 function main(): void {
-  const wanted = process.argv.slice(2)
-  const chosen = mutants.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
+  const wanted = process.argv.slice(2).filter((word) => word !== '--rows')
+  const all = process.argv.includes('--rows') ? rowMutants : mutants
+  const chosen = all.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
   const folder = copyTree()
   let missed = 0
   try {
-    const used = chosen.map(({ tests }) => tests ?? kernelTests)
-    const innocent = [...new Set(used)].map((tests) => catcher(folder, tests)).find((by) => by !== undefined)
+    const byTests = new Map(chosen.map((mutant) => [`${mutant.tests?.join()} ${mutant.testName}`, mutant]))
+    const innocent = [...byTests.values()].map((one) => catcher(folder, one)).find((by) => by !== undefined)
     if (innocent !== undefined) throw new Error(`without any mutant this fails: ${innocent}`)
     for (const mutant of chosen) {
       const takeOut = plant(folder, mutant)
       const startMs = performance.now()
-      const by = catcher(folder, mutant.tests ?? kernelTests)
+      const by = catcher(folder, mutant)
       const seconds = Math.round((performance.now() - startMs) / 1_000)
       takeOut()
       if (by === undefined) missed++

@@ -6,6 +6,7 @@ import writeWorkbook from 'write-excel-file/node'
 import { serveInProcess } from '../../support/serve.ts'
 import { restoredCopy } from '../pipelines/restored-copy.ts'
 import { finished, run, startModel } from './analyst.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 vi.setConfig({ testTimeout: 240_000 })
 const model = await startModel()
@@ -115,6 +116,7 @@ test('a series reads like its single files, whatever their conventions', async (
 })
 
 test('without a setting, a backup and its restore say what they leave out', async () => {
+  useDefaultsBefore('backsUpAppFolders')
   await using original = await serveInProcess({ apps: ['pipelines'] })
   await upload('in.csv', 'id\n1\n', original)
   const { made, restored } = await restoredCopy(original.data)

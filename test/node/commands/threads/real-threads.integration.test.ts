@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { eventually } from '../../../support/readiness.ts'
 import { openThreadedConsole } from './threaded-console.ts'
+import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 function fileBeside(name: string): string {
   return fileURLToPath(new URL(name, import.meta.url))
@@ -47,6 +48,7 @@ test('single-actor commands work before and after a move', async () => {
 })
 
 test('list commands cover all threads and the counters reconcile', async () => {
+  useDefaultsBefore('omitsSpareThread')
   await using harness = await openThreadedConsole()
   for (const [name, place] of [
     ['a', 'main'],
