@@ -30,7 +30,9 @@ export function retriesFailedStart(cell: Cell, fault: Fault): boolean {
 }
 
 function needsFix(fault: Fault): boolean {
-  return fault.code === 'start-failed' ? isBug(fault.cause) : hasTrait(fault, 'unstartable')
+  return fault.code === 'start-failed'
+    ? fault.details?.['isBug'] === true || isBug(fault.cause)
+    : hasTrait(fault, 'unstartable')
 }
 
 export function markUnready(cell: Cell): void {

@@ -21,6 +21,7 @@ import { disposeResources, openResources } from './resources.ts'
 import { warnIfUnmovable } from './strict-spawn.ts'
 import { continueStarts } from './start-order.ts'
 import { abortSignalForDisposal, renewSignal } from '../work/activities.ts'
+import { isBug } from '../faults/app-faults.ts'
 import type { Self } from '../actor.ts'
 import type { Cell, StartCallback } from '../cell.ts'
 import type { Directive } from '../supervision.ts'
@@ -151,7 +152,9 @@ function startSucceeded(cell: Cell, onStarted: StartCallback | undefined): void 
 
 function startFailed(cell: Cell, error: unknown, onStarted: StartCallback | undefined): void {
   const { host } = cell
-  const fault = Fault.wrap(error, 'start-failed', `Cannot start "${cell.path}"`)
+  // The parent may be on another node, where the thrown value itself is not known.
+  const details = (cell.flags & booting) !== 0 && isBug(error) ? { isBug: true } : undefined
+  const fault = Fault.wrap(error, 'start-failed', `Cannot start "${cell.path}"`, details)
   // A failed start skips the `stopping` hook.
   cell.self = undefined
   releaseDurableContext(cell)

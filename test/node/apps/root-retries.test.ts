@@ -58,3 +58,24 @@ test.each([
 ] as const)('the start still fails for a %s actor with %s and %s', async (shape, error, compatibility) => {
   await expect(startOne(appWith(shape, { error }, compatibility))).rejects.toThrow(error.message)
 })
+
+test.each([
+  [new Error('ECONNREFUSED'), 'started'],
+  [new TypeError('url is undefined'), 'start-failed'],
+])('with %s in a child on another node, the node has %s', async (thrown, expected) => {
+  const link = defineActor('link', { started: () => Promise.reject(thrown), on: {} })
+  const north = defineSupervisor('tree', {
+    children: [{ name: 'link', actor: link, backoff, place: { node: 'a' } }],
+  })
+  await using cluster = new TestCluster()
+  await cluster.start('a', { apps: [defineApp({ name: 'fleet', actors: [link] })] })
+  const starting = cluster.start('b', {
+    apps: [defineApp({ name: 'fleet', actors: [link], singletons: { north } })],
+  })
+  expect(
+    await starting.then(
+      () => 'started',
+      ({ code }) => code,
+    ),
+  ).toBe(expected)
+})
