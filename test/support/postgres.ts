@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Client } from 'pg'
-import { debianProgram, freePort } from './programs.ts'
+import { condaBin, debianProgram, freePort } from './programs.ts'
 
 export interface PostgresServer extends AsyncDisposable {
   readonly url: string
@@ -27,9 +27,17 @@ export function postgresBin(): string | undefined {
   return execFileSync('pg_config', ['--bindir'], { encoding: 'utf8' }).trim()
 }
 
+/** Like `postgresBin`, for PostgreSQL 18. */
+export function postgres18Bin(): string | undefined {
+  // The server runs as the user that Debian's package creates.
+  return postgresBin() && condaBin('postgresql-18', ['postgresql=18'])
+}
+
 /** Starts a server with logical replication enabled. Skip the test if `postgresBin()` is undefined. */
-export async function startPostgres(settings: Record<string, string> = {}): Promise<PostgresServer> {
-  const bin = postgresBin()
+export async function startPostgres(
+  settings: Record<string, string> = {},
+  bin: string | undefined = postgresBin(),
+): Promise<PostgresServer> {
   if (bin === undefined) throw new Error('PostgreSQL is not installed')
   const folder = mkdtempSync(join(tmpdir(), 'troupe-postgres-'))
   // PostgreSQL refuses to run as root.

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
 import { enumOf } from '../connectors/postgres/enums.ts'
+import { checksGeneratedColumns, publishGeneratedSql } from '../connectors/postgres/publication.ts'
 import { quoteName } from '../data/columns.ts'
 import type { Client } from 'pg'
 import type { PostgresEnum } from '../data/columns.ts'
@@ -69,6 +70,12 @@ export interface SourceTable extends TableIdentity {
   /** Publishing any other table would miss rows, or make the application's own updates fail. */
   readonly isStreamed: boolean
   readonly isPublished: boolean
+  /** Its replica identity has a virtual generated column, which no publication can send. */
+  readonly hasVirtualIdentity: boolean
+  /** The log has the values of its stored generated columns. */
+  readonly sendsGenerated: boolean
+  /** A warning with the remedy, if a publication that Troupe may not change makes its updates fail. */
+  readonly blockedWrites: string | undefined
   /** Why it cannot be captured at all. */
   readonly problem: Fault | undefined
   readonly shape: Required<Shape>
@@ -95,6 +102,10 @@ interface Found extends Pick<
 > {
   readonly isPartitioned: boolean
   readonly isReadable: boolean
+  /** The letters of `attgenerated` in its replica identity, if the server requires such columns to be published. */
+  readonly generatedIdentity: readonly string[]
+  /** Null if the publication does not exist yet, or the server has no such option. */
+  readonly publishesGenerated: boolean | null
   readonly looksDetached: boolean | null
   readonly membership: number | null
   readonly parts: readonly (Storage & Partition & { isLogged: boolean; hasKey: boolean; isFull: boolean })[]
@@ -151,6 +162,11 @@ const select = `SELECT c.oid AS id, relname AS name, relkind = 'p' AS "isPartiti
       WHERE conrelid = c.oid AND contype = 'p' AND attrelid = c.oid AND attnum = number ORDER BY place) AS key,
     NOT (row_type.xmin = creation.xmin AND row_type.cmin = creation.cmin) AS "mayBeRenamed",
     json_build_object('created', age(creation.xmin), 'named', age(row_type.xmin)) AS ages,
+    ARRAY(SELECT DISTINCT attgenerated::text FROM pg_class leaf JOIN pg_attribute ON attrelid = leaf.oid
+      WHERE ${checksGeneratedColumns} AND leaf.oid = ANY (tree.ids) AND leaf.relkind = 'r' AND attgenerated <> '' AND NOT attisdropped
+        AND (leaf.relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = leaf.oid AND attnum = ANY (indkey)
+          AND CASE leaf.relreplident WHEN 'd' THEN indisprimary ELSE indisreplident END))) AS "generatedIdentity",
+    (SELECT to_jsonb(p) ->> 'pubgencols' = 's' FROM pg_publication p WHERE pubname = $2) AS "publishesGenerated",
     tree.parts, ${labelsOf('c.oid')} AS labels
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_type row_type ON row_type.oid = c.reltype
     LEFT JOIN pg_depend creation ON classid = 'pg_type'::regclass AND objid = c.reltype AND refobjid = c.oid AND deptype = 'i', LATERAL (
@@ -228,7 +244,16 @@ export async function sourceTables(client: Client, selection: Selection): Promis
   )
   const partitioned = rows.filter(({ isPartitioned }) => isPartitioned)
   return Array.from(rows, (row) => {
-    const { isPartitioned, isReadable, membership, parts, labels, ...found } = row
+    const {
+      isPartitioned,
+      isReadable,
+      membership,
+      parts,
+      labels,
+      generatedIdentity,
+      publishesGenerated,
+      ...found
+    } = row
     const { id, name, key } = found
     const partitions = parts.filter((part) => part.id !== id)
     const member = members.get(id)
@@ -242,8 +267,10 @@ export async function sourceTables(client: Client, selection: Selection): Promis
     const quoted = `${quoteName(schema)}.${quoteName(name)}`
     const isLogged = parts.every((part) => part.isLogged)
     const identifying = columns.filter((column) => key.length === 0 || key.includes(column.name))
+    const hasVirtualIdentity = generatedIdentity.includes('v')
     const isStreamed =
       isLogged &&
+      (isGiven || !hasVirtualIdentity) &&
       identifying.length > 0 &&
       parts.every(({ hasKey, isFull }) => (key.length > 0 ? hasKey : isFull)) &&
       !identifying.some(({ isGenerated }) => isGenerated)
@@ -274,8 +301,20 @@ export async function sourceTables(client: Client, selection: Selection): Promis
     ])
     const from = isPartitioned ? quoted : `ONLY ${quoted}`
     const isPublished = isGiven ? member !== undefined : membership !== null
+    let remedy
+    if (hasVirtualIdentity && isGiven)
+      remedy = `With a primary key, run: ALTER TABLE ${quoted} REPLICA IDENTITY DEFAULT, also for each partition. Otherwise take the table out of the publication`
+    else if (generatedIdentity.includes('s') && publishesGenerated === false && listed === undefined)
+      remedy = `Run as its owner: ${publishGeneratedSql(publication)}`
+    const blockedWrites =
+      isPublished && remedy !== undefined
+        ? `PostgreSQL refuses updates and deletes of "${name}", because the publication "${publication}" lacks a generated column of its replica identity. ${remedy}`
+        : undefined
     return {
       ...found,
+      hasVirtualIdentity,
+      sendsGenerated: publishesGenerated === true,
+      blockedWrites,
       partitions,
       possibleParents: partitioned.filter((parent) => mayBeDetachedFrom(row, parent)),
       columns,

@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { Fault } from 'troupe'
 import { lsnNumber, SlotReader } from '../connectors/postgres/pgoutput.ts'
-import { connect } from '../connectors/postgres/session.ts'
+import { createPublication, repairPublication } from '../connectors/postgres/publication.ts'
+import { connect, liftTransactionTimeout } from '../connectors/postgres/session.ts'
 import { dropSlot, idleSlot } from '../connectors/postgres/slot.ts'
 import { quoteName, quoteText } from '../data/columns.ts'
 import { causeOf, codeOf, isRace } from './failures.ts'
@@ -45,7 +46,7 @@ export class Source implements AsyncDisposable {
   publication: string | undefined
   exclusions: Exclusions = new Exclusions()
   #stream: { session: Session; reader: SlotReader } | undefined
-  readonly #postponed = new Set<string>()
+  readonly #warnings = new Set<string>()
 
   constructor(client: Session, options: SourceOptions) {
     this.client = client
@@ -87,6 +88,7 @@ export class Source implements AsyncDisposable {
     await this.client
       .query(`SET lock_timeout = '10s'; SELECT pg_advisory_lock(hashtextextended(${quoteText(name)}, 0));
       SET lock_timeout = 0; SET synchronous_commit = local`)
+    await repairPublication(this.client, name)
     // A frozen process keeps its temporary slot.
     await idleSlot(this.client, `${name}_sync`)
   }
@@ -109,8 +111,7 @@ export class Source implements AsyncDisposable {
         hint: 'See pg_publication.',
       })
     await this.release()
-    if (this.publication === undefined)
-      await this.client.query(`CREATE PUBLICATION ${quoteName(this.#name)} WITH (publish_via_partition_root)`)
+    if (this.publication === undefined) await createPublication(this.client, this.#name)
     const { rows } = await this.client.query<{ lsn: string }>(
       `SELECT lsn FROM pg_create_logical_replication_slot($1, 'pgoutput')`,
       [this.#name],
@@ -196,7 +197,7 @@ export class Source implements AsyncDisposable {
     known: readonly CopiedTable[],
     isNew: (table: SourceTable) => boolean,
   ): Promise<SourceTable[]> {
-    const { needsColumns, warn } = this.#options
+    const { needsColumns } = this.#options
     const tables = []
     const { exclusions } = this
     const all = await this.#describe(this.client)
@@ -224,13 +225,17 @@ export class Source implements AsyncDisposable {
           ...table,
           problem: cannotCapture(name, 'it has rows but no columns, which the target cannot store'),
         })
-      else if (!this.#postponed.has(name)) {
-        // A migration may create a table and then add its columns.
-        warn(`The table "${name}" has neither columns nor rows, and is copied once it has a column`)
-        this.#postponed.add(name)
-      }
+      // A migration may create a table and then add its columns.
+      else
+        this.#warnOnce(`The table "${name}" has neither columns nor rows, and is copied once it has a column`)
     }
+    for (const { blockedWrites } of all) if (blockedWrites !== undefined) this.#warnOnce(blockedWrites)
     return tables
+  }
+
+  #warnOnce(message: string): void {
+    if (!this.#warnings.has(message)) this.#options.warn(message)
+    this.#warnings.add(message)
   }
 
   /**
@@ -338,5 +343,6 @@ export async function openSession(options: Pick<SourceOptions, 'url' | 'signal'>
   // Replication ignores row security, so a statement that a policy would filter must fail.
   await client.query(`SET row_security = off; SET search_path = pg_catalog; SET statement_timeout = 0; SET jit = off;
     SET idle_in_transaction_session_timeout = 0; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5`)
+  await liftTransactionTimeout(client)
   return client
 }

@@ -5,7 +5,7 @@ import type { PostgresServer } from '../../support/postgres.ts'
 
 const asJson = 'id::text, to_jsonb(t)'
 
-export function captureTable(server: PostgresServer, table: string) {
+export function captureTable(server: Pick<PostgresServer, 'url' | 'query'>, table: string) {
   const local = project()
   const run = () =>
     local.run({

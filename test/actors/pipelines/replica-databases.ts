@@ -12,15 +12,18 @@ type Dump = Record<string, { columns: string[]; rows: (string | null)[][] }>
 export const troupe = ['--conditions=troupe-source', join(import.meta.dirname, '../../../troupe.ts')]
 
 /** One server for the current suite. */
-export function useDatabases() {
+export function useDatabases(bin?: string) {
   let server: PostgresServer
   beforeAll(
     async () =>
-      void (server = await startPostgres({
-        fsync: 'off',
-        max_replication_slots: '40',
-        max_wal_senders: '40',
-      })),
+      void (server = await startPostgres(
+        {
+          fsync: 'off',
+          max_replication_slots: '40',
+          max_wal_senders: '40',
+        },
+        bin,
+      )),
   )
   afterAll(() => server.stop())
 

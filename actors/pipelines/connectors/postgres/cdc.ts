@@ -8,6 +8,7 @@ import { keyPlacesOf, sourceTables } from '../../replication/source-tables.ts'
 import { mark } from '../../replication/source.ts'
 import { lsnNumber, lsnText, SlotReader } from './pgoutput.ts'
 import { tablesOf } from './driver.ts'
+import { repairPublication } from './publication.ts'
 import { connect, copyOut, tableName, takeOver, withSchema } from './session.ts'
 import { SlotClaim } from './slot.ts'
 import { keepScales, plansOf, typeRows } from './values.ts'
@@ -53,7 +54,10 @@ export const postgresCdc: Driver<CdcOptions> = {
     await client.query('SET row_security = off')
     const options = await withSchema(client, given)
     const claim = new SlotClaim(client, taskId)
-    if (limit === undefined) await takeOver(client, taskId)
+    if (limit === undefined) {
+      await takeOver(client, taskId)
+      await repairPublication(client, taskId)
+    }
     const last = position as Position | undefined
     const { publication = taskId } = options
     // The marker ends the batch, and lets the slot advance while this table is idle.
@@ -63,6 +67,7 @@ export const postgresCdc: Driver<CdcOptions> = {
       if (limit === undefined && Fault.is(error)) await claim.release()
       throw error
     })
+    if (described.blockedWrites !== undefined) workspace.warn(described.blockedWrites)
     const capture: Capture = {
       options,
       workspace,
@@ -136,8 +141,8 @@ async function snapshot(capture: Capture, groupId: string, before: Layout | unde
   workspace.log(`Taking a snapshot at ${lsn} for the replication slot ${slot}`)
   const truncate = `SELECT 'truncate' AS c${capture.columns.length}`
   const relation = `(${truncate} UNION ALL BY NAME FROM ${await currentRows(capture)})`
-  const { origin } = await describeTable(capture.client, options, capture.publication)
-  const layout = layoutOf(capture)
+  const { origin, hidden } = await describeTable(capture.client, options, capture.publication)
+  const layout = layoutOf({ ...capture, hidden })
   // A sink keeps a dropped column, so a later column of that name needs a snapshot to clear it.
   const names = [...new Map([...(before?.names.map(([name]) => [name, 0] as const) ?? []), ...layout.names])]
   return { relation, lsn, layout: { ...layout, origin, names } }
@@ -150,11 +155,14 @@ async function changesSince(
   until: bigint,
 ): Promise<Changes | undefined> {
   const { client, claim, publication, options, workspace, columns } = capture
-  const layout = await evolve(client, position, position.layout, capture)
-  if (typeof layout === 'string') {
-    workspace.log(layout)
+  const evolved = await evolve(client, position, position.layout, capture)
+  if (typeof evolved === 'string') {
+    workspace.log(evolved)
     return undefined
   }
+  // The publication may have gained the generated columns since the snapshot, and a change must have only known names.
+  const hidden = capture.hidden.map(({ name, number }) => [name, number] as const)
+  const layout = { ...evolved, names: [...new Map([...hidden, ...evolved.names])] }
   // A sink knows columns only by name, and adds them empty.
   const known = (position.layout ?? layout).columns
   const hasValues =
@@ -214,6 +222,13 @@ async function describeTable(client: Client, options: CdcOptions, publication: s
     throw new Fault('option-invalid', `${cannot}: it or a partition is unlogged`, {
       hint: 'Use ALTER TABLE … SET LOGGED.',
     })
+  if (found?.hasVirtualIdentity === true && !isGiven) {
+    throw new Fault(
+      'key-invalid',
+      `${cannot}: its replica identity has a virtual generated column, so PostgreSQL would refuse its updates and deletes`,
+      { hint: 'Give it a primary key, and use REPLICA IDENTITY DEFAULT for the table and its partitions.' },
+    )
+  }
   if (found?.isStreamed !== true || found.key.length === 0) {
     throw new Fault('key-invalid', `${cannot}: no primary key identifies its changes`, {
       hint: 'Add a primary key that is not deferrable or generated, and use REPLICA IDENTITY DEFAULT or FULL. "pipeline reset" ends an earlier capture.',
@@ -233,6 +248,7 @@ async function describeTable(client: Client, options: CdcOptions, publication: s
   return {
     ...found,
     columns,
+    hidden: found.sendsGenerated ? found.columns.filter(({ isGenerated }) => isGenerated) : [],
     shape: { ...found.shape, signature: hash('sha256', JSON.stringify([signed, key])) },
   }
 }

@@ -80,11 +80,19 @@ async function open(url: URL, signal: AbortSignal): Promise<Session> {
     await client.connect()
     await client.query(`SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; SET bytea_output = 'hex';
       SET extra_float_digits = 3; SET standard_conforming_strings = on; SET application_name = 'troupe'`)
+    if (url.searchParams.has('replication')) await liftTransactionTimeout(client)
   } catch (error) {
     await close()
     throw error
   }
   return Object.assign(client, { [Symbol.asyncDispose]: close })
+}
+
+/** A snapshot takes as long as its tables need. PostgreSQL has this setting from version 17 on. */
+export async function liftTransactionTimeout(client: Client): Promise<void> {
+  await client.query(
+    `SELECT set_config('transaction_timeout', '0', false) WHERE current_setting('transaction_timeout', true) <> '0'`,
+  )
 }
 
 /** A commit is replicated slightly before it becomes visible. */

@@ -4,6 +4,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { quoteName, quoteText } from '../../data/columns.ts'
 import { lsnNumber } from './pgoutput.ts'
+import { createPublication } from './publication.ts'
 import type { Client } from 'pg'
 
 const isValidComment = /^troupe_\w+ [\dA-F]+\/[\dA-F]+$/
@@ -45,10 +46,7 @@ export class SlotClaim {
     const slot = table === undefined ? this.#task : `${groupId}_${database.rows[0]?.oid}`
     return this.#locked(slot, async (confirmed) => {
       if (confirmed === undefined) await dropSlot(this.#client, slot)
-      if (table !== undefined)
-        await client.query(
-          `CREATE PUBLICATION ${quoteName(this.#task)} FOR TABLE ${table} WITH (publish_via_partition_root)`,
-        )
+      if (table !== undefined) await createPublication(client, this.#task, table)
       // No task can be at the highest position, so until the snapshot exists, this claim allows no reading.
       await this.#record(slot, 'FFFFFFFF/FFFFFFFF')
       const exporting = confirmed === undefined ? quoteName(slot) : `${quoteName(`${slot}_new`)} TEMPORARY`
