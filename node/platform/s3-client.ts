@@ -1,6 +1,9 @@
 // The S3 operations that backups and pipelines need.
+import { getFips, hash } from 'node:crypto'
 import { open, writeFile } from 'node:fs/promises'
 import { Fault } from '../../runtime/fault.ts'
+import { s3Fault, withS3Retries } from './s3-failures.ts'
+import { xmlElements } from './xml-elements.ts'
 import type { FileHandle } from 'node:fs/promises'
 
 /** A bucket and its credentials. */
@@ -18,12 +21,20 @@ export interface S3Options {
 type SignerOptions = Omit<S3Options, 'endpoint' | 'bucket'> & { service: string; retries: number }
 type Signer = { fetch(url: string, init: RequestInit): Promise<Response> }
 
-interface RequestContent {
-  readonly body?: Buffer<ArrayBuffer> | string | undefined
+interface S3Request {
+  readonly method: string
+  readonly key: string
+  readonly query?: Record<string, string>
+  readonly body?: Buffer<ArrayBuffer> | string
   readonly headers?: Record<string, string>
 }
 
-const failedConditions = new Set<unknown>(['PreconditionFailed', 'ConditionalRequestConflict', 'NoSuchKey'])
+interface Versioned {
+  readonly bytes: Uint8Array
+  readonly version: string
+}
+
+const failedConditions = new Set<unknown>(['PreconditionFailed', 'NoSuchKey'])
 const partBytesMin = 16 * 1024 * 1024
 const partsMax = 10_000
 const requestTimeoutMs = 600_000
@@ -43,10 +54,15 @@ export async function loadSigner(): Promise<{ readonly AwsClient: new (options: 
   })
 }
 
-/** A small client for S3 and compatible stores. It needs the package `aws4fetch`. */
+/**
+ * A small client for S3 and compatible stores. It needs the package `aws4fetch`.
+ * A request is repeated for about six seconds after a lost connection, a broken body, throttling or a server error.
+ */
 export class S3Client {
   readonly #options: S3Options
   readonly #signal: AbortSignal | undefined
+  /** Whether a response has shown that the bucket keeps the versions of its objects. @internal */
+  hasSeenVersions = false
 
   constructor(options: S3Options, signal?: AbortSignal) {
     this.#options = options
@@ -59,54 +75,74 @@ export class S3Client {
   }
 
   /** Like `get`, with the object's ETag. @internal */
-  async getVersioned(key: string): Promise<{ bytes: Uint8Array; version: string } | undefined> {
-    try {
-      const response = await this.#request('GET', key)
-      return { bytes: await response.bytes(), version: response.headers.get('etag') ?? '' }
-    } catch (error) {
-      if (Fault.is(error) && error.details?.['code'] === 'NoSuchKey') return undefined
-      throw error
-    }
+  async getVersioned(key: string): Promise<Versioned | undefined> {
+    return await withS3Retries(this.#signal, () => this.#getOnce(key))
   }
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
-    await this.#text('PUT', key, {}, Buffer.from(bytes))
+    await this.#text({ method: 'PUT', key, body: Buffer.from(bytes) })
   }
 
   /**
    * Writes only if the object has this ETag or, without one, if there is no such object.
+   * @param checkedBy `client` is for a store without conditional writes. It detects another writer unless both write
+   *   within the time of one request.
    * @returns the new ETag, or undefined if the condition failed
    * @internal
    */
-  async putIf(key: string, bytes: Uint8Array, version: string | undefined): Promise<string | undefined> {
-    const headers = version === undefined ? { 'if-none-match': '*' } : { 'if-match': version }
-    try {
-      const response = await this.#request('PUT', key, {}, { body: Buffer.from(bytes), headers })
-      await response.body?.cancel()
-      return response.headers.get('etag') ?? ''
-    } catch (error) {
-      if (Fault.is(error) && failedConditions.has(error.details?.['code'])) return undefined
-      throw error
+  async putIf(
+    key: string,
+    bytes: Uint8Array,
+    version: string | undefined,
+    checkedBy: 'store' | 'client' = 'store',
+  ): Promise<string | undefined> {
+    const write = { method: 'PUT', key, body: Buffer.from(bytes) }
+    const ownVersion = (stored: Versioned | undefined): string | undefined =>
+      stored !== undefined && write.body.equals(stored.bytes) ? stored.version : undefined
+    // An earlier attempt may have been stored although its response was lost. The condition then fails on those bytes.
+    let wasSent = false
+    const checkInClient = async (): Promise<string | undefined> => {
+      const before = await this.#getOnce(key)
+      if (before?.version !== version) return wasSent ? ownVersion(before) : undefined
+      wasSent = true
+      await this.#send(write).then(etagOf)
+      return ownVersion(await this.#getOnce(key))
     }
+    const checkInStore = async (): Promise<string | undefined> => {
+      const isRepeat = wasSent
+      wasSent = true
+      const headers = version === undefined ? { 'if-none-match': '*' } : { 'if-match': version }
+      try {
+        return await this.#send({ ...write, headers }).then(etagOf)
+      } catch (error) {
+        if (!Fault.is(error) || !failedConditions.has(error.details?.['code'])) throw error
+        return isRepeat ? ownVersion(await this.#getOnce(key)) : undefined
+      }
+    }
+    return await withS3Retries(this.#signal, checkedBy === 'store' ? checkInStore : checkInClient)
   }
 
   async download(key: string, file: string): Promise<void> {
-    const response = await this.#request('GET', key)
-    await writeFile(file, response.body ?? '')
+    await this.#request({ method: 'GET', key }, (response) => writeFile(file, response.body ?? ''))
   }
 
   async upload(key: string, file: string): Promise<void> {
     await using handle = await open(file)
     const { size } = await handle.stat()
     if (size <= partBytesMin) {
-      await this.#text('PUT', key, {}, (await handle.readFile()) as Buffer<ArrayBuffer>)
+      await this.#text({ method: 'PUT', key, body: (await handle.readFile()) as Buffer<ArrayBuffer> })
       return
     }
-    const [uploadId = ''] = xmlElements(await this.#text('POST', key, { uploads: '' }), 'UploadId')
+    const created = await this.#text({ method: 'POST', key, query: { uploads: '' } })
+    const [uploadId = ''] = xmlElements(created, 'UploadId')
     try {
       await this.#uploadParts(key, uploadId, handle, size)
     } catch (error) {
-      await new S3Client(this.#options).#text('DELETE', key, { uploadId }).catch(() => undefined)
+      // Without the signal, which may be the cause, and so without waiting for retries.
+      await new S3Client(this.#options).#send({ method: 'DELETE', key, query: { uploadId } }).then(
+        etagOf,
+        () => undefined,
+      )
       throw error
     }
   }
@@ -132,7 +168,7 @@ export class S3Client {
     token: string | undefined,
   ): Promise<{ objects: { name: string; version: string }[]; next: string | undefined }> {
     const start = token === undefined ? {} : { 'continuation-token': token }
-    const xml = await this.#text('GET', '', { 'list-type': '2', prefix, ...start })
+    const xml = await this.#text({ method: 'GET', key: '', query: { 'list-type': '2', prefix, ...start } })
     const objects = xml
       .split('<Contents>')
       .slice(1)
@@ -144,7 +180,7 @@ export class S3Client {
   }
 
   async remove(key: string): Promise<void> {
-    await this.#text('DELETE', key)
+    await this.#text({ method: 'DELETE', key })
   }
 
   async #uploadParts(key: string, uploadId: string, handle: FileHandle, size: number): Promise<void> {
@@ -154,40 +190,39 @@ export class S3Client {
     for (let offset = 0; offset < size; offset += partBytes) {
       const partNumber = String(offset / partBytes + 1)
       const { bytesRead } = await handle.read(buffer, 0, partBytes, offset)
-      const response = await this.#request(
-        'PUT',
-        key,
-        { partNumber, uploadId },
-        { body: buffer.subarray(0, bytesRead) },
-      )
-      await response.body?.cancel()
-      parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.get('etag')}</ETag></Part>`
+      const body = buffer.subarray(0, bytesRead)
+      const etag = await this.#request({ method: 'PUT', key, query: { partNumber, uploadId }, body }, etagOf)
+      parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`
     }
-    const xml = await this.#text(
-      'POST',
-      key,
-      { uploadId },
-      `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`,
-    )
-    // This request can fail after it has sent status 200.
-    if (xml.includes('<Error>')) throw this.#fault(key, 500, xml)
+    const body = `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`
+    await this.#request({ method: 'POST', key, query: { uploadId }, body }, async (response) => {
+      const xml = await response.text()
+      // This request can fail after it has sent status 200.
+      if (xml.includes('<Error>')) throw s3Fault(`${this.#options.bucket}/${key}`, 500, xml)
+    })
   }
 
-  async #text(
-    method: string,
-    key: string,
-    query: Record<string, string> = {},
-    body?: Buffer<ArrayBuffer> | string,
-  ): Promise<string> {
-    return (await this.#request(method, key, query, { body })).text()
+  async #getOnce(key: string): Promise<Versioned | undefined> {
+    try {
+      const response = await this.#send({ method: 'GET', key })
+      return { bytes: await response.bytes(), version: response.headers.get('etag') ?? '' }
+    } catch (error) {
+      if (Fault.is(error) && error.details?.['code'] === 'NoSuchKey') return undefined
+      throw error
+    }
   }
 
-  async #request(
-    method: string,
-    key: string,
-    query: Record<string, string> = {},
-    { body, headers = {} }: RequestContent = {},
-  ): Promise<Response> {
+  #text(request: S3Request): Promise<string> {
+    return this.#request(request, (response) => response.text())
+  }
+
+  /** `read` is part of each attempt, because a connection can also break within the body. */
+  #request<T>(request: S3Request, read: (response: Response) => Promise<T>): Promise<T> {
+    return withS3Retries(this.#signal, () => this.#send(request).then(read))
+  }
+
+  /** One attempt. */
+  async #send({ method, key, query = {}, body, headers = {} }: S3Request): Promise<Response> {
     const {
       endpoint,
       bucket,
@@ -209,40 +244,32 @@ export class S3Client {
       ...(sessionToken !== undefined && { sessionToken }),
       region,
       service: 's3',
-      retries: 3,
+      retries: 0,
     })
     const path = [bucket, ...key.split('/')].map(encodeURIComponent).join('/')
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     const response = await client.fetch(`${endpoint.replace(/\/$/, '')}/${path}?${search.join('&')}`, {
       method,
-      headers,
+      headers: { ...headers, ...(method === 'PUT' && checksumOf(body ?? '')) },
       body: body ?? null,
       signal: AbortSignal.any(
         [this.#signal ?? [], timeoutMs === undefined ? [] : AbortSignal.timeout(timeoutMs)].flat(),
       ),
     })
-    if (!response.ok) throw this.#fault(key, response.status, await response.text())
+    if (!response.ok) throw s3Fault(`${bucket}/${key}`, response.status, await response.text())
+    this.hasSeenVersions ||= (response.headers.get('x-amz-version-id') ?? 'null') !== 'null'
     return response
-  }
-
-  #fault(key: string, status: number, xml: string): Fault {
-    const code = xmlElements(xml, 'Code').join(' ')
-    const message = `S3 returned ${status} ${code} for ${this.#options.bucket}/${key}`
-    return new Fault('connector-failed', message, {
-      hint: 'Check the bucket, the key and the credentials.',
-      details: { code, s3Status: status },
-    })
   }
 }
 
-const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+async function etagOf(response: Response): Promise<string> {
+  await response.body?.cancel()
+  return response.headers.get('etag') ?? ''
+}
 
-/** The texts of the elements with this name. */
-export function xmlElements(xml: string, name: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${name}>([^<]+)</${name}>`, 'g'))].map(([, text = '']) =>
-    text.replaceAll(
-      /&#?(\w+);/g,
-      (_, entity: string) => entities[entity] ?? String.fromCodePoint(Number(`0${entity}`)),
-    ),
-  )
+/** A bucket with Object Lock refuses an upload without a checksum. Every store knows MD5, but FIPS mode forbids it. */
+function checksumOf(body: Buffer | string): Record<string, string> {
+  return getFips() === 0
+    ? { 'content-md5': hash('md5', body, 'base64') }
+    : { 'x-amz-checksum-sha256': hash('sha256', body, 'base64') }
 }

@@ -11,6 +11,7 @@ import { watchPlacement } from '../../stores/backup/placement.ts'
 import { settleAll } from '../../stores/backup/write-backup.ts'
 import { missingText } from '../../stores/backup/missing-data.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
+import { keptVersionsWarning } from '../../stores/backup/continuous/stores/contract.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { ArchiveAccess } from '../../stores/backup/continuous/archive-access.ts'
 import type { Damage } from '../../stores/backup/continuous/archive-check.ts'
@@ -141,6 +142,8 @@ export class BackupCoordinator {
       let head = await this.#repair(await this.#survey())
       const archive = await access.current()
       await this.#check.verify(archive, head, reads, signal)
+      if (this.#checkedMs === undefined && archive.store.keepsVersions?.() === true)
+        log.warn(keptVersionsWarning)
       head = await this.#repair(head)
       this.#checkedMs = clock.now()
       if (this.#hasLogDamage) return

@@ -171,6 +171,8 @@ export interface BackupSummary extends Pick<Manifest, 'unpaused' | 'leftOut'> {
   readonly missing: readonly MissingData[]
   /** For a partial cut of a continuous backup, the time of the last whole cut. */
   readonly wholeAt?: string
+  /** Set by a check of a continuous backup whose bucket keeps the versions of deleted objects. */
+  readonly keepsVersions?: boolean
 }
 
 export function summarize({

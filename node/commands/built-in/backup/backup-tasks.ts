@@ -16,6 +16,7 @@ import { TrustFolder } from '../../../cluster/trust/trust-folder.ts'
 import { withOperatorClient } from '../../../cluster/recovery/operator-client.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { Archive, headerName } from '../../../stores/backup/continuous/archive.ts'
+import { keptVersionsWarning } from '../../../stores/backup/continuous/stores/contract.ts'
 import { download } from '../../../stores/backup/continuous/download.ts'
 import { objectStore } from '../../../stores/backup/continuous/object-store.ts'
 import { timeOf } from '../../framework/date-text.ts'
@@ -159,7 +160,12 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     await using cut = await downloadCut(input, context, signal, progress)
     const backup = cut?.folder ?? input.backup
     if (input.check)
-      return { ...(await verifyBackup(backup, cut)), action: 'verified', lacksIdentityKey: false }
+      return {
+        ...(await verifyBackup(backup, cut)),
+        ...(cut?.keepsVersions === true && { keepsVersions: true }),
+        action: 'verified',
+        lacksIdentityKey: false,
+      }
     const keyFile = input.identityKey ?? (cut?.identityKey === undefined ? undefined : keyFileBeside(input))
     const identityKey =
       keyFile === undefined ? undefined : { file: keyFile, passphrase: await passphraseOf(context, input) }
@@ -230,7 +236,17 @@ async function passphraseOf(
 
 function summaryText(
   action: string,
-  { nodes, bytes, at, missing: gaps, wholeAt, unpaused, leftOut = [], logGaps = [] }: BackupSummary,
+  {
+    nodes,
+    bytes,
+    at,
+    missing: gaps,
+    wholeAt,
+    unpaused,
+    leftOut = [],
+    logGaps = [],
+    keepsVersions,
+  }: BackupSummary,
   style: Style,
 ): string {
   const done = style.paint('good', `${style.characters.ok} ${action} ${style.safe(nodes.join(', '))}`)
@@ -241,6 +257,7 @@ function summaryText(
     warnings.push(
       `Records are missing in the journal of ${style.safe(gap, 300)}. Restore an earlier time with --at, or keep the rest with "troupe journal accept".`,
     )
+  if (keepsVersions === true) warnings.push(keptVersionsWarning)
   for (const folder of leftOut) warnings.push(`Not in this backup: ${style.safe(folder)}.`)
   if (unpaused !== undefined)
     warnings.push(

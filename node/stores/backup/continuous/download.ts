@@ -38,6 +38,7 @@ export interface Download extends Contents, AsyncDisposable {
   /** Folders by node. */
   readonly journals: ReadonlyMap<string, string>
   readonly erased: readonly string[]
+  readonly keepsVersions: boolean
 }
 
 /** Takes the last cut up to `atMs`, and writes nothing to the backup. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
@@ -89,6 +90,7 @@ export async function download(
     folder,
     journals,
     erased,
+    keepsVersions: archive.store.keepsVersions?.() === true,
     token: tokenOf(head),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   }

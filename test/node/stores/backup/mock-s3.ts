@@ -12,7 +12,13 @@ import type { IncomingMessage } from 'node:http'
 type Reply = [status: number, body: string | Buffer, etag?: string]
 
 const role = 'arn:aws:iam::123456789012:role/backup'
-const error = (status: number, code: string): Reply => [status, `<Error><Code>${code}</Code></Error>`]
+/** `lost` resets the connection after the request has taken effect, and `torn` within the body of the response. */
+export type Mishap = 'reset' | 'lost' | 'torn' | 'slow' | undefined
+
+const error = (status: number, code: string, message?: string): Reply => [
+  status,
+  `<Error><Code>${code}</Code>${message === undefined ? '' : `<Message>${message}</Message>`}</Error>`,
+]
 const etagOf = (bytes: Buffer) => `"${hash('md5', bytes)}"`
 
 export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected' = 'enforced') {
@@ -20,7 +26,17 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
   const tokenFile = join(folder, 'token')
   writeFileSync(tokenFile, 'first.jwt.token\n')
   const objects = new Map<string, Buffer>()
-  const state = { requests: 0, sessions: 0, sessionMs: 3_600_000 }
+  const state = {
+    requests: 0,
+    sessions: 0,
+    sessionMs: 3_600_000,
+    isVersioned: false,
+    /** Accepts one write a second for each name, as Google Cloud Storage does. */
+    limitsWrites: false,
+    /** For the next requests to S3. */
+    mishaps: [] as Mishap[],
+  }
+  const writtenMs = new Map<string, number>()
 
   function sts({ headers }: IncomingMessage, form: URLSearchParams): Reply {
     const isValid =
@@ -42,6 +58,11 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
   }
 
   function put({ headers }: IncomingMessage, key: string, body: Buffer): Reply {
+    // Every bucket here has Object Lock's rule for uploads.
+    if (headers['content-md5'] === undefined) return error(400, 'InvalidRequest', 'Content-MD5 is required')
+    if (headers['content-md5'] !== hash('md5', body, 'base64')) return error(400, 'BadDigest')
+    if (state.limitsWrites && performance.now() - (writtenMs.get(key) ?? -Infinity) < 1_000)
+      return error(429, 'SlowDown')
     const [stored, match, noneMatch] = [objects.get(key), headers['if-match'], headers['if-none-match']]
     if ((match ?? noneMatch) !== undefined && conditions !== 'ignored') {
       if (conditions === 'rejected') return error(501, 'NotImplemented')
@@ -49,6 +70,7 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
       if (stored !== undefined && match !== etagOf(stored)) return error(412, 'PreconditionFailed')
     }
     objects.set(key, body)
+    writtenMs.set(key, performance.now())
     return [200, '', etagOf(body)]
   }
 
@@ -56,7 +78,7 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
     const { headers, method } = request
     const session = Number(/Credential=key(\d+)\//.exec(headers.authorization ?? '')?.[1])
     if (!(session <= state.sessions) || headers['x-amz-security-token'] !== `session${session}`)
-      return error(400, 'InvalidToken')
+      return error(400, 'InvalidToken', 'The provided token is malformed')
     const { pathname, searchParams } = new URL(request.url!, 'http://127.0.0.1')
     const key = pathname.slice('/bucket/'.length)
     if (method === 'PUT') return put(request, key, body)
@@ -75,8 +97,18 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
   const server = createServer((request, response) => {
     state.requests++
     void buffer(request).then((body) => {
+      const mishap = request.method === 'POST' ? undefined : state.mishaps.shift()
+      if (mishap === 'reset') return request.socket.resetAndDestroy()
+      if (mishap === 'slow') return response.writeHead(503).end(error(503, 'SlowDown')[1])
       const [status, content, etag] =
         request.method === 'POST' ? sts(request, new URLSearchParams(String(body))) : s3(request, body)
+      if (mishap === 'lost') return request.socket.resetAndDestroy()
+      if (state.isVersioned && etag !== undefined)
+        response.setHeader('x-amz-version-id', `v${state.requests}`)
+      if (mishap === 'torn' && content.length > 0)
+        return response
+          .writeHead(status, { 'content-length': content.length })
+          .write(content.slice(0, -1), () => request.socket.destroy())
       return response.writeHead(status, etag === undefined ? {} : { etag }).end(content)
     })
   }).listen(0, '127.0.0.1')
@@ -93,5 +125,5 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
     AWS_ROLE_ARN: role,
     AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
   }
-  return { env, state, tokenFile }
+  return { env, state, tokenFile, objects }
 }

@@ -11,6 +11,8 @@ export type Page = readonly (readonly [name: string, version: string])[]
 
 export interface ObjectStore {
   readonly location: string
+  /** Whether the requests so far have shown that removed objects stay as earlier versions. */
+  keepsVersions?(): boolean
   get(name: string): Promise<StoredObject | undefined>
   put(name: string, bytes: Uint8Array): Promise<void>
   /**
@@ -24,6 +26,9 @@ export interface ObjectStore {
   list(prefix: string): Promise<Map<string, string>>
   remove(name: string): Promise<void>
 }
+
+export const keptVersionsWarning =
+  'The bucket keeps versions, so expired and erased data stays in it unless a lifecycle rule deletes noncurrent versions.'
 
 export async function joinPages(pages: AsyncIterable<Page>): Promise<Map<string, string>> {
   return new Map((await Array.fromAsync(pages)).flat())

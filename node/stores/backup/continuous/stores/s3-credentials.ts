@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { Fault } from '../../../../../runtime/fault.ts'
 import { Mutex } from '../../../../../runtime/scheduling/mutex.ts'
-import { xmlElements } from '../../../../platform/s3-client.ts'
+import { xmlElements } from '../../../../platform/xml-elements.ts'
 import type { S3Options } from '../../../../platform/s3-client.ts'
 
 const requestTimeoutMs = 30_000

@@ -23,11 +23,19 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
     )
   }
   const endpoint = env['AWS_ENDPOINT_URL'] ?? `https://s3.${region}.amazonaws.com`
+  if ((env['AWS_ENDPOINT_URL_S3'] ?? endpoint) !== endpoint)
+    process.emitWarning(
+      `The backup ignores AWS_ENDPOINT_URL_S3, and uses ${URL.parse(endpoint)?.origin ?? endpoint}. Set AWS_ENDPOINT_URL to choose another store.`,
+    )
+  let keepsVersions = false
   const options = { endpoint, bucket, region, timeoutMs: requestTimeoutMs }
   const root = path === '' ? '' : `${path}/`
   const withClient = async <T>(request: (client: S3Client) => Promise<T>): Promise<T> => {
     try {
-      return await request(new S3Client({ ...options, ...(await credentials()) }, signal))
+      const client = new S3Client({ ...options, ...(await credentials()) }, signal)
+      const result = await request(client)
+      keepsVersions ||= client.hasSeenVersions
+      return result
     } catch (error) {
       throw Fault.wrap(error, 'backup-failed', `Cannot reach ${location}`)
     }
@@ -44,17 +52,13 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
   let hasConditions: boolean | undefined
   return {
     location,
+    keepsVersions: () => keepsVersions,
     get: (name) => withClient((client) => client.getVersioned(root + name)),
     put: (name, bytes) => withClient((client) => client.put(root + name, bytes)),
     putIf: (name, bytes, version) =>
       withClient(async (client) => {
         hasConditions ??= await enforcesConditions(client, `${root}probe`)
-        if (hasConditions) return await client.putIf(root + name, bytes, version)
-        // This detects another writer unless both write within the time of one request.
-        if ((await client.getVersioned(root + name))?.version !== version) return undefined
-        await client.put(root + name, bytes)
-        const stored = await client.getVersioned(root + name)
-        return stored !== undefined && Buffer.compare(stored.bytes, bytes) === 0 ? stored.version : undefined
+        return await client.putIf(root + name, bytes, version, hasConditions ? 'store' : 'client')
       }),
     pages,
     list: (prefix) => joinPages(pages(prefix)),
@@ -64,10 +68,10 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
 
 /** Some compatible stores reject the condition of a write, and some ignore it. */
 async function enforcesConditions(client: S3Client, key: string): Promise<boolean> {
-  const bytes = Buffer.from('probe')
-  await client.put(key, bytes)
+  await client.put(key, Buffer.from('probe'))
   try {
-    return (await client.putIf(key, bytes, `"${'0'.repeat(32)}"`)) === undefined
+    // Other bytes, because a repeated request would take the same ones for its own success.
+    return (await client.putIf(key, Buffer.from('ignored'), `"${'0'.repeat(32)}"`)) === undefined
   } catch (error) {
     if (Fault.is(error) && error.details?.['s3Status'] === notImplemented) return false
     throw error
