@@ -100,6 +100,9 @@ describe.skipIf(kubernetesBin === undefined)('Kubernetes', { timeout: 900_000 },
         { topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule' },
       ],
     })
+    expect(spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution).toMatchObject([
+      { podAffinityTerm: { topologyKey: 'kubernetes.io/hostname' } },
+    ])
     expect(spec.securityContext).toEqual({
       runAsNonRoot: true,
       runAsGroup: 1_000_660_000,

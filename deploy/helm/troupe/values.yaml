@@ -103,6 +103,7 @@ podLabels: {}
 # More containers, as in a pod spec. They start before the node and stop after it, so a database proxy outlasts its drain.
 sidecars: []
 # Pods are spread evenly over each of these node labels. With DoNotSchedule, a pod waits rather than break the balance.
+# ScheduleAnyway for the hostname also adds a preferred anti-affinity, which works on machines without the other labels.
 spread:
   kubernetes.io/hostname: ScheduleAnyway
   topology.kubernetes.io/zone: ScheduleAnyway

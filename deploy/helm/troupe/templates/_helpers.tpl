@@ -57,3 +57,19 @@ behindProxy: true
 {{- end }}
 config: {{ toJson $config }}
 {{- end }}
+
+{{/*
+The scheduler ignores all preferred spread constraints on a machine that lacks one of their labels, such as a zone.
+An anti-affinity keeps the pods on different machines there too.
+*/}}
+{{- define "troupe.affinity" -}}
+{{- $affinity := deepCopy (default dict .Values.affinity) }}
+{{- if eq (toString (get (default dict .Values.spread) "kubernetes.io/hostname")) "ScheduleAnyway" }}
+{{- $key := "preferredDuringSchedulingIgnoredDuringExecution" }}
+{{- $anti := default dict $affinity.podAntiAffinity }}
+{{- $selector := dict "matchLabels" (include "troupe.selector" . | fromYaml) }}
+{{- $term := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector) }}
+{{- $_ := set $affinity "podAntiAffinity" (set $anti $key (append (default list (get $anti $key)) $term)) }}
+{{- end }}
+{{- toJson $affinity }}
+{{- end }}

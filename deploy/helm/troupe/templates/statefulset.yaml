@@ -50,7 +50,7 @@ spec:
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      affinity: {{ toJson .Values.affinity }}
+      affinity: {{ include "troupe.affinity" . }}
       topologySpreadConstraints:
         {{- range $key, $action := .Values.spread }}
         {{- if $action }}
