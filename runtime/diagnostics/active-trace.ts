@@ -9,12 +9,29 @@ type Host = Parameters<typeof behaviourOf>[0]
 const registry: unique symbol = Symbol.for('opentelemetry.js.api.1')
 let api: typeof OpenTelemetry | 'missing' | undefined
 
-/** OpenTelemetry's API, if this thread has an SDK that Troupe should use. Nothing is loaded otherwise. @internal */
-export function tracingApi(host: Host): typeof OpenTelemetry | undefined {
-  const sdk = (globalThis as { [registry]?: { readonly context?: unknown } })[registry]
+interface Registered {
+  readonly context?: OpenTelemetry.ContextManager
+  readonly trace?: OpenTelemetry.TracerProvider
+}
+
+/**
+ * Troupe's copy of the API ignores an SDK that an older copy has registered, as OpenTelemetry's SDK 2 does. So the SDK
+ * is called directly, and `api` serves only for constants and for functions that read or build a context.
+ * @internal
+ */
+export interface Tracing {
+  readonly api: typeof OpenTelemetry
+  readonly contexts: OpenTelemetry.ContextManager
+  readonly tracers: OpenTelemetry.TracerProvider
+}
+
+/** Undefined unless this thread has an SDK that Troupe should use. Nothing is loaded otherwise. @internal */
+export function appTracing(host: Host): Tracing | undefined {
+  const sdk = (globalThis as { [registry]?: Registered })[registry]
   if (sdk?.context === undefined || !behaviourOf(host).activatesTraces) return undefined
   api ??= load()
-  return api === 'missing' ? undefined : api
+  if (api === 'missing') return undefined
+  return { api, contexts: sdk.context, tracers: sdk.trace ?? api.trace.getTracerProvider() }
 }
 
 function load(): typeof OpenTelemetry | 'missing' {
@@ -31,14 +48,15 @@ function load(): typeof OpenTelemetry | 'missing' {
 /** Baggage is left out, because a client chooses it, and the SDK would send it to every service that the app calls. */
 export function inTrace<T>(host: Host, metadata: Metadata | undefined, run: () => T): T {
   const traceparent = metadata?.['traceparent']
-  const otel = traceparent === undefined ? undefined : tracingApi(host)
-  if (traceparent === undefined || otel === undefined) return run()
+  const tracing = traceparent === undefined ? undefined : appTracing(host)
+  if (traceparent === undefined || tracing === undefined) return run()
+  const { api: otel, contexts } = tracing
   const [, traceId = '', spanId = '', flags = ''] = traceparent.split('-')
   // oxlint-disable-next-line typescript/no-deprecated -- its replacement is in a package that is not a dependency
   const traceState = otel.createTraceState(metadata?.['tracestate'])
   const span = { traceId, spanId, traceFlags: Number.parseInt(flags, 16), traceState }
   if (!otel.isSpanContextValid(span)) return run()
-  const outer = otel.propagation.deleteBaggage(otel.context.active())
+  const outer = otel.propagation.deleteBaggage(contexts.active())
   const isActive = otel.trace.getSpanContext(outer)?.spanId === spanId
-  return otel.context.with(isActive ? outer : otel.trace.setSpanContext(outer, span), run)
+  return contexts.with(isActive ? outer : otel.trace.setSpanContext(outer, span), run)
 }

@@ -73,7 +73,7 @@ export function pythonBin(name: string, packages: readonly string[] = [name]): s
 
 /** The folder with the programs of an npm package that the project does not depend on. */
 export function npmBin(name: string, version: string): string | undefined {
-  return installOnce(name, 'npm', (folder) =>
+  return installOnce(name.replace('/', '-'), 'npm', (folder) =>
     run('npm', ['install', '--global', '--prefix', folder, '--ignore-scripts', `${name}@${version}`]),
   )
 }

@@ -1,7 +1,7 @@
 // Gives each request, by HTTP or socket, a server span, and makes that span the parent of all that the request causes.
 import { withErrand } from '../../../runtime/context.ts'
 import { behaviourOf } from '../../../runtime/compatibility.ts'
-import { inTrace, tracingApi } from '../../../runtime/diagnostics/active-trace.ts'
+import { appTracing, inTrace } from '../../../runtime/diagnostics/active-trace.ts'
 import { bugIn } from '../../commands/admin/tracing/span-bug.ts'
 import { preciseNow, randomHex } from '../../commands/admin/tracing/span-recorder.ts'
 import { parseTraceParent, traceMetadata } from '../../commands/admin/tracing/trace-context.ts'
@@ -80,18 +80,18 @@ export class ServerSpans implements RequestTraces {
   }
 
   ofFrame(type: string): RequestTrace | undefined {
-    if (this.#sink === undefined && tracingApi(this.#host) === undefined) return undefined
+    if (this.#sink === undefined && appTracing(this.#host) === undefined) return undefined
     const span = this.#open(`WS ${type}`, { 'network.protocol.name': 'websocket' }, {})
     return span && this.#traceOf(span)
   }
 
   #openForHttp(request: FastifyRequest): OpenSpan | undefined {
-    const otel = tracingApi(this.#host)
+    const otel = appTracing(this.#host)
     if ((this.#sink ?? otel ?? request.headers['traceparent']) === undefined) return undefined
     const { activatesTraces } = behaviourOf(this.#host)
     if (this.#sink === undefined && !activatesTraces) return undefined
     const { headers, method, protocol, routeOptions } = request
-    const sdkSpan = otel?.trace.getActiveSpan()
+    const sdkSpan = otel?.api.trace.getSpan(otel.contexts.active())
     const parent = traceMetadata({
       ...headers,
       ...(sdkSpan && headersOf(sdkSpan)),
@@ -127,12 +127,14 @@ export class ServerSpans implements RequestTraces {
   }
 
   #openInSdk(name: string, attributes: Attributes, given: Metadata): OpenSpan | undefined {
-    const otel = tracingApi(this.#host)
+    const otel = appTracing(this.#host)
     const root = !('traceparent' in given)
     if (otel === undefined) return root ? undefined : { metadata: given }
-    const options = { kind: otel.SpanKind.SERVER, attributes, root }
-    const sdkSpan = inTrace(this.#host, given, () => otel.trace.getTracer('troupe').startSpan(name, options))
-    if (!otel.isSpanContextValid(sdkSpan.spanContext())) return undefined
+    const options = { kind: otel.api.SpanKind.SERVER, attributes, root }
+    const sdkSpan = inTrace(this.#host, given, () =>
+      otel.tracers.getTracer('troupe').startSpan(name, options, otel.contexts.active()),
+    )
+    if (!otel.api.isSpanContextValid(sdkSpan.spanContext())) return undefined
     return {
       metadata: traceMetadata({ ...given, ...headersOf(sdkSpan) }),
       sdkSpan,
