@@ -1,6 +1,7 @@
 // Tracks the current message, and the owner of the running code, across `await` with AsyncLocalStorage.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
-import { hasLightFrames, inFrame, LightFrame } from './scheduling/light-frame.ts'
+import { behaviourOf } from './compatibility.ts'
+import { emptyResource, hasLightFrames, inFrame, LightFrame } from './scheduling/light-frame.ts'
 import type { Clock } from './contracts/clock.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { Envelope } from './messaging/envelope.ts'
@@ -36,10 +37,12 @@ export interface Errand {
 }
 
 const errands = new AsyncLocalStorage<Errand>()
-const handled = new AsyncLocalStorage<Envelope>()
-const owners = new AsyncLocalStorage<Owner>()
+const handled = new AsyncLocalStorage<Envelope | undefined>()
+const owners = new AsyncLocalStorage<Owner | undefined>()
 // Several times faster than `AsyncLocalStorage.snapshot()`.
-const outside = new AsyncResource('troupe')
+let outside = new AsyncResource('troupe')
+/** `outside` begins with the stores of the code that imports this module, which may be a request. */
+let keepsImportersStores = true
 
 /** False under `--no-async-context-frame`, where `enterWith` changes the `AsyncResource` for good. */
 const scopeUndoesEnter = ((): boolean => {
@@ -49,6 +52,19 @@ const scopeUndoesEnter = ((): boolean => {
   storage.disable()
   return isKept === undefined
 })()
+
+/** Call this before an actor's code runs. Once a node has asked for an empty context, its whole thread has one. */
+export function dropImportersStores(host: Parameters<typeof behaviourOf>[0]): void {
+  if (!keepsImportersStores || !behaviourOf(host).isolatesAsyncContext) return
+  keepsImportersStores = false
+  outside = emptyResource()
+}
+
+/** Returns a function that runs code with the application's current stores, but without a message or an owner. */
+export function captureAppStores(): <T>(run: () => T) => T {
+  const caller = new AsyncResource('troupe')
+  return (run) => caller.runInAsyncScope(() => handled.run(undefined, () => owners.run(undefined, run)))
+}
 
 /** Runs an async handler so that its sends are attributed to its actor, even after an `await`. */
 export function inContextOf<T>(

@@ -24,7 +24,7 @@ import { TimerQueue } from './scheduling/timer-queue.ts'
 import { Traces } from './diagnostics/trace.ts'
 import { takeTurn } from './scheduling/turn.ts'
 import { ownerOf } from './lifecycle/actor-owner.ts'
-import { isolated } from './context.ts'
+import { dropImportersStores, isolated } from './context.ts'
 import { OperationMeter } from './diagnostics/operations.ts'
 import { LoadShedder } from './scheduling/load-shedder.ts'
 import { RefTable } from './messaging/ref-table.ts'
@@ -85,6 +85,7 @@ export class Runtime {
         turn: isolated(takeTurn, ownerOf, turns),
         begins: () => {
           turns.areOwned = ownsCallbacks(this.guardian)
+          dropImportersStores(this.host)
         },
         wants: (cell) => cell.wantsTurn,
         carry: (cell, microseconds) => {

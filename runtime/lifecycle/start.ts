@@ -11,7 +11,7 @@ import {
   recovering,
   unready,
 } from '../cell-flags.ts'
-import { asOwner } from '../context.ts'
+import { asOwner, dropImportersStores } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
 import { recoverActor } from '../durable/recovery.ts'
@@ -35,6 +35,7 @@ export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   cell.flags &= ~(down | closed | committing)
   if ((cell.extrasIfAny?.restarts ?? 0) > 0) cell.flags = (cell.flags | recovering) & ~booting
   else if ((cell.flags & unready) !== 0) cell.flags |= recovering
+  dropImportersStores(host)
   // The actor outlives the request that starts it, so its hooks do not inherit that request's context.
   if (cell.definition.isDurable) {
     awaitStart(

@@ -62,6 +62,18 @@ export function inFrame<A, B, R>(
   }
 }
 
+/**
+ * A resource without any store, whatever the caller's context has. Node.js has no public way to make one: it copies the
+ * caller's frame to the resource or, under `--no-async-context-frame`, the stores themselves.
+ */
+export function emptyResource(): AsyncResource {
+  const resource = new AsyncResource('troupe')
+  for (const key of Object.getOwnPropertySymbols(resource))
+    if (/^(context_frame|kResourceStore|kAsyncLocalStorageContext)$/.test(key.description ?? ''))
+      Reflect.set(resource, key, undefined)
+  return resource
+}
+
 function findFrames(): Frames | undefined {
   const storage = new AsyncLocalStorage<boolean>()
   const resource = storage.run(true, () => new AsyncResource('troupe'))

@@ -17,6 +17,9 @@ import type { Errand } from '../../context.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
 import type { LockRequest, Step, StoredResult } from './protocol.ts'
 
+/** Runs a function in the context that the body is to have. */
+type AsCaller = (run: () => unknown) => unknown
+
 export type Body = (
   ...entities: { path: string; ask(name: string, payload?: unknown): Promise<unknown> }[]
 ) => unknown
@@ -56,7 +59,7 @@ export class Coordinator {
     this.#startMs = host.clock.now()
   }
 
-  async run(body: Body): Promise<unknown> {
+  async run(body: Body, asCaller: AsCaller): Promise<unknown> {
     const [decider, ...others] = this.#refs
     let result: unknown
     let prepared: LocalRef[]
@@ -69,7 +72,7 @@ export class Coordinator {
         this.#checkInput(known)
         return known.result
       }
-      result = await this.#runBody(body)
+      result = await this.#runBody(body, asCaller)
       const votes = await Promise.all(
         others.map((ref) => this.#ask(ref, { type: 'prepare', ...(this.#sharesKey && { result }) })),
       )
@@ -165,7 +168,7 @@ export class Coordinator {
     })
   }
 
-  async #runBody(body: Body): Promise<unknown> {
+  async #runBody(body: Body, asCaller: AsCaller): Promise<unknown> {
     const { timers, clock } = this.#host
     const hasWaited = clock.now() - this.#startMs > transactionMsMax / 2
     const deadline = new Deadline(() => void this.#expire(hasWaited))
@@ -184,9 +187,9 @@ export class Coordinator {
       ask: (name: string, payload?: unknown, options?: unknown) => this.#enqueue(ref, name, payload, options),
     }))
     const run = async (): Promise<unknown> => {
-      const result = await withErrand(errand, () =>
-        inTrace(this.#host, errand.metadata, () => body(...entities)),
-      )
+      const start = (): unknown =>
+        withErrand(errand, () => inTrace(this.#host, errand.metadata, () => body(...entities)))
+      const result = await asCaller(start)
       await this.#drainAsks()
       this.#isOver = true
       return result

@@ -1,5 +1,7 @@
 // Checks a call of `transact`, and runs its attempts.
+import { behaviourOf } from '../../compatibility.ts'
 import {
+  captureAppStores,
   contextErrand,
   contextMessage,
   contextOwner,
@@ -26,6 +28,8 @@ import type { Transact, TransactOptions } from '../../actor.ts'
 export function transactOn(host: Host): Transact {
   return (entities, body, options = {}) => transact(host, entities, body as Body, options) as never
 }
+
+const inCurrentContext = (run: () => unknown): unknown => run()
 
 async function transact(
   host: Host,
@@ -60,8 +64,9 @@ async function transact(
   const input = options.input === undefined ? undefined : payloadDigest(options.input)
   const releaseKey = claimCommandKey(idempotencyKey, refs)
   const observed = bodyObserver.wrap?.(body) ?? body
+  const asCaller = behaviourOf(host).isolatesAsyncContext ? captureAppStores() : inCurrentContext
   const attempt = (): Promise<unknown> =>
-    outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed))
+    outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()
   const operation = new Operation(host.operations, meteredAs, 'commit', host.clock.now())
   try {

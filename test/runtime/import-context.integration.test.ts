@@ -1,0 +1,33 @@
+// A framework may import Troupe within its first request. Actors must not keep that request's stores.
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { packageNodeArgs } from '../support/programs.ts'
+
+const program = `
+  import { AsyncLocalStorage } from 'node:async_hooks'
+  const tenant = new AsyncLocalStorage()
+  const { defineActor, startNode } = await tenant.run('first', () => import('troupe'))
+  const read = () => tenant.getStore() ?? 'none'
+  let atStart
+  const reader = defineActor('reader', {
+    started: () => void (atStart = read()),
+    on: { now: read, later: async () => (await null, read()) },
+  })
+  const node = await startNode({ compatibility: process.argv[1], log: false })
+  const ref = await tenant.run('second', () => node.spawn(reader))
+  const seen = await tenant.run('second', () => Promise.all([ref.ask('now'), ref.ask('later')]))
+  console.log(atStart, ...seen)
+  await node.stop()`
+
+test.each([
+  ['0.8', [], 'none none none'],
+  ['0.8', ['--no-async-context-frame'], 'none none none'],
+  ['0.7', [], 'first first first'],
+])('with %s %j, actors see: %s', async (compatibility, options, expected) => {
+  const args = [...packageNodeArgs, ...options, '--input-type=module', '--eval', program, compatibility]
+  // As in a user's program, the node has the oldest defaults until its setting applies.
+  const env = { ...process.env, TEST_UNPINNED: '' }
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env })
+  expect(stdout.trim()).toBe(expected)
+})
