@@ -1,6 +1,7 @@
 // Presents commands as MCP tools, and their outcomes as tool results.
 import { isReadOnly } from '../../commands/framework/signature.ts'
 import { schemaOf } from '../http/openapi/document.ts'
+import { convertSchema, hoist } from '../http/openapi/parts.ts'
 import { toJson } from '../../platform/to-json.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
@@ -17,15 +18,27 @@ export function toolName({ name }: AppCommand): string {
 
 export function toolOf(command: AppCommand): object {
   const parameters = Object.entries(command.parameters)
+  const $defs: Record<string, object> = {}
+  const describe = (schema: AppCommand['inputSchema'], name: string): object =>
+    hoist(convertSchema(schema, 'input'), name, $defs, '#/$defs')
+  // A read has one schema for all of its parameters.
+  const whole = describe(command.inputSchema, 'input')
+  const { properties: fields } = ($defs['input'] ?? whole) as { properties?: Record<string, object> }
+  // The number keeps two parameters' definitions apart, whatever their names are.
+  const properties = parameters.map(([name, parameter], number): [string, object] => [
+    name,
+    schemaOf(parameter, (schema) => fields?.[name] ?? describe(schema, `${number}.${name}`)),
+  ])
   return {
     name: toolName(command),
     title: command.name,
     description: `${command.summary} ${command.details ?? ''}`.trim(),
     inputSchema: {
       type: 'object',
-      properties: Object.fromEntries(parameters.map(([name, parameter]) => [name, schemaOf(parameter)])),
+      properties: Object.fromEntries(properties),
       required: parameters.filter(([, { isRequired }]) => isRequired).map(([name]) => name),
       additionalProperties: false,
+      ...(Object.keys($defs).length > 0 && { $defs }),
     },
     // Clients skip the user's confirmation for a read-only tool.
     annotations: { readOnlyHint: isReadOnly(command) },

@@ -229,17 +229,16 @@ function operationOf(
   }
 }
 
-export function schemaOf(parameter: AnyParameter, describe: typeof jsonSchemaOf = jsonSchemaOf): object {
+export function schemaOf(parameter: AnyParameter, describe: DescribeSchema): object {
   const { kind, summary, fallback, isRepeated = false } = parameter
   const value = valueSchema(parameter, describe)
   const description = kind === 'duration' ? `${summary} (in milliseconds)` : summary
   return { ...(isRepeated ? { type: 'array', items: value } : value), description, default: fallback }
 }
 
-function valueSchema(
-  { kind, min, max, choices, schema }: AnyParameter,
-  describe: typeof jsonSchemaOf,
-): object {
+type DescribeSchema = (schema: AnyParameter['schema']) => object
+
+function valueSchema({ kind, min, max, choices, schema }: AnyParameter, describe: DescribeSchema): object {
   switch (kind) {
     case 'flag':
       return { type: 'boolean' }
@@ -261,10 +260,4 @@ function valueSchema(
 
 function finite(bound: number | undefined): number | undefined {
   return Number.isFinite(bound) ? bound : undefined
-}
-
-/** Falls back to any value if the library cannot convert the schema, or if its references would dangle here. */
-function jsonSchemaOf(schema: AnyParameter['schema']): object {
-  const converted = convertSchema(schema, 'input')
-  return JSON.stringify(converted).includes('"$ref"') ? {} : converted
 }

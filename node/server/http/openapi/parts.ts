@@ -66,8 +66,16 @@ export function convertSchema(schema: StandardSchemaV1 | undefined, side: 'input
   }
 }
 
-/** References are relative to the whole document, so a schema that has any moves to `schemas`, with its definitions. */
-export function hoist(schema: object, name: string, schemas: Record<string, object>): object {
+/**
+ * References are relative to the whole document, so a schema that has any moves to `schemas`, with its definitions.
+ * @param place where the document has `schemas`
+ */
+export function hoist(
+  schema: object,
+  name: string,
+  schemas: Record<string, object>,
+  place = '#/components/schemas',
+): object {
   const json = JSON.stringify(schema)
   if (!json.includes('"$ref"')) return schema
   const keyOf = (part?: string): string =>
@@ -76,14 +84,13 @@ export function hoist(schema: object, name: string, schemas: Record<string, obje
     key === '$ref' && typeof value === 'string'
       ? value.replace(
           /^#(?:\/\$defs\/([^/]+))?/,
-          (_, part?: string) =>
-            `#/components/schemas/${keyOf(part?.replaceAll('~1', '/').replaceAll('~0', '~'))}`,
+          (_, part?: string) => `${place}/${keyOf(part?.replaceAll('~1', '/').replaceAll('~0', '~'))}`,
         )
       : value,
   ) as { $defs?: Record<string, object> }
   for (const [part, definition] of Object.entries($defs)) schemas[keyOf(part)] = definition
   schemas[keyOf()] = root
-  return { $ref: `#/components/schemas/${keyOf()}` }
+  return { $ref: `${place}/${keyOf()}` }
 }
 
 /** Zod leaves a date undescribed. In JSON it is text. */

@@ -3,11 +3,18 @@ import { Client } from '@modelcontextprotocol/sdk/client/index.js'
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/sdk/client/streamableHttp.js'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import fc from 'fast-check'
-import { defineApp, defineCommand, param } from 'troupe'
+import { defineApp, defineCommand, defineRead, param } from 'troupe'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
 import { serveInProcess } from '../../../support/serve.ts'
 
 const audited: string[] = []
+const tree = z.object({
+  name: z.string(),
+  get children() {
+    return z.array(tree)
+  },
+})
 const app = defineApp({
   name: 'shop',
   roles: { customer: { summary: 'buys' } },
@@ -36,6 +43,19 @@ const app = defineApp({
       role: 'admin',
       run: () => 'closed',
       exitCode: () => 1,
+    }),
+    defineCommand({
+      name: 'plant',
+      summary: 'Take recursive values.',
+      role: 'operate',
+      parameters: { one: param.json('a tree', tree), many: param.json('trees', z.array(tree)) },
+      run: () => 1,
+    }),
+    defineRead({
+      name: 'survey',
+      role: 'operate',
+      input: z.object({ one: tree, many: z.array(tree) }),
+      run: () => 1,
     }),
     defineCommand({ name: 'internal', summary: 'Hidden.', role: 'public', isHidden: true, run: () => 1 }),
     defineCommand({
@@ -86,6 +106,15 @@ test('lists the tools that the roles allow, with valid schemas', async () => {
   for (const { inputSchema } of all) new Ajv2020({ allowUnionTypes: true }).compile(inputSchema)
   await expect(open('wrong')).rejects.toMatchObject({ code: 401 })
   await expect(open('ada', 'shops')).rejects.toMatchObject({ code: 404 })
+})
+
+test.each(['plant', 'survey'])('lists the schema of a parameter that has references: %s', async (tool) => {
+  const { tools } = await (await open(service.token)).listTools()
+  const isValid = new Ajv2020().compile(tools.find(({ name }) => name === tool)!.inputSchema)
+  const [good, bad] = ['leaf', 1].map((name) => ({ name: 'root', children: [{ name, children: [] }] }))
+  expect(isValid({ one: good, many: [good] })).toBe(true)
+  expect(isValid({ one: bad, many: [good] })).toBe(false)
+  expect(isValid({ one: good, many: [bad] })).toBe(false)
 })
 
 test('gives the result or the fault that the HTTP API gives', async () => {
