@@ -1,13 +1,22 @@
 // Loads optional peer dependencies, and turns their errors into faults.
 import { Fault } from 'troupe'
+import { checkVersion, installCommand, installedVersion } from './library-versions.ts'
+import type { Library } from './library-versions.ts'
 
-export async function loadLibrary<T>(name: string, load: () => Promise<T> | T): Promise<T> {
+const checked = new Set<Library>()
+
+export async function loadLibrary<T>(name: Library, load: () => Promise<T> | T): Promise<T> {
+  if (!checked.has(name)) {
+    const warning = checkVersion(name, installedVersion(name))
+    if (warning !== undefined) process.emitWarning(warning)
+    checked.add(name)
+  }
   try {
     return await load()
   } catch (error) {
     if (!String((error as NodeJS.ErrnoException).code).endsWith('MODULE_NOT_FOUND')) throw error
     throw new Fault('library-missing', `This pipeline needs the package ${name}, which is not installed`, {
-      hint: `Run: npm install ${name}`,
+      hint: `Run: ${installCommand(name)}`,
       cause: error,
     })
   }

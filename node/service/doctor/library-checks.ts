@@ -6,7 +6,10 @@ import type { Finding } from './finding.ts'
 
 interface Manifest {
   readonly optionalDependencies?: Readonly<Record<string, string>>
+  /** Each accepts any version, so that an unused library never blocks an install. */
   readonly peerDependencies?: Readonly<Record<string, string>>
+  /** The tested versions. */
+  readonly devDependencies?: Readonly<Record<string, string>>
 }
 
 /** The first match wins. */
@@ -47,7 +50,9 @@ export function libraryChecks(
     ([name]) => purposes.find(([pattern]) => pattern.test(name))?.[1] ?? name,
   )
   for (const [purpose, libraries] of byPurpose) {
-    const specifiers = libraries.map(([name, range]) => `"${name}@${range}"`).join(' ')
+    const specifiers = libraries
+      .map(([name, range]) => `"${name}@${manifest.devDependencies?.[name] ?? range}"`)
+      .join(' ')
     findings.push({
       check: 'libraries',
       level: 'ok',

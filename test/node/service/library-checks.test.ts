@@ -4,7 +4,8 @@ import { libraryChecks } from '../../../node/service/doctor/library-checks.ts'
 test('warns of an omitted default library, and says how to install one that is needed only on demand', () => {
   const manifest = {
     optionalDependencies: { yaml: '^2', 'absent-default': '^1' },
-    peerDependencies: { vite: '^8', 'mqtt-absent': '^5' },
+    peerDependencies: { vite: '*', 'mqtt-absent': '*' },
+    devDependencies: { 'mqtt-absent': '^5' },
   }
   expect(libraryChecks(manifest)).toMatchObject([
     { level: 'warning', message: expect.stringMatching(/: absent-default$/) },
