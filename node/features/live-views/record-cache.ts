@@ -24,6 +24,8 @@ interface Entry {
 interface CachedType {
   readonly entries: Map<string, Entry>
   bytes: number
+  /** Counts the reported writes and resets. */
+  changes: number
 }
 
 export class RecordCache {
@@ -64,19 +66,18 @@ export class RecordCache {
    */
   async stateOf(definition: ActorDefinition, path: string, replay: () => Promise<unknown>): Promise<unknown> {
     const cached = this.#types.get(definition.name)
-    const entry = cached?.entries.get(path)
-    if (cached === undefined || entry?.page === undefined || entry.replayed === 'unsafe')
-      return await replay()
-    const { replayed } = entry
-    if (replayed?.definition === definition) {
+    if (cached === undefined) return await replay()
+    const [known, changes] = [cached.entries.get(path), cached.changes]
+    const { replayed } = known ?? {}
+    if (typeof replayed === 'object' && replayed.definition === definition) {
       const isChecked = await this.#following?.follower().check(definition.name, { paths: [path] })
-      return isChecked === true && cached.entries.get(path) === entry
-        ? copyData(replayed.state)
-        : await replay()
+      if (isChecked === true && cached.entries.get(path) === known) return copyData(replayed.state)
     }
     const state = await replay()
-    // If the entry has stayed, no write was reported since before the replay.
-    if (cached.entries.get(path) === entry && entry.replayed === undefined && isWholeAndSmall(entry)) {
+    const entry = cached.entries.get(path)
+    // Otherwise the entry may be from after a write that the replay has not seen.
+    const isUnwritten = entry === known || cached.changes === changes
+    if (entry !== undefined && entry.replayed === undefined && isUnwritten && isWholeAndSmall(entry)) {
       let isSafe = true
       const copy = copyData(state, { kept: (value) => (isSafe &&= isRef(value)) })
       entry.replayed = isSafe ? { definition, state: copy } : 'unsafe'
@@ -86,11 +87,15 @@ export class RecordCache {
   }
 
   #addType(type: string, followed: FollowedTypes): CachedType {
-    const cached: CachedType = { entries: new Map(), bytes: 0 }
+    const cached: CachedType = { entries: new Map(), bytes: 0, changes: 0 }
     this.#types.set(type, cached)
     followed.listen(type, {
-      written: ({ path }) => this.#remove(cached, path),
+      written: ({ path }) => {
+        cached.changes++
+        this.#remove(cached, path)
+      },
       reset: () => {
+        cached.changes++
         this.#bytes -= cached.bytes
         cached.bytes = 0
         cached.entries.clear()
