@@ -28,7 +28,7 @@ export type Library =
 
 export const libraryVersions: Readonly<Record<Library, Versions>> = {
   '@clickhouse/client': { tested: '^1.25.0' },
-  '@duckdb/node-api': { tested: '2.0.0-r.1' },
+  '@duckdb/node-api': { tested: '2.0.0-r.1', needs: { major: 2, feature: 'closeSync of a pending query' } },
   '@redis/client': { tested: '^6.4.0', needs: { major: 5, feature: 'destroy' } },
   kafkajs: { tested: '^2.2.4' },
   'lz4-napi': { tested: '^2.10.0' },
