@@ -233,6 +233,21 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'node/features/patterns/cron.test.ts',
     'a repeated schedule beside its running job',
   ],
+  abortsSignalBeforeMove: [
+    'runtime/lifecycle/closing-resources.test.ts',
+    'a move that fails shows the signal',
+  ],
+  retriesRootStarts: ['node/apps/root-retries.test.ts', 'actor retries, and doctor names it meanwhile'],
+  failsSimulatedCrashLoop: ['scenarios/sim/reports.integration.test.ts', 'a crash loop'],
+  guardsSimulatedScenarios: [
+    'scenarios/sim/tcp.integration.test.ts',
+    'a simulated scenario opens no real connection',
+  ],
+  isolatesAsyncContext: [
+    'runtime/caller-context.test.ts',
+    "a transaction's body sees its own caller's stores",
+  ],
+  generatesFullDefinitions: ['actors/agents/loop.integration.test.ts', 'repairs a query from its real error'],
 }
 
 const rows = Object.keys(behaviourOf({ compatibility: () => newestCompatibility })) as (keyof Behaviour)[]

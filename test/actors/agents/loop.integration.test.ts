@@ -1,4 +1,4 @@
-// The default way of generating a pipeline, with scripted replies and real checks, and the page that shows agents' turns.
+// Generating a pipeline without `full` and `explore`, with scripted replies and real checks, and the page that shows agents' turns.
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { defineAgent } from 'troupe/agents'
@@ -7,6 +7,9 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { invoices, revenueSql, senderOf } from '../../../scenarios/stories/agents/script.ts'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { serveInProcess } from '../../support/serve.ts'
+import { fileUsesDefaultsBefore } from '../../support/defaults.ts'
+
+fileUsesDefaultsBefore('generatesFullDefinitions')
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 let service, provider, replies, seen

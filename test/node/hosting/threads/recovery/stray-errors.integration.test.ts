@@ -1,6 +1,7 @@
 // A stray error costs the actor that made it, and not its neighbours.
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { useDefaultsBefore } from '../../../../support/defaults.ts'
 
 const actors = new URL('stray-actors.ts', import.meta.url).href
 
@@ -43,6 +44,7 @@ test.each([0, 1])(
 test.each(['throwLater', 'exit', 'spin'])(
   'an entity that ends its thread by %s is named and isolated',
   (message) => {
+    if (message === 'throwLater') useDefaultsBefore('containsCallbackErrors')
     const body = `
     const seen = []
     let losses = 0
