@@ -3,12 +3,14 @@ import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import { nextMirrors, mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
 import { redundancyOf } from '../../../runtime/cluster/state/redundancy.ts'
 import { isRetired } from '../../../runtime/cluster/state/kept-drain.ts'
+import { leaseMsDefault } from '../../../runtime/cluster/failure/timing.ts'
+import { leaseMsOf } from '../../../runtime/cluster/state/member.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ReplicationContext } from './replication-context.ts'
 import type { ReplicatorPool } from './replicator-pool.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 
-/** How long a mirror may lag before it is replaced. */
+/** How long a mirror may lag before it is replaced. A longer lease adds to this, up to `replicaStallMsMax`. */
 export const mirrorLateMs = 3_000
 /** How long writes wait for a stalled in-sync replica whose replacement has not caught up, before it is dropped. */
 export const replicaStallMsMax = 10_000
@@ -60,7 +62,7 @@ export class MirrorMonitor {
   /** The mirrors that this node should have now. */
   choose(self: Member): readonly number[] {
     const { count, facts, voters } = this.#deps
-    const late = new Set(this.#stalledFor(mirrorLateMs))
+    const late = new Set(this.#stalledFor((peer) => this.#lateMsOf(peer)))
     for (const peer of this.#everLate) if (facts().member(peer) === undefined) this.#everLate.delete(peer)
     for (const peer of late) this.#everLate.add(peer)
     return nextMirrors(
@@ -89,16 +91,29 @@ export class MirrorMonitor {
     )
   }
 
-  #stalledFor(ms: number): number[] {
+  /**
+   * A crashed mirror must be removed before it is replaced. The hold that begins then records it as the mirror, so that it
+   * gets only what it has missed. Otherwise its replacement would get a copy of everything.
+   */
+  #lateMsOf(peer: number): number {
+    const { facts, keepsCopiesAfterCrash } = this.#deps
+    const member = facts().member(peer)
+    if (member === undefined || keepsCopiesAfterCrash?.() !== true) return mirrorLateMs
+    return Math.min(replicaStallMsMax, mirrorLateMs + leaseMsOf(member) - leaseMsDefault)
+  }
+
+  #stalledFor(msOf: (peer: number) => number): number[] {
     const { clock, pool } = this.#deps
     return [...pool.shared]
-      .filter(([, { laggingSinceMs }]) => clock.now() - Math.max(laggingSinceMs, this.#resumedMs) >= ms)
+      .filter(
+        ([peer, { laggingSinceMs }]) => clock.now() - Math.max(laggingSinceMs, this.#resumedMs) >= msOf(peer),
+      )
       .map(([member]) => member)
   }
 
   #tick(): void {
     const { clock, pool, latenessChanged } = this.#deps
-    const late = this.#stalledFor(replicaStallMsMax)
+    const late = this.#stalledFor(() => replicaStallMsMax)
     // Requests may have been lost with a session. Once the stall has been acted on, start over with a new replicator.
     for (const member of late) if (this.late.has(member)) pool.close(pool.to(member))
     if (!isSame(late, [...this.late])) {

@@ -73,7 +73,7 @@ export function openMirrors(
       (deps.isFromBackup === true && behaviourOf(runtime.host).distrustsBackups) ||
       (deps.isFromJournalBackup === true && behaviourOf(runtime.host).distrustsRestoredJournals),
     holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
-    trustsTornTail: () => behaviourOf(runtime.host).keepsCopiesAfterTornWrite,
+    keepsCopiesAfterCrash: () => behaviourOf(runtime.host).keepsCopiesAfterTornWrite,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.

@@ -40,3 +40,26 @@ test('a replaced machine keeps its copies once its journal is longer than the lo
   await cluster.all('boot', 'ab')
   await cluster.expectAllServed()
 })
+
+test.each([
+  ['0.8', true],
+  ['0.7', false],
+])(
+  'with %s and a long lease, a crashed mirror gets only what it missed: %s',
+  async (compatibility, isCheap) => {
+    await using cluster = new Machines({ journal: 'disk' })
+    Object.assign(cluster.nodeOptions, { compatibility, leaseMs: 5_000 })
+    await cluster.open('abc', 600)
+    const { visits } = cluster
+    cluster.kill('c')
+    // The writes to its own shards fail with it.
+    await cluster.through(
+      Promise.allSettled(Array.from({ length: 20 }, (_, key) => cluster.write(`item/k${key}`))),
+    )
+    await cluster.advance(6_000)
+    await cluster.ready('c')
+    await cluster.settle()
+    expect(cluster.visits - visits < 100, `${cluster.visits - visits} visits`).toBe(isCheap)
+    await cluster.checkCopies()
+  },
+)
