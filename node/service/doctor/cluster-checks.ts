@@ -14,9 +14,15 @@ import { findMissingData } from '../../stores/backup/missing-data.ts'
 import { expiryFindings, nextExpiries, tokenStoreFindings } from './expiries.ts'
 import { unpinned } from '../../platform/compatibility-option.ts'
 import { omittedFolders } from '../../stores/backup/app-folders.ts'
+import { lateAgeMs } from '../../commands/admin/statistics/late-age.ts'
+import { troubledRows } from '../../commands/admin/statistics/troubled-actors.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
-import type { ActorStatistics, NodeReport } from '../../commands/admin/statistics/statistics.ts'
+import type {
+  ActorStatistics,
+  NodeReport,
+  ThreadStatistics,
+} from '../../commands/admin/statistics/statistics.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { Finding } from './finding.ts'
 import type { Node } from '../../node.ts'
@@ -150,17 +156,36 @@ export function diagnose({
     (one) => one.restarts >= thresholds.restarts,
   )) {
     const reason = lastFault === null ? '' : `: ${lastFault.message}`
-    findings.push(warning('restarts', `${path} restarted ${restarts} times${reason}`, `Run "why ${path}".`))
+    const hint = `${hasRecovered(threads, path) ? 'It is not failing now. ' : ''}Run "why ${path}".`
+    findings.push(warning('restarts', `${path} restarted ${restarts} times${reason}`, hint))
   }
-  for (const { path, waiting } of mostWaiting.filter((one) => one.waiting >= thresholds.waiting))
-    findings.push(
-      warning(
-        'mailbox',
-        `${path} has ${waiting} waiting messages`,
-        `Run "why ${path}" to see what holds it up.`,
-      ),
-    )
-  return findings
+  return [...findings, ...mailboxFindings(threads, mostWaiting)]
+}
+
+/** A thread of an earlier release does not say which actors fail, and a full list may leave some out. */
+function hasRecovered(threads: readonly ThreadStatistics[], path: string): boolean {
+  return threads.every(
+    ({ failing }) =>
+      failing !== undefined && failing.length < troubledRows && failing.every((one) => one.path !== path),
+  )
+}
+
+function mailboxFindings(
+  threads: readonly ThreadStatistics[],
+  mostWaiting: readonly ActorStatistics[],
+): Finding[] {
+  const texts = new Map<string, string>()
+  for (const { path, waiting } of mostWaiting)
+    if (waiting >= thresholds.waiting) texts.set(path, `${path} has ${waiting} waiting messages`)
+  for (const { path, waiting, ageMs } of threads.flatMap(({ backlogs = [] }) => backlogs))
+    if (ageMs >= lateAgeMs)
+      texts.set(
+        path,
+        `${path} has ${waiting} waiting messages, the oldest for ${Math.round(ageMs / 1_000)} s`,
+      )
+  return Array.from(texts, ([path, text]) =>
+    warning('mailbox', text, `Run "why ${path}" to see what holds it up.`),
+  )
 }
 
 function hungFindings({ name: node, statistics }: NodeReport, isProblem: boolean): Finding[] {

@@ -33,3 +33,22 @@ test('the age of a backlog is known at its first reading, on any node, and a cra
   expect(Math.abs(backlog!.ageMs - 20_000)).toBeLessThan(1_000)
   expect(threads.flatMap(({ failing = [] }) => failing)).toMatchObject([{ path: 'poller' }])
 })
+
+test('doctor names a short mailbox that is far behind, and tells a crash loop from past restarts', async () => {
+  await using cluster = new TestCluster()
+  const { node } = await cluster.start('a', { apps: [app] })
+  for (let count = 0; count < 3; count++) await cluster.through(node.admin.restart('printer'))
+  for (let count = 0; count < 500; count++) node.lookup(printer, 'printer').tell('print')
+  await cluster.advance(35_000)
+  const findings = await cluster.through<any[]>(
+    (serviceCheck as any).run({}, { node, app: { state: { node } } }),
+  )
+  expect(findings.filter(({ check }) => check === 'mailbox')).toMatchObject([
+    {
+      level: 'warning',
+      message: expect.stringMatching(/^printer has 1\d\d waiting messages, the oldest for 3\d s$/),
+    },
+  ])
+  const restarts = findings.filter(({ check }) => check === 'restarts').map(({ hint }) => hint)
+  expect(restarts).toEqual(['Run "why poller".', 'It is not failing now. Run "why printer".'])
+})

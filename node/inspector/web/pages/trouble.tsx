@@ -11,13 +11,14 @@ import {
   Table,
 } from '../index.ts'
 import { plural } from '../data/format.ts'
+import { lateAgeMs } from '../../../commands/admin/statistics/late-age.ts'
 import type { AppHealth } from '../../app-health.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { ThreadStatistics } from '../../../commands/admin/statistics/statistics.ts'
 import type { ReactNode } from 'react'
 
-/** A mailbox whose oldest message is younger is ordinary work, and one that is older is named in the banner. */
-const [listedAgeMs, lateAgeMs] = [1_000, 30_000]
+/** A mailbox whose oldest message is younger is ordinary work. */
+const listedAgeMs = 1_000
 const [namedMax, rowsMax] = [3, 5]
 
 function threadsOf({ nodes }: ClusterView): ThreadStatistics[] {
