@@ -188,6 +188,8 @@ const table = {
   abortsSignalBeforeMove: { since: '0.8' },
   /** What a resource's callbacks tell their own actor is dropped once Troupe has begun to close the resource. */
   dropsTellsOfClosingResources: { since: '0.8' },
+  /** A resource that is a file's write stream counts as open only once the file is, so a missing folder fails the start. */
+  awaitsOpenFiles: { since: '0.8' },
   /** A declared root with a backoff, or its child, retries a failed start while the rest of the node serves. */
   retriesRootStarts: { since: '0.8' },
   /** A hung handler makes `doctor` fail. */

@@ -3,7 +3,8 @@ import { withOwner } from '../context.ts'
 import { isThenable } from '../thenable.ts'
 import { runHook } from './hook.ts'
 import { ResourceOwner } from './resource-owner.ts'
-import { disposeStream, hasNodeDisposer } from './stream-disposal.ts'
+import { disposeStream, hasNodeDisposer, isOpeningFile } from './stream-disposal.ts'
+import { behaviourOf } from '../compatibility.ts'
 import type { Cell } from '../cell.ts'
 import type { Flush } from './stream-disposal.ts'
 
@@ -28,7 +29,7 @@ export async function openResources(cell: Cell): Promise<void> {
   ownersOf.set(resources, owners)
   for (const [name, open] of definition.resources) {
     const owner = new ResourceOwner(cell, name)
-    const resource: unknown = await runAs(cell, owner, () => open(self))
+    const resource: unknown = await openResource(cell, owner, () => open(self))
     if (extras.resources !== resources) {
       // The actor was killed while this resource was opening.
       await dispose(cell, [[owner, resource]], undefined)
@@ -37,6 +38,23 @@ export async function openResources(cell: Cell): Promise<void> {
     resources[name] = resource
     owners.set(name, owner)
   }
+}
+
+function openResource(cell: Cell, owner: ResourceOwner, open: () => unknown): unknown {
+  const result = runAs(cell, owner, open)
+  if (!behaviourOf(cell.host).awaitsOpenFiles) return result
+  return isThenable(result) ? result.then(onceOpen) : onceOpen(result)
+}
+
+function onceOpen(resource: unknown): unknown {
+  if (!isOpeningFile(resource)) return resource
+  return new Promise((resolve, reject) => {
+    const done = (): void => {
+      resource.off('error', reject).off('ready', done).off('close', done)
+      resolve(resource)
+    }
+    resource.once('error', reject).once('ready', done).once('close', done)
+  })
 }
 
 /** Replaces the resources of `reopensOnUndo`, which may hold changes of a message that was undone. */
@@ -52,7 +70,7 @@ export async function reopenAfterUndo(cell: Cell): Promise<void> {
     resources[name] = undefined
     owners.set(name, owner)
     await dispose(cell, [outdated], Infinity)
-    resources[name] = await runAs(cell, owner, () => open(self))
+    resources[name] = await openResource(cell, owner, () => open(self))
     if (extras.resources !== resources) return await dispose(cell, [[owner, resources[name]]], undefined)
   }
 }

@@ -58,6 +58,16 @@ export async function disposeStream(
   else await endSocket(sink, flush)
 }
 
+/** Whether this is a file's write stream that has yet to open. Until then it accepts writes that it may lose. */
+export function isOpeningFile(resource: unknown): resource is Writable {
+  return (
+    hasNodeDisposer(resource) &&
+    kindOf(resource) === 'file' &&
+    !resource.destroyed &&
+    Reflect.get(resource, 'pending') === true
+  )
+}
+
 function kindOf(stream: Readable | Writable): 'socket' | 'file' | 'other' {
   if (!(stream instanceof Writable && 'bytesWritten' in stream && 'pending' in stream)) return 'other'
   if ('connecting' in stream) return 'socket'

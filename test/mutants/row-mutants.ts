@@ -237,6 +237,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'runtime/lifecycle/closing-resources.test.ts',
     'a move that fails shows the signal',
   ],
+  awaitsOpenFiles: ['runtime/lifecycle/closing-resources.test.ts', 'an actor whose file cannot open'],
   retriesRootStarts: ['node/apps/root-retries.test.ts', 'actor retries, and doctor names it meanwhile'],
   failsSimulatedCrashLoop: ['scenarios/sim/reports.integration.test.ts', 'a crash loop'],
   guardsSimulatedScenarios: [

@@ -1,6 +1,9 @@
 // What the callbacks of a resource see and send once Troupe closes it.
 import { AsyncResource } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
+import { createWriteStream } from 'node:fs'
+import { join } from 'node:path'
+import { defineActor, startNode } from 'troupe'
 import { expect, test } from 'vitest'
 import { quiesce } from '../../../runtime/migration/quiesce.ts'
 import { startTestNode } from '../../../scenarios/testing/test-node.ts'
@@ -57,4 +60,22 @@ test.each([
   resume()
   await ref.ask('closes')
   expect(seen).toEqual(expected)
+})
+
+test.each([
+  ['0.8', 'start-failed'],
+  ['0.7', 'started'],
+] as const)('with %s, an actor whose file cannot open has %s', async (compatibility, outcome) => {
+  await using node = await startNode({ compatibility, threads: 0 })
+  const file = join(import.meta.dirname, 'missing', 'lines.log')
+  const log = defineActor('log', {
+    resources: { out: () => createWriteStream(file).on('error', () => {}) },
+    on: {},
+  })
+  expect(
+    await node.spawn(log).then(
+      () => 'started',
+      ({ code }) => code,
+    ),
+  ).toBe(outcome)
 })
