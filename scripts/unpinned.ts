@@ -4,9 +4,9 @@
 const key = Symbol.for('troupe.unpinned-compatibility')
 
 /** Applies to the nodes and processes that start afterwards. */
-export function setUnpinned(value: string | undefined): void {
-  Object.assign(globalThis, { [key]: value === '0.4' ? 'current' : value || undefined })
-  process.env['TEST_UNPINNED'] = value ?? ''
+export function setUnpinned(value: string = '0.4'): void {
+  Object.assign(globalThis, { [key]: value === '0.4' ? 'current' : value })
+  process.env['TEST_UNPINNED'] = value
 }
 
 setUnpinned(process.env['TEST_UNPINNED'])

@@ -3,7 +3,7 @@ import { startScriptedProvider } from './scripted-provider.ts'
 import type { DemoContext } from 'troupe'
 
 export async function config({ signal }: Pick<DemoContext, 'signal'>): Promise<object> {
-  const start = async (failureRate: number) => {
+  const listen = async (failureRate: number) => {
     const provider = await startScriptedProvider(({ messages }) => {
       if (Math.random() < failureRate) throw new Error('Simulated outage')
       return `This is an echo server, not a model. You sent: ${JSON.stringify(messages.at(-1)?.content)}`
@@ -11,7 +11,7 @@ export async function config({ signal }: Pick<DemoContext, 'signal'>): Promise<o
     signal.addEventListener('abort', () => void provider.close())
     return { url: provider.url }
   }
-  const providers = { unreliable: await start(0.4), backup: await start(0) }
+  const providers = { unreliable: await listen(0.4), backup: await listen(0) }
   const targets = Object.keys(providers).map((provider) => ({
     provider,
     model: 'echo',

@@ -52,7 +52,7 @@ export class JoinStream implements PeerStream {
       this.#overrun(`it took more than ${joinStreamMsMax} ms`),
     )
     socket.setTimeout(0)
-    socket.on('error', (error) => (this.#fault ??= broken(error.message)))
+    socket.on('error', (error: Error) => (this.#fault ??= broken(error.message)))
     socket.once('end', () => (this.#isPeerDone = true))
     socket.once('close', () => this.#close())
   }

@@ -57,7 +57,7 @@ async function holding(open, options = {}) {
     move: () => node.move(ref, { thread: 1 }),
   }
   const problems = () =>
-    events.filter(({ kind, detail }) => kind.includes('failed') || detail?.level !== undefined)
+    events.filter(({ kind, detail }) => detail?.level !== undefined || kind.includes('failed'))
   return { node, ref, opened, ends, problems }
 }
 

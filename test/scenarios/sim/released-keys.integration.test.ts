@@ -5,7 +5,7 @@ import { simulateApp } from 'troupe/testing'
 test('a key that a completed step has released does not count as applied twice', async () => {
   const wallet = defineEntity('wallet', {
     state: () => ({ cents: 0 }),
-    on: { credit: ({ state }, cents) => (state.cents += cents), cents: ({ state }) => state.cents },
+    on: { credit: ({ state }, cents: number) => (state.cents += cents), cents: ({ state }) => state.cents },
   })
   const refund = defineWorkflow('refund', (flow, key) => flow.ask(wallet, key, 'credit', 500))
   let cents

@@ -33,7 +33,7 @@ export class TlsConnection extends AbstractMultiaddrConnection implements Secure
     // The failure detector decides liveness, so the socket has no idle timeout.
     socket.setTimeout(0)
     socket.on('data', (bytes: Uint8Array) => this.onData(bytes))
-    socket.on('error', (error) => this.abort(error))
+    socket.on('error', (error: Error) => this.abort(error))
     socket.on('drain', () => this.safeDispatchEvent('drain'))
     socket.once('end', () => this.onTransportClosed())
     socket.once('close', () => this.onTransportClosed())

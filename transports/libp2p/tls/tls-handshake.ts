@@ -76,7 +76,7 @@ async function secured(options: ConnectionOptions, signal: AbortSignal): Promise
     await new Promise<void>((resolve, reject) => {
       socket.once('secureConnect', resolve)
       // Pass non-TLS errors through unchanged: their code shows whether the host is up.
-      socket.once('error', (error) => reject(isRefusal(error) ? handshakeFault(error) : error))
+      socket.once('error', (error: Error) => reject(isRefusal(error) ? handshakeFault(error) : error))
       socket.once('close', () => reject(new Error('the other side closed the connection in the handshake')))
     })
     return socket

@@ -80,7 +80,9 @@ export class TlsListener {
       init.refusals.add('handshake-failed', remoteOf(socket).remoteAddress ?? 'unknown', error)
       socket.destroy()
     })
-    this.#server.on('drop', (from) => init.refusals.add('handshakes-full', from?.remoteAddress ?? 'unknown'))
+    this.#server.on('drop', (from?: { remoteAddress?: string }) =>
+      init.refusals.add('handshakes-full', from?.remoteAddress ?? 'unknown'),
+    )
   }
 
   /** The bound port, or 0 if not listening. */

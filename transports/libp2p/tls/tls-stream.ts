@@ -41,7 +41,7 @@ export class TlsStream extends AbstractMessageStream implements SecureConnection
     this.proven = proven
     this.#clock = clock
     socket.on('data', (bytes: Uint8Array) => this.onData(bytes))
-    socket.on('error', (error) => stream.abort(error))
+    socket.on('error', (error: Error) => stream.abort(error))
     socket.on('close', () => void this.#closeBelow())
     socket.on('drain', () => this.safeDispatchEvent('drain'))
     stream.addEventListener('close', ({ error, local }) => {

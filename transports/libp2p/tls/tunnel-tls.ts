@@ -66,7 +66,7 @@ class TunnelTlsStream extends LayeredStream {
   start(socket: TLSSocket): void {
     this.#socket = socket
     socket.on('data', (bytes: Uint8Array) => this.deliver(bytes))
-    socket.on('error', (error) => this.abort(error))
+    socket.on('error', (error: Error) => this.abort(error))
     const end = (): void => {
       this.below.close()
       this.finish(undefined)

@@ -158,9 +158,9 @@ export class SqliteFile {
 }
 
 const noBytes = new Uint8Array(new ArrayBuffer(1), 0, 0)
+const isEmpty = (value: SqlValue): boolean => value instanceof Uint8Array && value.length === 0
 
 /** Node.js 24.7 binds an empty array without memory behind it, such as one from another thread, as NULL. */
 function bindable(values: readonly SqlValue[]): readonly SqlValue[] {
-  const isEmpty = (value: SqlValue): boolean => value instanceof Uint8Array && value.length === 0
   return values.some(isEmpty) ? values.map((value) => (isEmpty(value) ? noBytes : value)) : values
 }
