@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { defineCliCommand, param } from 'troupe'
 import {
+  accept,
   dateRange,
   dryRunLimit,
   params,
@@ -59,7 +60,7 @@ export const commands: readonly CliCommand[] = [
   defineCliCommand({
     name: 'pipeline rerun',
     summary: 'Continue the last run from its failed tasks.',
-    parameters: { file, data },
+    parameters: { file, accept, data },
     run: (input, context) => run({ ...input, rerun: true }, context),
     ...runOutput,
   }),

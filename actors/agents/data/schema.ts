@@ -1,6 +1,6 @@
 // Infers relationships between tables, describes them for a model, and suggests connector settings.
 import { redactPii } from 'troupe/pipelines'
-import { rankTables } from './table-search.ts'
+import { isChosen, rankTables } from './table-search.ts'
 import type { SourceTable } from 'troupe/pipelines'
 
 /** Characters of the schema in an agent's prompt. Agents read the other tables with tools. */
@@ -60,7 +60,7 @@ export function isSchemaWhole(
   )
 }
 
-/** If the schema is too long, the tables most relevant to the request are described and the next ones are named. */
+/** If the schema is too long, the chosen files and the most relevant tables are described, and the next tables are named. */
 export function schemaText(
   tables: readonly SourceTable[],
   request = '',
@@ -70,9 +70,10 @@ export function schemaText(
   if (isSchemaWhole(tables, lengthMax, hasComments))
     return tables.map((table) => describeTable(table, hasComments)).join('\n')
   const lines: string[] = []
+  const chosen = tables.filter(isChosen).map((table) => describeTable(table, hasComments))
   const names: string[] = []
-  let length = 0
-  for (const table of rankTables(tables, request)) {
+  let length = chosen.join('\n').length
+  for (const table of rankTables(tables, request).filter((each) => !isChosen(each))) {
     const line = describeTable(table, hasComments)
     const fits = lines.length === 0 || length + line.length <= lengthMax * 0.75
     const text = fits ? line : quoteName(table.name)
@@ -80,7 +81,9 @@ export function schemaText(
     else if (length + text.length <= lengthMax) names.push(text)
     length += text.length + 2
   }
+  lines.unshift(...chosen)
   const others = tables.length - lines.length
+  if (others === 0) return lines.join('\n')
   return `${lines.join('\n')}\nThe ${others} other tables include: ${names.join(', ')}`
 }
 

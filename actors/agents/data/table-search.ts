@@ -39,3 +39,11 @@ export function rankTables(tables: readonly SourceTable[], request: string): Sou
   const score = ({ name }: SourceTable) => Math.max(own.get(name) ?? 0, joined.get(name) ?? 0)
   return tables.toSorted((a, b) => score(b) - score(a))
 }
+
+/** A user chooses a file or a sheet for the request, but a table only comes with its database. */
+export const isChosen = ({ read }: SourceTable): boolean => read['table'] === undefined
+
+/** The words of a request need not match the columns of a chosen file: they may be in another language. */
+export function chosenFirst(tables: readonly SourceTable[], request: string): SourceTable[] {
+  return rankTables(tables, request).toSorted((a, b) => Number(isChosen(b)) - Number(isChosen(a)))
+}

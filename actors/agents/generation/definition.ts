@@ -4,7 +4,7 @@ import { sampleText } from '../data/masking.ts'
 import { checker, checkerPath } from '../data/checker.ts'
 import { profiledTablesMax } from '../data/profile.ts'
 import { schemaText } from '../data/schema.ts'
-import { rankTables } from '../data/table-search.ts'
+import { chosenFirst } from '../data/table-search.ts'
 import { objectionsOf, reviewFormat } from './answers.ts'
 import { vote } from './discussion.ts'
 import { draftCheckMsMax, recallExamples } from './drafts.ts'
@@ -59,7 +59,7 @@ async function study(team: Team, input: GenerationRequest): Promise<{ preamble: 
   await team.send('source', readers, preamble)
   await team.send('user', readers, request)
   if (explores) {
-    const relevant = new Set(rankTables(tables, request).slice(0, profiledTablesMax))
+    const relevant = new Set(chosenFirst(tables, request).slice(0, profiledTablesMax))
     const profiles = await team.work('profiles', ({ lookup, node, signal }) =>
       lookup(checker, `${checkerPath}/${node.name}`).ask(
         'profile',

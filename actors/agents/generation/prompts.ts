@@ -1,7 +1,7 @@
 // The instructions for writing and revising a whole definition.
 import { redactPii } from 'troupe/pipelines'
 import { maskQuoted, maskValues } from '../data/masking.ts'
-import { rankTables } from '../data/table-search.ts'
+import { chosenFirst } from '../data/table-search.ts'
 import type { ScopeTable } from '../data/scope.ts'
 import type { GenerationRequest } from './record.ts'
 
@@ -89,7 +89,7 @@ export function baseFacts({
 }: GenerationRequest): string[] {
   if (base === undefined) return []
   const mask = sharesNoValues === true || tables.some(({ read }) => 'hide' in read) ? maskValues : maskQuoted
-  const others = rankTables(tables, request)
+  const others = chosenFirst(tables, request)
     .filter(({ name }) => !Object.hasOwn(reads, name))
     .slice(0, offeredTablesMax)
     .map(({ name, read }) => `${name}: ${JSON.stringify(read)}`)

@@ -13,6 +13,7 @@ import type { Table } from '../data/columns.ts'
 import type { Consumers } from '../definition/graph.ts'
 import type { Params, Pipeline, TaskSpec } from '../definition/pipeline.ts'
 import type { Batch } from '../storage/artifact-store.ts'
+import type { BaselineContext } from './baseline.ts'
 import type { Environment } from './environment.ts'
 import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 import type { ReadContext } from '../connectors/connector.ts'
@@ -34,7 +35,10 @@ export function timeoutOf(
   }
 }
 
-export interface TaskJob extends Pick<ReadContext, 'isStrict' | 'alertsOnce'> {
+export interface TaskJob
+  extends
+    Pick<ReadContext, 'isStrict' | 'alertsOnce'>,
+    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins'> {
   readonly project: string
   readonly name: string
   readonly task: TaskSpec

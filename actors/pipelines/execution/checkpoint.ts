@@ -28,6 +28,16 @@ export interface Progress extends CursorState {
   readonly targets?: Targets | undefined
 }
 
+/** What later runs compare a task's outcome with. It is written from format level 9. */
+export interface Baseline {
+  /** A hash of the definition to which `columns` and `joins` apply. */
+  readonly of?: string
+  readonly columns?: readonly string[]
+  readonly joins?: readonly ({ readonly unmatched: readonly number[]; readonly multiplies: boolean } | null)[]
+  /** Hashes of the targets that a sink has last replaced with some rows. */
+  readonly filled?: readonly string[]
+}
+
 /** What a pipeline remembers about a source after a successful run. */
 export interface Checkpoint extends Progress {
   /** The columns apply only while the task reads this source. */
@@ -43,6 +53,7 @@ export interface Checkpoint extends Progress {
   readonly others?: Readonly<Record<string, Progress>>
   /** A hash of the warning about files that the source did not read. */
   readonly unread?: string
+  readonly baseline?: Baseline | undefined
   /** The former name of the task, whose checkpoint this one replaces. */
   readonly replaces?: string | undefined
 }

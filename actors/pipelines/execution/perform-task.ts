@@ -13,6 +13,7 @@ import { startPython } from '../transforms/python.ts'
 import { runRedact } from '../transforms/redact.ts'
 import { runScript, startJavaScript } from '../transforms/script.ts'
 import { parseQuery, runSql } from '../transforms/sql.ts'
+import { judgeJoins, judgeSource, judgeTarget } from './baseline.ts'
 import { scopeOf } from './checkpoint.ts'
 import { isIncremental, resolveEndpoint, withDriver } from './endpoint.ts'
 import { readSource } from './read-source.ts'
@@ -26,12 +27,14 @@ import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Endpoint, Params, TaskSpec } from '../definition/pipeline.ts'
 import type { EndpointScope, Resolved } from './endpoint.ts'
-import type { Checkpoint, Checkpoints } from './checkpoint.ts'
+import type { BaselineContext } from './baseline.ts'
+import type { Baseline, Checkpoint, Checkpoints } from './checkpoint.ts'
 
 export interface TaskContext
   extends
     WriteContext,
     EndpointScope,
+    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins'>,
     Pick<ReadContext, 'onFiles' | 'transforms' | 'isStrict' | 'alertsOnce'> {
   readonly timeZone?: string | undefined
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */
@@ -83,12 +86,17 @@ export async function performTask(
       ...needs,
     })
     const unread = alertOfUnreadFiles(task.read, source, context)
-    const checkpoint = { ...result.checkpoint, ...(unread !== undefined && { unread }) }
+    const baseline = await judgeSource(task, source, scopeOf(stable), result.table, context)
+    const checkpoint = {
+      ...result.checkpoint,
+      ...(unread !== undefined && { unread }),
+      ...(baseline && { baseline }),
+    }
     // A message cannot be corrected in its broker, so a bad one would block all later ones.
     return { ...result, checkpoint, toleratesRejected: source.connector.isBroker === true }
   }
   if ((task.sql ?? task.check) !== undefined) await workspace.useTimeZone(context.timeZone)
-  if (task.sql !== undefined) return { table: await query(task.sql, context) }
+  if (task.sql !== undefined) return query(task.sql, context)
   if (task.waitMs !== undefined || input === undefined) {
     if (mode === 'run' && task.waitMs !== 0)
       await setTimeout(task.waitMs, undefined, { signal: workspace.signal })
@@ -120,6 +128,7 @@ export async function performTask(
       table: withDeclarations(await runCheck(workspace, spec, input, context.variables), input.columns),
     }
   }
+  const baseline = task.write && (await judgeTarget(task, input, context))
   if (hasUnknownColumns(input))
     workspace.log('Nothing to do: the input has no rows, and its columns are not known yet')
   else if (task.redact !== undefined) {
@@ -139,7 +148,13 @@ export async function performTask(
     const exported = await inTimeZone(workspace, rows, sink.connector.name, context.timeZone)
     await withDriver(sink, workspace.signal, (driver) => driver.write?.(options, exported, context))
   }
-  return { table: input }
+  return withBaseline(input, baseline)
+}
+
+type Result = { table: Table; checkpoint?: Checkpoint }
+
+function withBaseline(table: Table, baseline: Baseline | undefined): Result {
+  return { table, ...(baseline && { checkpoint: { source: '', baseline } }) }
 }
 
 /** Returns what the next run needs to recognize the same alert. */
@@ -172,17 +187,18 @@ function stableEndpoint(endpoint: Endpoint, use: 'read' | 'write', context: Task
   return resolveEndpoint(endpoint, use, { ...context, environment, variables })
 }
 
-async function query(text: string, { workspace, inputs, variables, mode }: TaskContext): Promise<Table> {
+async function query(text: string, context: TaskContext): Promise<Result> {
+  const { workspace, inputs, variables, params, mode } = context
   const sql = substituteSql(text, variables)
   const unknown = [...inputs].find(([, table]) => hasUnknownColumns(table))
   if (unknown === undefined) {
-    if (mode === 'validate') return runSql(workspace, sql, inputs, 0)
+    if (mode === 'validate') return { table: await runSql(workspace, sql, inputs, 0) }
     let table = await runSql(workspace, sql, inputs)
     for (const input of inputs.values()) table = await keepDeletes(workspace, input, table, text)
-    return table
+    return withBaseline(table, await judgeJoins([text, params], sql, context))
   }
   await parseQuery(workspace, sql)
-  if (inputs.values().every(({ rows }) => rows === 0)) return unknown[1]
+  if (inputs.values().every(({ rows }) => rows === 0)) return { table: unknown[1] }
   throw new Fault('column-unknown', `The input "${unknown[0]}" has no rows, so its columns are not known`, {
     hint: 'Declare them under types in its source.',
   })

@@ -15,6 +15,8 @@ export interface LocalRunOptions {
   readonly params?: Params | undefined
   /** Continue the last run from its failed tasks. */
   readonly rerun?: boolean
+  /** With `rerun`: write the result of a run that has failed with `rows-missing`. */
+  readonly accept?: boolean
   /** Run once for each scheduled time between these dates. */
   readonly backfill?: { readonly from: string; readonly to: string }
   /** Cancels the run. */
@@ -97,14 +99,14 @@ export function runPipelineFile(file: string, options: LocalRunOptions = {}): Pr
 
 async function start(
   client: PipelineClient,
-  { rerun, backfill, params, onProgress }: LocalRunOptions,
+  { rerun, accept, backfill, params, onProgress }: LocalRunOptions,
 ): Promise<number[]> {
   if (backfill !== undefined) return client.backfill(backfill.from, backfill.to, { caller: 'local', params })
   const { lastNumber, partlyLoaded } = await client.info()
   if (partlyLoaded !== undefined)
     onProgress?.(`Continuing run ${partlyLoaded}, which may have loaded part of its rows`)
   if (rerun !== true) return client.trigger({ trigger: 'manual', caller: 'local', params })
-  await client.ask((ref) => ref.ask('rerun', lastNumber))
+  await client.rerun(lastNumber, accept)
   return [lastNumber]
 }
 

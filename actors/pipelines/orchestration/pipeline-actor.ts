@@ -130,7 +130,8 @@ export const pipelineActor = defineActor('pipeline', {
       })
     },
 
-    async rerun(self: PipelineSelf, number: number): Promise<void> {
+    async rerun(self: PipelineSelf, request: number | { number: number; accepts: true }): Promise<void> {
+      const { number, accepts } = typeof request === 'number' ? { number: request, accepts: false } : request
       const { incremental } = requireLive(self.state)
       const run = requireRun(self.state, number)
       if (!isFinished(run)) return
@@ -143,7 +144,12 @@ export const pipelineActor = defineActor('pipeline', {
       if (run.isExpired === true)
         throw conflict(`The stored rows of run ${number} have expired`, 'Start a new run.')
       if (isSuperseded) throw conflict(`A later run has read the rows of run ${number}`, 'Start a new run.')
-      await requeue(self, number)
+      if (accepts && run.fault?.code !== 'rows-missing')
+        throw conflict(`Run ${number} has not failed because of missing rows`, 'Rerun it without --accept.')
+      const later = self.state.runs.find((each) => each.status === 'succeeded' && each.number > number)
+      if (accepts && later !== undefined && run.trigger !== 'backfill')
+        throw conflict(`Run ${later.number} has a newer result than run ${number}`, 'Start a new run.')
+      await requeue(self, number, accepts)
     },
     cancel,
 
@@ -246,9 +252,17 @@ async function trigger(
   return added.map(({ number }) => number)
 }
 
-async function requeue(self: PipelineSelf, number: number): Promise<void> {
+async function requeue(self: PipelineSelf, number: number, accepts = false): Promise<void> {
   dispatchSoon(self)
-  await self.persist('runChanged', { number, status: 'queued', endedMs: undefined, fault: undefined })
+  // An acceptance applies to one rerun.
+  const acceptance = accepts === (requireRun(self.state, number).accepts ?? false) ? {} : { accepts }
+  await self.persist('runChanged', {
+    number,
+    status: 'queued',
+    endedMs: undefined,
+    fault: undefined,
+    ...acceptance,
+  })
 }
 
 /** The timer commits with the handler's next write, so a crash cannot leave a run waiting. */
@@ -273,6 +287,7 @@ async function dispatch(self: PipelineSelf): Promise<void> {
     logicalMs,
     startedMs: self.now(),
     checkpoints,
+    ...(run.accepts === true && { accepts: true }),
     owner: self.ref,
   }
   runRef(self, number).tell('start', job, { reliable: true })

@@ -19,7 +19,7 @@ import { catalogActor } from './catalog-actor.ts'
 import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
 import { runActor } from './run-actor.ts'
-import { needsLevel5, needsLevel7, needsLevel8 } from './task-level.ts'
+import { needsLevel5, needsLevel7, needsLevel8, needsLevel9 } from './task-level.ts'
 import { changedKeyIssues } from '../review/changed-key.ts'
 import type { Node, RefOf } from 'troupe'
 import type { Column, Table } from '../data/columns.ts'
@@ -118,6 +118,8 @@ export async function savePipeline(
       formatLevels.pipelineSourceOptions,
       'save a pipeline with fileColumn or cursorFilter',
     )
+  if (needsLevel9(pipeline))
+    requireFormatLevel(node, formatLevels.pipelineDelivery, 'save a pipeline with allowEmpty')
   if (node.formatLevel < formatLevels.pipelineEntities)
     for (const [task, spec] of Object.entries(pipeline.tasks))
       if (await needsLevel5(spec, pipeline, environment))
@@ -187,6 +189,12 @@ export class PipelineClient {
 
   trigger({ requestId = randomUUID(), ...request }: TriggerRequest): Promise<number[]> {
     return this.ask((ref) => ref.ask('trigger', { ...request, requestId: hash('sha1', requestId) }))
+  }
+
+  /** With `accepts`, the tasks that have failed with `rows-missing` only warn this time. */
+  async rerun(number: number, accepts = false): Promise<void> {
+    if (accepts) requireFormatLevel(this.#node, formatLevels.pipelineDelivery, 'accept a run')
+    await this.ask((ref) => ref.ask('rerun', accepts ? { number, accepts } : number))
   }
 
   /** One run for each scheduled time, or each day, between two dates inclusive. */

@@ -40,6 +40,8 @@ export interface RunSummary {
   /** Assumptions about the data, and rows that were left out. */
   readonly warnings?: readonly string[]
   readonly fault?: FaultRecord | undefined
+  /** Its latest rerun accepts missing rows. */
+  readonly accepts?: boolean | undefined
   /** Its stored rows have been removed. */
   readonly isExpired?: boolean
   /** Descriptions of unusual volume or duration. */

@@ -55,7 +55,7 @@ export function reportRun(
   ])
 }
 
-/** A series of failures is one alert, which the next success resolves. Messages of faults may quote data, and are left out. */
+/** A series of failures is one alert, which the next success resolves. Messages that may quote data are left out. */
 function* alertsOf({ project, name, id, failingSince }: PipelineState, run: RunSummary): Generator<Alert> {
   const subject = `Pipeline ${project}/${name}`
   const failure = {
@@ -64,12 +64,13 @@ function* alertsOf({ project, name, id, failingSince }: PipelineState, run: RunS
     severity: 'critical',
   } as const
   const details = `See: troupe pipeline status ${name} ${run.number} --project ${project}`
+  const cause = run.fault?.code === 'rows-missing' ? `${run.fault.message}. The last result is kept. ` : ''
   if (run.status === 'failed' && failingSince === undefined) {
     yield {
       ...failure,
       status: 'firing',
       title: `${subject} failed`,
-      text: `The fault is ${run.fault?.code}. ${details}`,
+      text: `The fault is ${run.fault?.code}. ${cause}${details}`,
     }
   }
   if (run.status === 'succeeded' && failingSince !== undefined) {

@@ -1,7 +1,7 @@
 // One run of a pipeline. It journals every change of a task before acting on it, and resumes after recovery.
-import { appSettings, defineActor } from 'troupe'
+import { appSettings, defineActor, formatLevels } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
-import { consumersOf, cursorOf } from '../definition/graph.ts'
+import { consumersOf, cursorOf, sourcesOf } from '../definition/graph.ts'
 import { variablesOf } from '../definition/variables.ts'
 import { settleSource, timeoutOf } from '../execution/attempt.ts'
 import { formerCheckpoints } from '../execution/checkpoint.ts'
@@ -162,12 +162,23 @@ function poll(self: RunSelf, name: string, starts = false): void {
   if (job === undefined || task?.status !== 'running' || isInspecting(self)) return
   const request = {
     attempt: task.attempt,
-    job: starts ? taskJob(job, tasks, name) : undefined,
+    job: starts ? { ...taskJob(job, tasks, name), ...comparisonOf(self, job, name) } : undefined,
     cancels: isCancelled,
   }
   const ref = self.entity(taskActor, `${job.project}.${job.pipeline.name}.${job.number}.${name}`)
   const options = { key: `poll:${name}`, done: 'polled', failed: 'pollFailed', context: name }
   self.task(() => ref.ask('poll', request, { timeoutMs: 15_000 }), options)
+}
+
+/** How the task compares its outcome with earlier runs. */
+function comparisonOf({ node, state }: RunSelf, job: RunJob, name: string): Partial<TaskJob> {
+  if (node.formatLevel < formatLevels.pipelineDelivery) return {}
+  const { keepsLastGoodResult } = node.behaviour
+  return {
+    onMissing: keepsLastGoodResult && state.tasks[name]?.isAccepted !== true ? 'fail' : 'warn',
+    isIncrement: sourcesOf(job.pipeline, name).some(([source]) => job.incremental.includes(source)),
+    checksJoins: keepsLastGoodResult,
+  }
 }
 
 function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {

@@ -31,6 +31,8 @@ export interface TaskState extends Readonly<Outcome> {
   readonly retryAtMs?: number
   /** The rate limit that a running task waits for, with the time of its reset. */
   readonly waitingFor?: string | undefined
+  /** It has failed with `rows-missing`, and a user has accepted that outcome. */
+  readonly isAccepted?: boolean
 }
 
 export type Tasks = Readonly<Record<string, TaskState>>
@@ -43,6 +45,8 @@ export interface RunJob {
   readonly pipeline: Pipeline
   readonly incremental: readonly string[]
   readonly isStrict?: boolean | undefined
+  /** This rerun accepts the outcome of the tasks that have failed with `rows-missing`. */
+  readonly accepts?: boolean | undefined
   readonly params: Params
   readonly logicalMs: number
   readonly startedMs?: number
@@ -93,14 +97,21 @@ function hasSentRows(pipeline: Pipeline, tasks: Tasks): boolean {
 
 /**
  * A rerun keeps the successful tasks whose definition and inputs are unchanged. It never repeats a successful sink,
- * and never replaces an incremental batch that a sink may have received.
+ * and never replaces an incremental batch that a sink may have received. The rows that a sink has refused as
+ * missing are read again, unless they are accepted.
  */
 export function initialTasks(job: RunJob, earlier: RunJob | undefined, old: Tasks): Tasks {
   const tasks: Record<string, TaskState> = {}
   const pinned = earlier !== undefined && hasLoaded(earlier.pipeline, old) ? earlier.incremental : []
+  const refused = Object.keys(old).filter((name) => old[name]?.fault?.code === 'rows-missing')
+  const accepted = job.accepts === true ? refused : []
+  const suspect = new Map(
+    job.accepts === true ? [] : taskOrder(job.pipeline, refused, (task) => task.inputs ?? []),
+  )
   for (const [name, spec] of taskOrder(job.pipeline)) {
     const before = old[name]
     const isCurrent =
+      !suspect.has(name) &&
       isDeepStrictEqual(spec, earlier?.pipeline.tasks[name]) &&
       (spec.inputs ?? []).every((input) => tasks[input]?.status === 'succeeded')
     tasks[name] =
@@ -113,6 +124,7 @@ export function initialTasks(job: RunJob, earlier: RunJob | undefined, old: Task
             interruptions: 0,
             logs: before?.logs ?? [],
             transferred: spec.write === undefined ? undefined : before?.transferred,
+            ...(accepted.includes(name) && { isAccepted: true }),
           }
   }
   return tasks

@@ -38,6 +38,10 @@ export function needsLevel7(pipeline: Pipeline): boolean {
   )
 }
 
+export function needsLevel9({ tasks }: Pipeline): boolean {
+  return Object.values(tasks).some(({ allowEmpty }) => allowEmpty !== undefined)
+}
+
 export function needsLevel8(pipeline: Pipeline): boolean {
   return hasSourceOption(pipeline, ['fileColumn', 'cursorFilter'])
 }

@@ -22,7 +22,7 @@ export async function* queryWarnings(
   for (const select of selects)
     for (const part of partsOf(select.node))
       yield* part.type === 'JOIN'
-        ? joinWarnings(workspace, select, part, selects, readOnce)
+        ? joinWarnings(part, await checkJoin(workspace, select, part, selects, readOnce))
         : filterWarnings(workspace, select, part)
 }
 
@@ -77,42 +77,80 @@ const nameOf = (from: SqlNode): string =>
     .map(({ table_name: table, alias = '' }) => `"${table ?? (alias || 'subquery')}"`)
     .join(' + ')
 
-async function* joinWarnings(
+export interface JoinCheck {
+  readonly subject: string
+  /** The warning, if the join repeats rows in a way that is probably not meant. */
+  readonly multiplies: string | undefined
+  /** Left, then right. */
+  readonly sides: readonly {
+    readonly name: string
+    readonly rows: number
+    readonly unmatched: number
+    /** A row without a match is lost, or has blank columns. */
+    readonly needsMatch: boolean
+  }[]
+}
+
+/** One item for each join, or null if it cannot be checked. The query's inputs must be views of the workspace. */
+export async function* checkJoins(workspace: Workspace, sql: string): AsyncGenerator<JoinCheck | null> {
+  const selects = [...selectsOf(await treeOf(workspace, sql))]
+  for (const select of selects)
+    for (const part of partsOf(select.node))
+      if (part.type === 'JOIN') yield await checkJoin(workspace, select, part, selects, new Set())
+}
+
+function* joinWarnings({ join_type: kind }: SqlNode, check: JoinCheck | null): Generator<string> {
+  if (check === null) return
+  if (check.multiplies !== undefined) yield check.multiplies
+  for (const { name, rows, unmatched, needsMatch } of check.sides)
+    if (kind === 'INNER' && needsMatch && unmatched > 0)
+      yield `${check.subject} loses ${unmatched} of the ${rows} rows of ${name}, which have no match`
+}
+
+async function checkJoin(
   workspace: Workspace,
   select: Select,
   join: SqlNode,
   all: readonly Select[],
   readOnce: ReadonlySet<string>,
-): AsyncGenerator<string> {
+): Promise<JoinCheck | null> {
   const { left, right, join_type: kind = '', ref_type: form = '' } = join
-  if (!left || !right || !['REGULAR', 'NATURAL'].includes(form) || ['SEMI', 'ANTI'].includes(kind)) return
+  if (!left || !right || !['REGULAR', 'NATURAL'].includes(form) || ['SEMI', 'ANTI'].includes(kind))
+    return null
   const pairs = await count(workspace, select, { ...join, join_type: 'INNER' })
-  if (pairs === undefined) return
+  if (pairs === undefined) return null
   const sideOf = async (table: SqlNode, other: SqlNode) => {
     const matched = await count(workspace, select, { ...join, left: table, right: other, join_type: 'SEMI' })
-    return matched === undefined ? undefined : { table, matched, isRepeated: pairs > matched }
+    if (matched === undefined) return undefined
+    const rows = (await count(workspace, select, table)) ?? matched
+    return { table, rows, matched, isRepeated: pairs > matched }
   }
   const [first, second] = [await sideOf(left, right), await sideOf(right, left)]
-  if (first === undefined || second === undefined) return
+  if (first === undefined || second === undefined) return null
   const subject = `The join of ${nameOf(left)} with ${nameOf(right)}`
   const repeated = first.isRepeated ? first : second
+  let multiplies
   if (first.isRepeated && second.isRepeated)
-    yield `${subject} multiplies rows: ${first.matched} become ${pairs}, because its key is unique on neither side`
+    multiplies = `${subject} multiplies rows: ${first.matched} become ${pairs}, because its key is unique on neither side`
   else if (repeated.isRepeated) {
     const total = await totalOver(workspace, select, repeated.table, all)
     if (total !== undefined)
-      yield `${subject} multiplies rows: ${repeated.matched} become ${pairs}, so ${total} counts some of them more than once`
+      multiplies = `${subject} multiplies rows: ${repeated.matched} become ${pairs}, so ${total} counts some of them more than once`
   }
-  if (kind !== 'INNER') return
   // A customer without orders is normal, but an order without a customer is a lost row.
   // A row behind a cursor is lost too, because it is not joined again when its match arrives.
   const behindCursor = [first, second].find(({ table }) =>
     leavesOf(table).some(({ table_name: name = '' }) => readOnce.has(name)),
   )
   const details = behindCursor ?? (first.isRepeated && !second.isRepeated ? second : first)
-  const rows = (await count(workspace, select, details.table)) ?? 0
-  if (rows > details.matched)
-    yield `${subject} loses ${rows - details.matched} of the ${rows} rows of ${nameOf(details.table)}, which have no match`
+  const needy = { INNER: [details], LEFT: [first], RIGHT: [second] }[kind] ?? [first, second]
+  const sides = [first, second].map((side) => ({
+    name: nameOf(side.table),
+    rows: side.rows,
+    unmatched: side.rows - side.matched,
+    needsMatch: needy.includes(side),
+  }))
+  return { subject, multiplies, sides }
 }
 
 /** A sum or average that uses only columns of `table`. If the select passes its rows on, it may be in another select. */

@@ -32,3 +32,5 @@ export const replicaSelection = {
   include: param.repeated(param.text('excluded table or column to copy again')),
   publication: param.option(param.text('existing publication to use, which selects the tables')),
 }
+
+export const accept = param.flag('write the result of a run that has failed with rows-missing')

@@ -2,7 +2,7 @@
 import { param } from 'troupe'
 import { queuedRunsMax, runHistoryMax } from '../orchestration/pipeline-actor.ts'
 import { durationOf } from '../orchestration/pipeline-state.ts'
-import { dateRange, params, repairs, runNumber, taskRows } from './parameters.ts'
+import { accept, dateRange, params, repairs, runNumber, taskRows } from './parameters.ts'
 import { pipelineName, projectCommand } from './project-command.ts'
 import { previewText, runDetails, runExitCode, verificationExitCode, verificationText } from './render.ts'
 import type { AppCommand, AppCommandContext } from 'troupe'
@@ -71,25 +71,34 @@ export const runCommands: readonly AppCommand[] = [
       }),
     }),
   }),
-  ...(['cancel', 'rerun'] as const).map((verb) =>
-    projectCommand({
-      name: `pipeline ${verb}`,
-      summary:
-        verb === 'cancel'
-          ? 'Cancel a run.'
-          : 'Continue a run from its failed tasks, with the latest version.',
-      role: 'pipeline-runner',
-      parameters: { name: pipelineName, run: runNumber, wait },
-      http: { method: 'POST', path: `/pipelines/:name/runs/:run/${verb}` },
-      async run(input, context) {
-        const client = context.pipeline(input.name)
-        await client.ask((ref) => ref.ask(verb, input.run))
-        return follow(client, input.run, input.wait, context)
-      },
-      render: runDetails,
-      exitCode: (run) => (verb === 'cancel' ? 0 : runExitCode(run)),
-    }),
-  ),
+  projectCommand({
+    name: 'pipeline cancel',
+    summary: 'Cancel a run.',
+    role: 'pipeline-runner',
+    parameters: { name: pipelineName, run: runNumber, wait },
+    http: { method: 'POST', path: '/pipelines/:name/runs/:run/cancel' },
+    async run(input, context) {
+      const client = context.pipeline(input.name)
+      await client.ask((ref) => ref.ask('cancel', input.run))
+      return follow(client, input.run, input.wait, context)
+    },
+    render: runDetails,
+    exitCode: () => 0,
+  }),
+  projectCommand({
+    name: 'pipeline rerun',
+    summary: 'Continue a run from its failed tasks, with the latest version.',
+    role: 'pipeline-runner',
+    parameters: { name: pipelineName, run: runNumber, wait, accept },
+    http: { method: 'POST', path: '/pipelines/:name/runs/:run/rerun' },
+    async run(input, context) {
+      const client = context.pipeline(input.name)
+      await client.rerun(input.run, input.accept)
+      return follow(client, input.run, input.wait, context)
+    },
+    render: runDetails,
+    exitCode: runExitCode,
+  }),
   projectCommand({
     name: 'pipeline status',
     summary: 'Show the tasks and logs of a run, by default the latest.',

@@ -77,6 +77,21 @@ function Run({
   )
   return (
     <Stack>
+      {run.fault && (
+        <Notice tone="bad">
+          {run.fault.message}. {run.fault.hint}
+        </Notice>
+      )}
+      {run.fault?.code === 'rows-missing' && isLatest && can('runner') && (
+        <div>
+          <Button
+            confirm="Replace the last result with what the source has sent?"
+            onClick={() => call('pipeline rerun', { ...targetOf(run), accept: true })}
+          >
+            Accept this run
+          </Button>
+        </div>
+      )}
       <Stats>
         <Stat
           label={`Run ${run.number}`}
@@ -96,11 +111,6 @@ function Run({
               {name} is waiting for {waitingFor}
             </Notice>
           ),
-      )}
-      {run.fault && (
-        <Notice tone="bad">
-          {run.fault.message}. {run.fault.hint}
-        </Notice>
       )}
       {[...new Set([...(run.anomalies ?? []), ...(run.warnings ?? [])])].map((text) => (
         <Notice key={text} tone="warn">

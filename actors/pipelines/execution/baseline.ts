@@ -1,0 +1,129 @@
+// Compares what a task produces with what it produced in earlier successful runs, so that a source's bad day does
+// not destroy a result. The messages quote no data, because alerts include them.
+import { hash } from 'node:crypto'
+import { normalize } from 'node:path/posix'
+import { Fault } from 'troupe'
+import { quoteName, scan } from '../data/columns.ts'
+import { checkJoins } from '../review/query-checks.ts'
+import { scopeOf } from './checkpoint.ts'
+import { resolveEndpoint } from './endpoint.ts'
+import { hasOptionalFields } from './stored-schema.ts'
+import type { Table } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { TaskSpec } from '../definition/pipeline.ts'
+import type { Baseline } from './checkpoint.ts'
+import type { EndpointScope, Resolved } from './endpoint.ts'
+
+/** Targets of one sink, such as one for each value of a parameter, that are known to have rows. */
+const filledTargetsMax = 100
+
+/** Column names that a message lists. */
+const namedColumns = 5
+
+export interface BaselineContext extends EndpointScope {
+  readonly workspace: Workspace
+  readonly checkpoint?: { readonly baseline?: Baseline | undefined } | undefined
+  /** What a task does when its rows are missing. Without it, nothing is compared or remembered. */
+  readonly onMissing?: 'fail' | 'warn' | undefined
+  /** The input has only the rows that are new in this run, so it is often empty. */
+  readonly isIncrement?: boolean | undefined
+  readonly checksJoins?: boolean | undefined
+}
+
+const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value)).slice(0, 12)
+
+function report({ workspace, onMissing }: BaselineContext, message: string, remedy: string): void {
+  if (onMissing !== 'fail') return workspace.warn(message)
+  throw new Fault('rows-missing', message, {
+    hint: `The last result is kept. Check the source, and run again. If the data is right, use "pipeline rerun --accept"${remedy}.`,
+  })
+}
+
+/** Throws `rows-missing` if the rows have none of the columns that the same definition has read before. */
+export async function judgeSource(
+  task: TaskSpec,
+  source: Resolved,
+  scope: string,
+  table: Table,
+  context: BaselineContext,
+): Promise<Baseline | undefined> {
+  // A message cannot be corrected in its broker, so an unusual one would block all later ones.
+  const isStream = source.connector.isBroker === true || source.connector.name === 'entities'
+  if (context.onMissing === undefined || isStream) return undefined
+  const of = digestOf([task.read, scope])
+  const { baseline } = context.checkpoint ?? {}
+  const before = baseline?.of === of ? (baseline.columns ?? []) : []
+  if (table.rows === 0) return { of, columns: before }
+  const isPadded = hasOptionalFields(source) || task.drift === 'keep'
+  const columns = (isPadded ? await filledColumns(context.workspace, table) : table.columns)
+    .map(({ name }) => name)
+    .filter((name) => name !== source.options['fileColumn'])
+  const known = new Set(before.map((name) => name.toLowerCase()))
+  const added = columns.filter((name) => !known.has(name.toLowerCase()))
+  if (before.length === 0 || added.length < columns.length) return { of, columns: [...before, ...added] }
+  const rows = table.rows === 1 ? '1 row' : `${table.rows} rows`
+  const names = before.slice(0, namedColumns).map(quoteName).join(', ')
+  report(
+    context,
+    `The source returned ${rows} with none of the columns that it had before, such as ${names}`,
+    '',
+  )
+  return { of, columns }
+}
+
+/** Declared and remembered columns are added to rows that lack them, so only a value shows that a column was sent. */
+async function filledColumns(workspace: Workspace, table: Table): Promise<Table['columns']> {
+  const list = table.columns.map(({ name }) => `count(${quoteName(name)})`)
+  const [counts = []] = await workspace.query(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
+  return table.columns.filter((_column, index) => Number(counts[index]) > 0)
+}
+
+/** Throws `rows-missing` if the sink would replace the rows that it has written with none. Call it before writing. */
+export async function judgeTarget(
+  { write = {}, allowEmpty }: TaskSpec,
+  input: Table,
+  context: BaselineContext,
+): Promise<Baseline | undefined> {
+  if (context.onMissing === undefined) return undefined
+  // The project's folder may differ between nodes.
+  const environment = { ...context.environment, resolvePath: normalize }
+  const sink = await resolveEndpoint(write, 'write', { ...context, environment })
+  const { connector, options } = sink
+  if (connector.options['mode'] === undefined || (options['mode'] ?? 'replace') !== 'replace')
+    return undefined
+  const target = digestOf([scopeOf(sink), options['scope']])
+  const filled = context.checkpoint?.baseline?.filled ?? []
+  const others = filled.filter((each) => each !== target)
+  if (input.rows > 0) return { filled: [...others, target].slice(-filledTargetsMax) }
+  if (filled.includes(target) && allowEmpty !== true && context.isIncrement !== true)
+    report(context, 'The target had rows, and this run has none for it', ', or set allowEmpty on this task')
+  return { filled: others }
+}
+
+/** Warns of joins that do worse than in the last run. The query's inputs must be views of the workspace. */
+export async function judgeJoins(
+  subject: unknown,
+  sql: string,
+  { workspace, checkpoint, checksJoins }: BaselineContext,
+): Promise<Baseline | undefined> {
+  if (checksJoins !== true) return undefined
+  const of = digestOf(subject)
+  const before = checkpoint?.baseline?.of === of ? checkpoint.baseline.joins : undefined
+  const joins = []
+  for await (const check of checkJoins(workspace, sql)) {
+    const last = before?.[joins.length]
+    joins.push(
+      check && { unmatched: check.sides.map((side) => side.unmatched), multiplies: !!check.multiplies },
+    )
+    if (!check || !last) continue
+    if (check.multiplies !== undefined && !last.multiplies) workspace.warn(check.multiplies)
+    for (const [index, { name, rows, unmatched, needsMatch }] of check.sides.entries()) {
+      const earlier = last.unmatched[index] ?? 0
+      if (needsMatch && unmatched > earlier)
+        workspace.warn(
+          `${check.subject} finds no match for ${unmatched} of the ${rows} rows of ${name}; in the last run it was ${earlier}`,
+        )
+    }
+  }
+  return joins.length === 0 ? undefined : { of, joins }
+}

@@ -1,0 +1,112 @@
+// A run is compared with earlier runs, so that a source's bad day does not destroy the result.
+import { readFileSync } from 'node:fs'
+import { startNode } from 'troupe'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { useDefaultsBefore } from '../../../support/defaults.ts'
+import { api, eventually, project } from '../fixtures.ts'
+
+const copy = (read, write, sink = {}) => ({ tasks: { a: { read }, load: { inputs: ['a'], write, ...sink } } })
+const table = { path: 'out.sqlite', table: 't', mode: 'replace' }
+const csv = { path: 'in.csv' }
+
+test.for([table, { path: 'out.csv' }])('an empty source does not empty %j', async (write) => {
+  const { run, put, read } = project({ 'in.csv': 'id\n1\n2\n' })
+  await run(copy(csv, write))
+  put('in.csv', 'id\n')
+  expect((await run(copy(csv, write))).fault?.code).toBe('rows-missing')
+  expect((await read(write)).rows).toHaveLength(2)
+  expect(await run(copy(csv, write, { allowEmpty: true }))).toMatchObject({
+    status: 'succeeded',
+    warnings: [],
+  })
+  expect((await read(write)).rows).toEqual([])
+})
+
+test('an earlier compatibility empties the target with a warning', async () => {
+  useDefaultsBefore('keepsLastGoodResult')
+  const { run, put, read } = project({ 'in.csv': 'id\n1\n' })
+  await run(copy(csv, table))
+  put('in.csv', 'id\n')
+  expect((await run(copy(csv, table))).warnings).toContain(
+    'load: The target had rows, and this run has none for it',
+  )
+  expect((await read(table)).rows).toEqual([])
+})
+
+test('an append, an increment and a new target may be empty', async () => {
+  const { run, put } = project({ 'in.csv': 'id\n1\n' })
+  const tasks = {
+    ...copy(csv, { ...table, mode: 'append' }).tasks,
+    each: { inputs: ['a'], write: { path: 'out-${run.id}.csv' } },
+    fresh: { read: { ...csv, cursor: 'id' } },
+    latest: { inputs: ['fresh'], write: { path: 'latest.sqlite', table: 't', mode: 'replace' } },
+  }
+  await run({ tasks })
+  put('in.csv', 'id\n')
+  expect((await run({ tasks })).status).toBe('succeeded')
+})
+
+test.for([{}, { types: { price: 'BIGINT' } }])('an error reply keeps the table, with %j', async (options) => {
+  let body: unknown = { data: [{ id: 1, price: 2 }] }
+  const pipeline = copy({ connector: 'http', url: await api(() => body), ...options }, table)
+  const { run, sql } = project()
+  await run(pipeline)
+  body = { error: 'quota exceeded' }
+  expect((await run(pipeline)).fault?.message).toContain('1 row with none of the columns')
+  expect(sql('out.sqlite', 'SELECT * FROM t')).toEqual([{ id: 1, price: 2 }])
+  body = { data: [{ id: 1, note: 'new' }] }
+  expect((await run(pipeline)).status).toBe('succeeded')
+})
+
+test.for(['JOIN', 'LEFT JOIN'])('a %s warns when it does worse than before', async (join) => {
+  const { run, put } = project({
+    'a.csv': 'land,n\nPeru,1\nPeru,2\nChad,3\nMu,4\n',
+    'b.csv': 'land,m\nPeru,1\nChad,2\n',
+  })
+  const tasks = {
+    a: { read: { path: 'a.csv' } },
+    b: { read: { path: 'b.csv' } },
+    query: { inputs: ['a', 'b'], sql: `FROM a ${join} b USING (land)` },
+  }
+  await run({ tasks })
+  expect((await run({ tasks })).warnings).toEqual([])
+  put('b.csv', 'land,m\nPeru,1\nTchad,2\n')
+  expect((await run({ tasks })).warnings).toEqual([
+    'query: The join of "a" with "b" finds no match for 2 of the 4 rows of "a"; in the last run it was 1',
+  ])
+  put('b.csv', 'land,m\nPeru,1\nPeru,1\nChad,2\n')
+  expect((await run({ tasks })).warnings).toEqual([expect.stringContaining('multiplies rows')])
+})
+
+test('a refused run alerts with its cause, reads again in a rerun, and can be accepted once', async () => {
+  const alerts: string[] = []
+  const url = await api(({ body }) => alerts.push(body))
+  const { path } = project()
+  const config = { pipelines: { files: path('files'), alerts: [{ type: 'webhook', url }] } }
+  const node = await startNode({ apps: ['pipelines'], data: path('data'), threads: 0, config })
+  onTestFinished(() => node.stop())
+  const call = (name, input): Promise<any> => node.apps.call(`pipeline ${name}`, input)
+  const upload = (text) => call('upload', { file: { name: 'in.csv', text } })
+  const start = (verb, input = {}) => call(verb, { name: 'r', wait: true, ...input })
+  const result = () => readFileSync(path('files/default/out.csv'), 'utf8').trim().split(/\s+/)
+  await upload('id\n1\n')
+  await call('save', { definition: JSON.stringify({ name: 'r', ...copy(csv, { path: 'out.csv' }) }) })
+  await start('run')
+  await upload('id\n')
+  expect((await start('run')).status).toBe('failed')
+  await vi.waitFor(() => expect(alerts.join()).toContain('The target had rows'), eventually)
+  await upload('id\n2\n')
+  await start('rerun', { run: 2 })
+  expect(result()).toEqual(['id', '2'])
+  await upload('id\n')
+  await start('run')
+  expect((await start('rerun', { run: 3, accept: true })).status).toBe('succeeded')
+  expect(result()).toEqual(['id'])
+  await upload('id\n3\n')
+  await start('run')
+  await upload('id\n')
+  expect((await start('run')).status).toBe('failed')
+  await upload('id\n4\n')
+  await start('run')
+  await expect(start('rerun', { run: 5, accept: true })).rejects.toThrow('Run 6 has a newer result')
+})
