@@ -2,6 +2,7 @@
 import { ledger } from 'troupe/ledger'
 import { defineStage } from '../stage.ts'
 import { IncidentAlerts } from './incident-alerts.ts'
+import { ProposalAlerts } from './proposal-alerts.ts'
 import type { StoredIncident } from '../knowledge/store.ts'
 import type { Service } from '../service.ts'
 import type { Stage } from '../stage.ts'
@@ -12,15 +13,18 @@ const alertRetryMsMax = 3_600_000
 class Notifier implements Stage {
   readonly #service: Service
   readonly #alerts: IncidentAlerts
+  readonly #proposals: ProposalAlerts
 
   constructor(service: Service) {
     this.#service = service
     this.#alerts = new IncidentAlerts(service)
+    this.#proposals = new ProposalAlerts(service)
   }
 
   async run(nowMs: number): Promise<void> {
     const { store, config, isLeader } = this.#service
     if (!isLeader) return
+    this.#proposals.start(nowMs)
     // The planner is about to decide on a new incident, and one notice can report both.
     const pending = (await store.ref.ask('unpublished')).filter(
       ({ incident }) => incident.revision > 1 || nowMs - incident.openedMs >= config.intervalMs,

@@ -7,6 +7,7 @@ import { extendEvidence } from '../plan/evidence.ts'
 import { withdrawVote } from '../plan/votes.ts'
 import { stagePath } from '../service.ts'
 import { incidentId } from './context.ts'
+import { shownFunctions } from '../profile-order.ts'
 import type { AppCommand, ThreadProfile } from 'troupe'
 import type { Incident, Status } from '../incident.ts'
 import type { Context } from './context.ts'
@@ -117,7 +118,7 @@ function detailText({
   for (const effect of effects) lines.push(`  effect: ${effect}`)
   if (profile !== undefined)
     lines.push('', profile.kind === 'cpu' ? 'CPU profile' : 'Memory allocated and kept')
-  for (const { name, location, share } of profile?.functions ?? [])
+  for (const { name, location, share } of profile ? shownFunctions(profile) : [])
     lines.push(`  ${percent(share).padStart(4)} ${name} ${location}`)
   if (options.length > 0) lines.push('', 'Options')
   for (const { title, risk, cost, success, declaration } of options) {

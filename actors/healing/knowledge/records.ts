@@ -20,6 +20,8 @@ export interface Records {
   readonly failures: UsualFailures
   /** By node name. The cluster does not keep the kind of a member that it has lost. */
   readonly untrusted: true
+  /** By the ID of a member's proposal: hashes of the alert targets that know it to be open. */
+  readonly proposal: readonly string[]
   readonly message: SetAsideMessage
   /** A removed message's payload stays in the journal's files until a compaction, so an erasure must still find it. */
   readonly removed: Pick<SetAsideMessage, 'actor'>

@@ -24,6 +24,7 @@ import {
 } from 'troupe/inspector'
 import { SeriesChart } from './series-chart.tsx'
 import { StatusBadge } from './status-badge.tsx'
+import { shownFunctions } from '../profile-order.ts'
 import type { ReactNode } from 'react'
 import type { IncidentDetail } from '../commands/incidents.ts'
 import type { Explanation } from '../knowledge/explain.ts'
@@ -147,7 +148,7 @@ function Profile({ incident: { profile } }: Props): ReactNode {
     <Card title={title} flush>
       <Table
         label={title}
-        rows={profile.functions}
+        rows={shownFunctions(profile)}
         empty="Nothing was sampled"
         columns={[
           { title: 'Function', cell: ({ name }) => name },
