@@ -1,6 +1,7 @@
 // What the explorer shows around a node: resolved links, backlinks and its neighbourhood.
 import { findLinks, findTags } from '../markup.ts'
-import type { Conflict, Edge, GraphNode } from '../model.ts'
+import { borrowersOf, findAttachment } from './moved-attachments.ts'
+import type { Attachment, Conflict, Edge, GraphNode } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 
 export const edgesShown = 500
@@ -11,6 +12,10 @@ export interface NoteView extends GraphNode {
   readonly inlineTags: readonly string[]
   /** The node that each link target in the text resolves to. */
   readonly targets: readonly [target: string, id: string][]
+  /** The attachments of other notes that the text links to. */
+  readonly borrowed?: readonly [target: string, file: Attachment][]
+  /** The other notes that link to this note's attachments. */
+  readonly lent?: readonly [name: string, id: string][]
   readonly edges: readonly Edge[]
   readonly backlinks: readonly Edge[]
 }
@@ -22,14 +27,21 @@ export interface Neighbourhood {
 
 export function noteView(graph: Graph, id: string, at?: number): NoteView {
   const node = graph.get(id, at)
-  const targets = [...new Set(findLinks(node.text).map(({ target }) => target))].flatMap(
-    (target): [string, string][] => {
-      const found = graph.index.links.resolve(id, target)
-      return found === undefined ? [] : [[target, found.id]]
-    },
-  )
+  const names = [...new Set(findLinks(node.text).map(({ target }) => target))]
+  const targets = names.flatMap((target): [string, string][] => {
+    const found = graph.index.links.resolve(id, target)
+    return found === undefined ? [] : [[target, found.id]]
+  })
+  const resolved = new Set([...Object.keys(node.attachments), ...targets.map(([target]) => target)])
+  const borrowed = names.flatMap((name): [string, Attachment][] => {
+    const file = resolved.has(name) ? undefined : findAttachment(graph, name)
+    return file === undefined ? [] : [[name, file]]
+  })
+  const lent = at === undefined ? borrowersOf(graph, node) : []
   return {
     ...node,
+    ...(borrowed.length > 0 && { borrowed }),
+    ...(lent.length > 0 && { lent }),
     conflicts: at === undefined ? (graph.conflicts({ id })[0]?.conflicts ?? []) : [],
     inlineTags: findTags(node.text),
     targets,

@@ -3,6 +3,7 @@ import { call } from 'troupe/inspector'
 import { findLinks, fold } from '../markup.ts'
 import { upload } from './parts.tsx'
 import type { ReactNode } from 'react'
+import type { NoteView } from '../api/note-view.ts'
 import type { GraphNode } from '../model.ts'
 
 export const isPicture = (name: string): boolean => /\.(png|jpe?g|gif|webp)$/i.test(name)
@@ -46,9 +47,26 @@ async function freeName(id: string, wanted: string): Promise<string> {
   return name
 }
 
-/** The attached pictures, apart from those that the Markdown `besides` refers to. */
-export function Pictures({ note, besides = '' }: { note: GraphNode; besides?: string }): ReactNode {
+/** Removes one attachment, or the whole note. Notes that link to a removed attachment get it in the same update. */
+export async function removeFrom(id: string, name?: string): Promise<{ version: number }> {
+  const { attachments, lent = [] } = await call<NoteView>('graph get', { id })
+  const handOvers = lent
+    .filter(([file]) => file === (name ?? file))
+    .map(([file, other]) => ({ op: 'put', id: other, attachments: { [file]: attachments[file] } }))
+  const removal = name === undefined ? { op: 'delete', id } : { op: 'put', id, attachments: { [name]: null } }
+  return call('graph update', { operations: [...handOvers, removal] })
+}
+
+/** The attached pictures, apart from those that the Markdown `besides` or another note refers to. */
+export function Pictures({
+  note,
+  besides = '',
+}: {
+  note: GraphNode & Pick<NoteView, 'lent'>
+  besides?: string
+}): ReactNode {
   const shown = new Set(findLinks(besides).map(({ target }) => target))
+  for (const [name] of note.lent ?? []) shown.add(name)
   const pictures = Object.entries(note.attachments).filter(([name]) => isPicture(name) && !shown.has(name))
   if (pictures.length === 0) return undefined
   return (

@@ -179,7 +179,9 @@ function renderTask(token: Tokens.Generic, { id, version, text, tasks, isEditabl
 
 function renderLink(link: WikiLink, label: ReactNode, isEmbedded: boolean, note: Shown): ReactNode {
   const { target } = link
-  const attached = Object.hasOwn(note.attachments, target) ? note.attachments[target] : undefined
+  const attached = Object.hasOwn(note.attachments, target)
+    ? note.attachments[target]
+    : note.borrowed?.find(([name]) => name === target)?.[1]
   if (attached !== undefined) {
     const url = `/api/v1/attachments/${attached.hash}`
     return isEmbedded && isPicture(target) ? (

@@ -16,7 +16,7 @@ import {
   formatBytes,
   navigate,
 } from 'troupe/inspector'
-import { Pictures, attach } from './attachments.tsx'
+import { Pictures, attach, removeFrom } from './attachments.tsx'
 import { NoteConflicts } from './conflicts.tsx'
 import { NoteEditor } from './editor.tsx'
 import { History } from './history.tsx'
@@ -42,8 +42,7 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
   }, [drafts, id])
   /** The version in which this page deleted the note. */
   const [deletion, setDeletion] = useState<number>()
-  const remove = async (): Promise<void> =>
-    setDeletion((await call<{ version: number }>('graph delete', { id })).version)
+  const remove = async (): Promise<void> => setDeletion((await removeFrom(id)).version)
   const create = async (): Promise<void> => {
     await call('graph create', { id })
     setDraft(drafts.open(await call<NoteView>('graph get', { id })))
@@ -147,9 +146,18 @@ function NoteDetails({
         <Card title="Attachments">
           <Stack>
             {Object.entries(note.attachments).map(([name, { hash, size }]) => (
-              <a key={name} href={`/api/v1/attachments/${hash}`} download={name}>
-                {name} ({formatBytes(size)})
-              </a>
+              <Row key={name}>
+                <a href={`/api/v1/attachments/${hash}`} download={name}>
+                  {name} ({formatBytes(size)})
+                </a>
+                <Button
+                  requires="graph-editor"
+                  confirm={`Remove ${name} from this note?`}
+                  onClick={() => removeFrom(id, name)}
+                >
+                  Remove
+                </Button>
+              </Row>
             ))}
             <Form<{ file: File }>
               submit="Attach"
