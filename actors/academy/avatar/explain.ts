@@ -1,7 +1,7 @@
 // Adds to the sandbox's error messages what a beginner needs to fix them.
 import { messageOf } from '../text.ts'
 import { findCommonMistake } from './common-mistakes.ts'
-import { explainLookAlike } from './look-alikes.ts'
+import { explainLayout, explainLookAlike } from './look-alikes.ts'
 import { loadProgram, runHandler } from './program.ts'
 import { scriptApi } from './script-api.ts'
 import { findUnpaired, maskText, namesIn, similarName, wrapLoopConditions } from './source-scan.ts'
@@ -60,11 +60,17 @@ export async function explainError(message: string, code: Code, attempt?: Attemp
   if (language === 'wasm' || source.length > explainedLengthMax) return message
   const [, place, what = message] = /^avatar\.js(?::(\d+))?: (.*)/s.exec(message) ?? []
   const lineText = maskText(source).split('\n')[Number(place) - 1] ?? ''
-  const { line = place, advice } = what.startsWith('ran for more than')
-    ? await findEndlessLoop(source, attempt)
-    : what.startsWith('SyntaxError')
-      ? syntaxAdvice(source, what, lineText)
-      : { line: undefined, advice: runtimeAdvice(source, what, lineText) }
+  const layout = /^(Syntax|Reference|Type)Error/.test(what)
+    ? explainLayout(lineText, [...knownNames, ...methodNames, 'let', 'for', 'while', 'else'])
+    : undefined
+  const { line = place, advice } =
+    layout !== undefined
+      ? { line: undefined, advice: layout }
+      : what.startsWith('ran for more than')
+        ? await findEndlessLoop(source, attempt)
+        : what.startsWith('SyntaxError')
+          ? syntaxAdvice(source, what, lineText)
+          : { line: undefined, advice: runtimeAdvice(source, what, lineText) }
   if (advice === undefined) return message
   // The parser names the token at which it gave up, which misleads when the cause is a bracket before it.
   const summary = /has no (closing|opening)/.test(advice) ? 'SyntaxError' : what.replace(/\.$/, '')

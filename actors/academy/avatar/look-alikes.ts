@@ -34,6 +34,23 @@ function findLookAlikes(source: string): LookAlike[] {
   return [...found.values()]
 }
 
+const russianKeys = 'йцукенгшщзфывапролдячсмить'
+const englishKeys = 'qwertyuiopasdfghjklzxcvbnm'
+
+/** Explains the first word of `code` whose keys give one of the `names` in the English layout. */
+export function explainLayout(code: string, names: readonly string[]): string | undefined {
+  // The key of the full stop gives ю.
+  for (const [word] of code.matchAll(/[а-эя]{3,}/giu)) {
+    const keys = word
+      .toLowerCase()
+      .replaceAll(/./g, (letter) => englishKeys[russianKeys.indexOf(letter)] ?? letter)
+    const meant = names.find((name) => name.toLowerCase() === keys)
+    if (meant !== undefined)
+      return `${word} is ${meant} in the Russian keyboard layout. Switch to the English layout, and type it again.`
+  }
+  return undefined
+}
+
 /**
  * Explains the first look-alike word that mixes alphabets, or whose Latin spelling is among the `expected` words.
  * @param failed the text that has failed; words outside it are ignored

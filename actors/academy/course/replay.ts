@@ -17,3 +17,8 @@ export interface Frame extends Pick<View, 'node' | 'location' | 'items'> {
   readonly timers: readonly string[]
   readonly inventory: readonly string[]
 }
+
+/** Whether the world has sent an event, such as `onHear`. A call of an ordinary function is none. */
+export function hasEvents(frames: readonly Frame[]): boolean {
+  return frames.some(({ kind, text }) => kind === 'event' && /^on[A-Z]/.test(text))
+}

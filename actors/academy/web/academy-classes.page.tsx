@@ -13,6 +13,7 @@ import {
   Table,
   Tabs,
   call,
+  t,
   download,
   formatTime,
   href,
@@ -29,13 +30,13 @@ import type { LearnerProgress } from '../world/classes.ts'
 
 export default function AcademyClasses(): ReactNode {
   const tabs = [
-    { id: 'classes', title: 'Learners', content: <Classes /> },
-    { id: 'lessons', title: 'Lessons', content: <LessonEditor /> },
+    { id: 'classes', title: t('Learners'), content: <Classes /> },
+    { id: 'lessons', title: t('Lessons'), content: <LessonEditor /> },
   ]
   return (
     <Page
-      title="Classes"
-      description="See who needs help, choose each class's lessons, and write lessons of your own."
+      title={t('Classes')}
+      description={t("See who needs help, choose each class's lessons, and write lessons of your own.")}
     >
       <Tabs tabs={tabs} />
     </Page>
@@ -53,16 +54,16 @@ function Classes(): ReactNode {
         const current = rows.find(({ name }) => name === wanted) ?? rows[0]
         return (
           <>
-            <Form inline reset submit="Create class" onSubmit={create}>
+            <Form inline reset submit={t('Create class')} onSubmit={create}>
               {current && (
                 <Field
-                  label="Class"
+                  label={t('Class')}
                   options={rows.map(({ name }) => name)}
                   value={current.name}
                   onChange={select}
                 />
               )}
-              <Field label="Name of a new class" name="name" required />
+              <Field label={t('Name of a new class')} name="name" required />
             </Form>
             {current && <Learners key={current.name} {...current} />}
             {current && <ClassCourse name={current.name} />}
@@ -84,46 +85,55 @@ function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
   const actions = (
     <Row>
       <Button onClick={() => call(`academy class ${isPaused ? 'resume' : 'pause'}`, { name })}>
-        {isPaused ? 'Resume all avatars' : 'Pause all avatars'}
+        {isPaused ? t('Resume all avatars') : t('Pause all avatars')}
       </Button>
       <Button
         onClick={() => call('academy class building', { name, action: mayBuild ? 'withdraw' : 'allow' })}
       >
-        {mayBuild ? 'Withdraw building' : 'Allow building'}
+        {mayBuild ? t('Withdraw building') : t('Allow building')}
       </Button>
-      <Button onClick={exportCsv}>Export CSV</Button>
+      <Button onClick={exportCsv}>{t('Export CSV')}</Button>
       <Button
         danger
-        confirm={`Remove ${name}? Its learners keep their progress.`}
+        confirm={t('Remove {name}? Its learners keep their progress.', { name })}
         onClick={() => call('academy class remove', { name })}
       >
-        Remove
+        {t('Remove')}
       </Button>
     </Row>
   )
   return (
     <>
       <Notice>
-        Join code: <strong className="mono">{code}</strong>. Learners can also open{' '}
+        {t('Join code')}: <strong className="mono">{code}</strong>. {t('Learners can also open')}{' '}
         <span className="mono">{link}</span>
       </Notice>
-      <Card title={`Learners in ${name}`} actions={actions} flush>
+      <Card title={t('Learners in {name}', { name })} actions={actions} flush>
         <Loaded query={learners}>
           {(rows) => (
             <Table
-              label="Learners"
+              label={t('Learners')}
               rows={rows}
               rowKey={(row) => row.name}
-              empty="No learner has joined yet"
+              empty={t('No learner has joined yet')}
               columns={[
-                { title: 'Name', cell: (row) => `${row.name}${row.isMuted ? ' (muted)' : ''}` },
-                { title: 'Passed', cell: (row) => row.passed, numeric: true },
-                { title: 'On lesson', cell: (row) => row.lesson },
-                { title: 'Attempts', cell: (row) => row.attempts, numeric: true },
-                { title: 'Last active', cell: ({ atMs }) => atMs !== null && formatTime(atMs) },
-                { title: 'Last error', cell: (row) => plainError(row.error ?? row.avatarError ?? '') },
-                { title: 'Code', cell: (row) => <Button onClick={() => watch(row.name)}>Show code</Button> },
-                { title: 'Account', cell: (row) => <Button onClick={() => manage(row)}>Manage</Button> },
+                {
+                  title: t('Name'),
+                  cell: (row) => (row.isMuted ? t('{name} (muted)', { name: row.name }) : row.name),
+                },
+                { title: t('Passed'), cell: (row) => row.passed, numeric: true },
+                { title: t('On lesson'), cell: (row) => row.lesson },
+                { title: t('Attempts'), cell: (row) => row.attempts, numeric: true },
+                { title: t('Last active'), cell: ({ atMs }) => atMs !== null && formatTime(atMs) },
+                { title: t('Last error'), cell: (row) => plainError(row.error ?? row.avatarError ?? '') },
+                {
+                  title: t('Code'),
+                  cell: (row) => <Button onClick={() => watch(row.name)}>{t('Show code')}</Button>,
+                },
+                {
+                  title: t('Account'),
+                  cell: (row) => <Button onClick={() => manage(row)}>{t('Manage')}</Button>,
+                },
               ]}
             />
           )}
@@ -131,7 +141,12 @@ function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
       </Card>
       {managed && <PupilDialog pupil={managed} onClose={() => manage(undefined)} />}
       {learner && (
-        <Card title={`Code of ${learner.name} for ${learner.lesson ?? 'no lesson'}`}>
+        <Card
+          title={t('Code of {name} for {lesson}', {
+            name: learner.name,
+            lesson: learner.lesson ?? t('no lesson'),
+          })}
+        >
           <Code>{learner.code}</Code>
           {learner.error !== null && <Notice tone="warn">{plainError(learner.error)}</Notice>}
         </Card>

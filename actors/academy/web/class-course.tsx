@@ -1,5 +1,5 @@
 // Lets a teacher choose, order and hide the lessons of a class.
-import { Button, Card, Loaded, Row, Table, call, useCommand } from 'troupe/inspector'
+import { Button, Card, Loaded, Row, Table, call, t, useCommand } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { CourseRow } from '../commands/class-commands.ts'
 
@@ -26,41 +26,44 @@ export function ClassCourse({ name }: { name: string }): ReactNode {
   }
   const rowActions = ({ id, isHidden }: CourseRow): ReactNode =>
     isHidden ? (
-      <Button onClick={() => change((ids) => [...ids, id])}>Add</Button>
+      <Button onClick={() => change((ids) => [...ids, id])}>{t('Add')}</Button>
     ) : (
       <Row>
         <Button disabled={id === shown[0]} onClick={() => change((ids) => moved(ids, id, -1))}>
-          Up
+          {t('Up')}
         </Button>
         <Button disabled={id === shown.at(-1)} onClick={() => change((ids) => moved(ids, id, 1))}>
-          Down
+          {t('Down')}
         </Button>
-        <Button onClick={() => change((ids) => ids.filter((other) => other !== id))}>Hide</Button>
+        <Button onClick={() => change((ids) => ids.filter((other) => other !== id))}>{t('Hide')}</Button>
       </Row>
     )
   const actions = (
     <Row>
-      <Button confirm="Hide all lessons? Progress stays." onClick={() => change(() => [])}>
-        Hide all
+      <Button confirm={t('Hide all lessons? Progress stays.')} onClick={() => change(() => [])}>
+        {t('Hide all')}
       </Button>
-      <Button confirm="Discard your choice and order of lessons?" onClick={() => change(() => ['default'])}>
-        Use the default course
+      <Button
+        confirm={t('Discard your choice and order of lessons?')}
+        onClick={() => change(() => ['default'])}
+      >
+        {t('Use the default course')}
       </Button>
     </Row>
   )
   return (
-    <Card title={`Course of ${name}`} actions={actions} flush>
+    <Card title={t('Course of {name}', { name })} actions={actions} flush>
       <Loaded query={course}>
         {(rows) => (
           <Table
-            label="Course"
+            label={t('Course')}
             rows={rows}
             rowKey={(row) => row.id}
             columns={[
-              { title: 'Place', cell: ({ id }) => shown.indexOf(id) + 1 || 'hidden' },
-              { title: 'Lesson', cell: (row) => row.title },
-              { title: 'ID', cell: (row) => row.id },
-              { title: 'Actions', cell: rowActions },
+              { title: t('Place'), cell: ({ id }) => shown.indexOf(id) + 1 || t('hidden') },
+              { title: t('Lesson'), cell: (row) => t(row.title) },
+              { title: t('ID'), cell: (row) => row.id },
+              { title: t('Actions'), cell: rowActions },
             ]}
           />
         )}

@@ -19,6 +19,7 @@ import { MarkdownText } from '../../shared/web/markdown.tsx'
 import { CodeEditor, plainError } from './code-editor.tsx'
 import { useDraft } from './draft.ts'
 import { JoinClass } from './join-class.tsx'
+import { hasEvents } from '../course/replay.ts'
 import { Replay } from './replay.tsx'
 import { TestEvent, trialLines } from './test-event.tsx'
 import { showLesson } from './lesson-text.ts'
@@ -129,7 +130,8 @@ function Workbench({ lesson, onNext, children }: WorkbenchProps): ReactNode {
   const [result, setResult] = useState<Result>()
   const [avatar] = useCommand<AvatarSummary[]>('avatar list').data ?? []
   const shown = showLesson(lesson, t)
-  const code = draft.code ?? saved
+  const typed = draft.code ?? saved
+  const code = typed === lesson.starter ? typed.replaceAll(/^\/\/ .*/gm, (line) => t(line)) : typed
   const showTrial = (trial: Trial) => setResult({ output: trialLines(trial), error: trial.error })
   const check = async () => {
     const {
@@ -138,7 +140,8 @@ function Workbench({ lesson, onNext, children }: WorkbenchProps): ReactNode {
       output = [],
       replay: frames = [],
     } = await call<Grade>('academy lesson submit', { lesson: lesson.id, code })
-    play(frames)
+    if (isPassed || hasEvents(frames)) play(frames)
+    else setReplay(undefined)
     setResult({ output, isPassed, ...(isPassed ? { success: feedback } : { error: feedback }) })
   }
   const runExample = async () =>

@@ -12,6 +12,7 @@ import {
   Row,
   Table,
   call,
+  t,
   useCommand,
   useSession,
 } from 'troupe/inspector'
@@ -53,7 +54,7 @@ export function LessonEditor(): ReactNode {
   const [file, setFile] = useKept('file', template)
   const [saved, setSaved] = useKept('saved', template)
   const open = async (lesson: string) => {
-    if (file !== saved && !confirm('Discard the lesson that you have not saved?')) return
+    if (file !== saved && !confirm(t('Discard the lesson that you have not saved?'))) return
     const opened = await call<{ file: string }>('academy lesson file', { lesson })
     setFile(opened.file)
     setSaved(opened.file)
@@ -65,41 +66,45 @@ export function LessonEditor(): ReactNode {
   }
   const actions = ({ id: lesson }: LessonRow) => (
     <Row>
-      <Button onClick={() => open(lesson)}>Open</Button>
-      <Button danger confirm={`Remove ${lesson}?`} onClick={() => call('academy lesson remove', { lesson })}>
-        Remove
+      <Button onClick={() => open(lesson)}>{t('Open')}</Button>
+      <Button
+        danger
+        confirm={t('Remove {id}?', { id: lesson })}
+        onClick={() => call('academy lesson remove', { lesson })}
+      >
+        {t('Remove')}
       </Button>
     </Row>
   )
   return (
     <Grid min={440}>
-      <Card title="Write a lesson">
+      <Card title={t('Write a lesson')}>
         {problems.data?.map((problem) => (
           <Notice key={problem} tone="warn">
             {problem}
           </Notice>
         ))}
-        <Editor label="Lesson file" language="yaml" value={file} onChange={setFile} height={380} />
+        <Editor label={t('Lesson file')} language="yaml" value={file} onChange={setFile} height={380} />
         <Form
           inline
-          submit="Save lesson"
-          success="The solution passes, and the lesson is saved"
+          submit={t('Save lesson')}
+          success={t('The solution passes, and the lesson is saved')}
           onSubmit={save}
         >
-          <Field label="Lesson ID" value={id} onChange={setId} required />
+          <Field label={t('Lesson ID')} value={id} onChange={setId} required />
         </Form>
       </Card>
-      <Card title="Lessons for your courses" flush>
+      <Card title={t('Lessons for your courses')} flush>
         <Loaded query={lessons}>
           {(rows) => (
             <Table
-              label="Lessons"
+              label={t('Lessons')}
               rows={rows}
               rowKey={(row) => row.id}
               columns={[
-                { title: 'ID', cell: (row) => row.id },
-                { title: 'Title', cell: (row) => row.title },
-                { title: 'Actions', cell: actions },
+                { title: t('ID'), cell: (row) => row.id },
+                { title: t('Title'), cell: (row) => t(row.title) },
+                { title: t('Actions'), cell: actions },
               ]}
             />
           )}

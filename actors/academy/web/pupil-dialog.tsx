@@ -1,5 +1,5 @@
 // What a teacher can do to a pupil's account.
-import { Button, Dialog, Field, Form, Row, call } from 'troupe/inspector'
+import { Button, Dialog, Field, Form, Row, call, t } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { LearnerProgress } from '../world/classes.ts'
 
@@ -18,23 +18,29 @@ export function PupilDialog({
     <Dialog title={name} onClose={onClose}>
       <Form
         inline
-        submit="Reset password"
-        success="The password is reset"
+        submit={t('Reset password')}
+        success={t('The password is reset')}
         onSubmit={(values) => run('academy pupil password', values)}
       >
-        <Field label="New password" name="password" type="password" autoComplete="new-password" required />
+        <Field
+          label={t('New password')}
+          name="password"
+          type="password"
+          autoComplete="new-password"
+          required
+        />
       </Form>
-      <Form inline submit="Mute for an hour" onSubmit={(values) => run('academy mute', values)}>
-        <Field label="Reason" name="reason" required />
+      <Form inline submit={t('Mute for an hour')} onSubmit={(values) => run('academy mute', values)}>
+        <Field label={t('Reason')} name="reason" required />
       </Form>
       <Row>
-        {isMuted && <Button onClick={() => run('academy unmute')}>Unmute</Button>}
+        {isMuted && <Button onClick={() => run('academy unmute')}>{t('Unmute')}</Button>}
         <Button
           danger
-          confirm={`Remove ${name}? Their progress stays, and the class gets a new join code.`}
+          confirm={t('Remove {name}? Their progress stays, and the class gets a new join code.', { name })}
           onClick={() => run('academy pupil remove')}
         >
-          Remove from class
+          {t('Remove from class')}
         </Button>
       </Row>
     </Dialog>

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'react'
 import { Button, t } from 'troupe/inspector'
 import { plainError } from './code-editor.tsx'
+import { withTranslation } from './world-text.ts'
 import type { ReactNode } from 'react'
 import type { Frame } from '../course/replay.ts'
 
@@ -55,7 +56,7 @@ export function Replay({ frames, onClose }: { frames: readonly Frame[]; onClose:
         })}
       </p>
       <div className="replay-controls">
-        <Button onClick={toggle}>{isPlaying ? t('Pause') : t('Play')}</Button>
+        <Button onClick={toggle}>{isPlaying ? t('Pause') : t('Play back')}</Button>
         <Button disabled={index === last} onClick={() => seek(index + 1)}>
           {t('Step')}
         </Button>
@@ -99,7 +100,7 @@ function Stage({
       {nodes.map((name) => (
         <small key={name} className="replay-node" data-here={name === node}>
           {t('node {name}', { name })}
-          {name === node && ` · ${[location, ...items].join(', ')}`}
+          {name === node && ` · ${[location, ...items].map((id) => withTranslation(id, t)).join(', ')}`}
         </small>
       ))}
       <div className="replay-actors" style={place}>

@@ -1,5 +1,6 @@
 // The delivery quests and the scoreboard.
 import { Card, Grid, Loaded, Table, t, useCommand } from 'troupe/inspector'
+import { withTranslation } from './world-text.ts'
 import type { ReactNode } from 'react'
 import type { Scoreboard } from '../world/scores.ts'
 
@@ -29,11 +30,12 @@ export function Scores(): ReactNode {
               rowKey={(row) => `${row.location} ${row.to} ${row.item}`}
               empty={t('No quests')}
               columns={[
-                { title: t('Item'), cell: (row) => row.item },
-                { title: t('Found in'), cell: (row) => row.from },
+                { title: t('Item'), cell: (row) => withTranslation(row.item, t) },
+                { title: t('Found in'), cell: (row) => withTranslation(row.from, t) },
                 {
                   title: t('Give it to'),
-                  cell: (row) => t('{name} in {location}', { name: row.to, location: row.location }),
+                  cell: (row) =>
+                    t('{name} in {location}', { name: row.to, location: withTranslation(row.location, t) }),
                 },
                 { title: t('Points'), cell: (row) => row.reward, numeric: true },
               ]}

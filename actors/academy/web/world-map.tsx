@@ -14,6 +14,7 @@ import {
   useSession,
 } from 'troupe/inspector'
 import { compassCells } from './compass.ts'
+import { withTranslation } from './world-text.ts'
 import type { ReactNode } from 'react'
 import type { WorldMap } from '../world/views.ts'
 
@@ -60,7 +61,7 @@ function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
   const places = locations.map(({ id, name, node }) => ({
     ...box(
       id,
-      node === null ? name : `${name} (${node.replace(/^#/, 'node ')})`,
+      node === null ? t(name) : `${t(name)} (${node.replace(/^#/, 'node ')})`,
       avatars.filter(({ location }) => location === id),
     ),
     cell: cells.get(id),
@@ -94,7 +95,7 @@ function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
           columns={[
             { title: t('Name'), cell: (row) => row.name },
             { title: t('Owner'), cell: (row) => row.owner },
-            { title: t('Location'), cell: (row) => row.location },
+            { title: t('Location'), cell: (row) => withTranslation(row.location, t) },
             { title: t('Node'), cell: (row) => row.node },
             {
               title: t('Status'),

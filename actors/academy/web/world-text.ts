@@ -13,6 +13,17 @@ export const worldTexts: ReadonlySet<string> = new Set(
   ),
 )
 
+const worldNames: ReadonlySet<string> = new Set(
+  starterEntities.flatMap(({ type, spec: { name } }) =>
+    type === 'location' || type === 'item' ? [name, name.toLowerCase()] : [],
+  ),
+)
+
+/** Programs and commands use the English name of a built-in place or item, so it stays beside its translation. */
+export function withTranslation(name: string, text: Translator['text']): string {
+  return worldNames.has(name) && text(name) !== name ? `${name} (${text(name)})` : name
+}
+
 export function translateRow(row: string, { text, message }: Translator): string {
   if (worldTexts.has(row)) return text(row)
   const [, speaker, words = ''] =

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { scriptApi } from '../../../actors/academy/avatar/script-api.ts'
 import { builtInLessons } from '../../../actors/academy/course/built-in.ts'
 import { gradeLesson } from '../../../actors/academy/course/grading.ts'
+import { hasEvents } from '../../../actors/academy/course/replay.ts'
 import { loadScene } from '../../../actors/academy/course/scene.ts'
 import { showLesson } from '../../../actors/academy/web/lesson-text.ts'
 import { translateRow, worldTexts } from '../../../actors/academy/web/world-text.ts'
@@ -99,6 +100,13 @@ describe('feedback in Russian', () => {
     ).toBe(expected)
   })
 
+  test.each(['сщтыщдуюдщп(1)', 'сщтыщдуюдщп(эРуддщб цщкдвэ)', 'console.дщп(1)'])(
+    'advises to switch the layout for %s',
+    async (source) => {
+      expect(catalogue.message((await grade('print', source)).feedback)).toContain('Переключите раскладку')
+    },
+  )
+
   test('explains Russian quotation marks', async () => {
     const { feedback } = await grade('print', 'console.log(«Hello, world»)')
     expect(catalogue.message(feedback)).toContain('« — типографская кавычка')
@@ -114,6 +122,15 @@ describe('feedback in Russian', () => {
       catalogue.message(`You passed the lesson "sum" and earned ${words.split(' ')[0]} credits.`),
     ).toContain(words)
   })
+})
+
+test.each([
+  ['print', false],
+  ['functions', false],
+  ['messages', true],
+])('the replay of %s has events: %s', async (id, expected) => {
+  const { replay = [] } = await grade(id, builtInLessons().find((lesson) => lesson.id === id)!.solution)
+  expect(hasEvents(replay)).toBe(expected)
 })
 
 describe('a look-alike letter', () => {

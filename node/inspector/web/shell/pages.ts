@@ -92,10 +92,10 @@ export function homeOf(pages: readonly PageEntry[], { caller, can }: Session): P
   )
 }
 
-/** Whether a pupil uses the page. */
+/** Whether a pupil or a teacher uses the page. */
 export function isTranslated({ id }: PageEntry, { pages }: Session): boolean {
   return (
-    ['academy', 'academy-join', 'account', 'sign-in'].includes(id) &&
+    ['academy', 'academy-join', 'academy-classes', 'account', 'sign-in'].includes(id) &&
     pages.some(({ app }) => app === 'academy')
   )
 }
