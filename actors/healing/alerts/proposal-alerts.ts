@@ -27,7 +27,8 @@ export class ProposalAlerts {
     const { node, config, app } = this.#service
     if (config.alerts.length === 0 || !node.behaviour.announcesProposals) return
     if (node.formatLevel < formatLevels.pipelineDelivery) return
-    this.#sending ??= this.#send(nowMs)
+    if (this.#sending !== undefined) return
+    this.#sending = this.#send(nowMs)
       .catch((error: unknown) => {
         if (!app.signal.aborted) this.#service.warn('Cannot announce proposals', errorText(error))
       })
