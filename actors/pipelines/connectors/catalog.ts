@@ -312,6 +312,22 @@ const builtIn: readonly Connector[] = [
     load: async () => (await import('./http/driver.ts')).http,
   },
   {
+    name: 'http-file',
+    title: 'File at a URL',
+    guarantees: { read: 'The whole file, in each run' },
+    options: {
+      url: address('the URL of the file'),
+      format: { ...address("the file's format"), choices: Object.keys(formatOptions) },
+      token: { ...setting('a bearer token'), isSecret: true },
+      headers: { ...setting('further request headers'), type: 'map', isSecret: true },
+      path: onRead('text', 'a path below the URL'),
+      ...formatOptions.csv,
+      ...formatOptions.json,
+      ...formatOptions.xlsx,
+    },
+    load: async () => (await import('./http/file.ts')).httpFile,
+  },
+  {
     name: 'kafka',
     title: 'Kafka',
     isBroker: true,

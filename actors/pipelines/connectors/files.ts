@@ -108,7 +108,7 @@ export const s3: Driver<FileOptions & S3Options> = {
   },
 }
 
-async function readListed(
+export async function readListed(
   listed: readonly Listed[],
   open: (name: string) => Promise<string>,
   options: FileOptions,

@@ -7,8 +7,9 @@ import type { Resolved } from './endpoint.ts'
 
 /** Unlike a table or a file with a header, records do not say which columns exist. */
 export function hasOptionalFields({ connector, options }: Resolved): boolean {
-  const name =
-    connector.name === 's3' ? (options['format'] ?? formatOfPath(String(options['path']))) : connector.name
+  const name = ['s3', 'http-file'].includes(connector.name)
+    ? (options['format'] ?? formatOfPath(String(options['path'])))
+    : connector.name
   return connector.isBroker === true || ['http', 'json', 'jsonl', 'entities'].includes(name as string)
 }
 

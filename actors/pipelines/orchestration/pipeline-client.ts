@@ -119,7 +119,7 @@ export async function savePipeline(
       'save a pipeline with fileColumn or cursorFilter',
     )
   if (needsLevel9(pipeline))
-    requireFormatLevel(node, formatLevels.pipelineDelivery, 'save a pipeline with allowEmpty')
+    requireFormatLevel(node, formatLevels.pipelineDelivery, 'save a pipeline with allowEmpty or http-file')
   if (node.formatLevel < formatLevels.pipelineEntities)
     for (const [task, spec] of Object.entries(pipeline.tasks))
       if (await needsLevel5(spec, pipeline, environment))

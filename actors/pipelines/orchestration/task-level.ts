@@ -39,7 +39,9 @@ export function needsLevel7(pipeline: Pipeline): boolean {
 }
 
 export function needsLevel9({ tasks }: Pipeline): boolean {
-  return Object.values(tasks).some(({ allowEmpty }) => allowEmpty !== undefined)
+  return Object.values(tasks).some(
+    ({ allowEmpty, read }) => allowEmpty !== undefined || read?.connector === 'http-file',
+  )
 }
 
 export function needsLevel8(pipeline: Pipeline): boolean {

@@ -11,10 +11,12 @@ const settingsOf = (connector: Connector | undefined) =>
 export function ConnectionDialog({
   project,
   connection,
+  onSaved,
   onClose,
 }: {
   project: string
   connection: ConnectionView
+  onSaved?: (name: string) => void
   onClose: () => void
 }): ReactNode {
   const { data: connectors = [] } = useCommand<Connector[]>('connector types', {})
@@ -30,6 +32,7 @@ export function ConnectionDialog({
       connector: type,
       options: Object.fromEntries(options),
     })
+    onSaved?.(values['name'] ?? '')
     onClose()
   }
   const choices = connectors

@@ -1,6 +1,8 @@
 // The parts of a request to the pipeline agents: its sources, what the model may see, and the form for a revision.
 import { useState } from 'react'
-import { call, Card, Field, Form, navigate, useCommand, useSession } from 'troupe/inspector'
+import { createPortal } from 'react-dom'
+import { Button, call, Card, Field, Form, navigate, useCommand, useSession } from 'troupe/inspector'
+import { ConnectionDialog } from './connection-dialog.tsx'
 import { useFiles } from './files.tsx'
 import { useSourceChoices } from './source-choices.tsx'
 import type { Pipeline } from '../definition/pipeline.ts'
@@ -29,6 +31,9 @@ export function SourcePicker({
 }): ReactNode {
   const files = useFiles(project).data?.files ?? []
   const connections = useCommand<{ name: string }[]>('connector list', { project }).data ?? []
+  const projects = useCommand<{ name: string; roles: string[] }[]>('pipeline project list', {}).data ?? []
+  const isOwner = projects.some(({ name, roles }) => name === project && roles.includes('pipeline-owner'))
+  const [isAdding, setAdding] = useState(false)
   const names = [
     ...new Set([
       ...connections.map(({ name }) => name),
@@ -52,6 +57,20 @@ export function SourcePicker({
           }
         />
       ))}
+      {isOwner && <Button onClick={() => setAdding(true)}>Add a file at a URL</Button>}
+      {isAdding &&
+        createPortal(
+          // React passes events up through a portal, and the request's form must not be submitted.
+          <div onSubmit={(event) => event.stopPropagation()}>
+            <ConnectionDialog
+              project={project}
+              connection={{ name: '', connector: 'http-file', options: {} }}
+              onSaved={(name) => onChange([...new Set([...chosen, name])])}
+              onClose={() => setAdding(false)}
+            />
+          </div>,
+          document.body,
+        )}
     </div>
   )
 }

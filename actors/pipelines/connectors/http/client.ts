@@ -16,6 +16,8 @@ export interface ClientOptions {
   readonly clientId?: string
   readonly clientSecret?: string
   readonly oauthScope?: string
+  /** A successful reply has `bytes` instead of `text`. */
+  readonly isFile?: boolean
 }
 
 export interface Reply {
@@ -23,6 +25,7 @@ export interface Reply {
   readonly status: number
   readonly headers: Headers
   readonly text: string
+  readonly bytes?: Buffer
   /** The start of an error's text, without credentials. */
   readonly problem?: string
 }
@@ -84,7 +87,10 @@ export class ApiClient {
         this.#token = await this.#requestToken(new URL(oauthUrl))
         hasNewToken = true
       }
-      const headers = new Headers({ accept: 'application/json', ...this.#options.headers })
+      const headers = new Headers({
+        accept: this.#options.isFile === true ? '*/*' : 'application/json',
+        ...this.#options.headers,
+      })
       if (this.#token !== undefined) headers.set('authorization', `Bearer ${this.#token}`)
       if (post !== undefined) {
         headers.set('content-type', 'application/json')
@@ -141,8 +147,12 @@ export class ApiClient {
     for await (const chunk of (body ?? []) as AsyncIterable<Uint8Array>) {
       size += chunk.length
       if (size > documentBytesMax) {
-        throw new Fault('file-too-large', `A page has more than ${documentBytesMax} bytes`, {
-          hint: 'Request smaller pages.',
+        const [subject, hint] =
+          this.#options.isFile === true
+            ? ['The file', 'Upload it instead.']
+            : ['A page', 'Request smaller pages.']
+        throw new Fault('file-too-large', `${subject} has more than ${documentBytesMax} bytes`, {
+          hint,
         })
       }
       chunks.push(chunk)
@@ -151,6 +161,7 @@ export class ApiClient {
       headers.get('content-type') ?? '',
     )
     const bytes = Buffer.concat(chunks)
+    if (this.#options.isFile === true && status < 300) return { url, status, headers, text: '', bytes }
     const text = decodeBytes(new TextDecoder(isUtf8(bytes) ? 'utf-8' : charset?.[1]), bytes)
     return {
       url,

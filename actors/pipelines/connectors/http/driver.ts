@@ -177,7 +177,11 @@ function addChildless(
   writer.add(parent)
 }
 
-function firstUrl({ url: base, path, search = {} }: HttpOptions): URL {
+export function firstUrl({
+  url: base,
+  path,
+  search = {},
+}: Pick<HttpOptions, 'url' | 'path' | 'search'>): URL {
   const url = new URL(base)
   if (path !== undefined) {
     const prefix = url.pathname.replace(/\/?$/, '/')
