@@ -18,6 +18,7 @@ import { verifyPipeline } from '../verification/verify.ts'
 import { catalogActor } from './catalog-actor.ts'
 import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
+import { resultsOf } from './results.ts'
 import { runActor } from './run-actor.ts'
 import { needsLevel5, needsLevel7, needsLevel8, needsLevel9 } from './task-level.ts'
 import { changedKeyIssues } from '../review/changed-key.ts'
@@ -29,6 +30,7 @@ import type { Preview } from '../execution/inspect.ts'
 import type { Verification, VerifyOptions } from '../verification/verify.ts'
 import type { PipelineInfo, TriggerRequest } from './pipeline-actor.ts'
 import type { RunSummary } from './pipeline-state.ts'
+import type { Result } from './results.ts'
 import type { TaskState } from './run-state.ts'
 
 export interface TaskView extends Pick<
@@ -339,6 +341,17 @@ export class PipelineClient {
     }
     const batch = tasks[task]?.[options.rejected ? 'rejected' : 'output']
     return batch && openBatch(await projectEnvironment(this.#node, this.project).store(), batch, workspace)
+  }
+
+  /** The results of the run that has succeeded last. A deleted pipeline has none. */
+  async lastResults(known?: PipelineInfo): Promise<{ run: RunSummary; results: Result[] } | undefined> {
+    const { runs, isDeleted } = known ?? (await this.info(Infinity))
+    const [run] = runs
+      .filter(({ status }) => status === 'succeeded')
+      .toSorted((a, b) => (b.endedMs ?? 0) - (a.endedMs ?? 0))
+    if (run === undefined || isDeleted) return undefined
+    const { pipeline, tasks } = await this.#tasks(run.number)
+    return { run, results: resultsOf(pipeline, tasks) }
   }
 
   /** Compares the sinks with the sources, using the parameters of the latest run, which keeps the result. */

@@ -11,6 +11,7 @@ import { pipelineMetrics } from './metrics.ts'
 import { pipelineCommands } from './pipeline-commands.ts'
 import { roles } from './project-command.ts'
 import { replicaCommands } from './replica-commands.ts'
+import { resultsCommand } from './results.ts'
 import { runCommands } from './run-commands.ts'
 import { addWebhookRoute, webhookCommand } from './webhooks.ts'
 import { parseAlertTargets } from '../../shared/alerts/targets.ts'
@@ -80,6 +81,7 @@ export const app: App = defineApp({
   commands: [
     ...pipelineCommands,
     ...runCommands,
+    resultsCommand,
     webhookCommand,
     alertCommand,
     ...connectorCommands,
@@ -97,6 +99,13 @@ export const app: App = defineApp({
       role: 'user',
       icon: 'M3 4h18l-7 9v8l-4-3v-5z',
       isListed: (held) => held.has('pipeline-viewer'),
+    },
+    {
+      id: 'reports',
+      title: 'Reports',
+      role: 'user',
+      icon: 'M4 4v16h16M9 16v-5M14 16V7M19 16v-3',
+      isListed: (held) => held.has('pipeline-reader'),
     },
     {
       id: 'replicas',

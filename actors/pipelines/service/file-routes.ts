@@ -6,9 +6,13 @@ import { Fault } from 'troupe'
 import { inWorkspace, previewOf } from '../execution/inspect.ts'
 import { receivePart, requireFile } from '../storage/project-files.ts'
 import { enterProject } from './project-command.ts'
+import { openResult } from './results.ts'
 import { inTimeZone } from '../formats/local-times.ts'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { AppContext } from 'troupe'
+import type { Table } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { ProjectRole } from './project-command.ts'
 
 /** Time to prepare a result for download. */
 const exportMsMax = 600_000
@@ -22,7 +26,7 @@ type ResultQuery = {
   name: string
   task: string
   run?: number
-  rows: 'output' | 'rejected' | 'target'
+  rows: 'output' | 'rejected' | 'target' | 'result'
   format: 'csv' | 'xlsx' | 'json'
   decimal: '.' | ','
 }
@@ -40,8 +44,11 @@ const withQuery = (required: string[], properties: object, dependencies: object 
 
 export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
   /** `action` is the command with the same access, so that a policy about that command covers the route too. */
-  const enter = ({ caller, params }: FastifyRequest<Route<unknown>>, action: string) =>
-    enterProject(app.node, caller, { action, role: 'pipeline-editor', project: params.project })
+  const enter = (
+    { caller, params }: FastifyRequest<Route<unknown>>,
+    action: string,
+    role: ProjectRole = 'pipeline-editor',
+  ) => enterProject(app.node, caller, { action, role, project: params.project })
 
   // The handler reads the body itself, after it has checked the caller's role.
   http.removeAllContentTypeParsers()
@@ -96,19 +103,24 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
       name: text,
       task: text,
       run: count,
-      rows: choice('output', 'rejected', 'target'),
+      rows: choice('output', 'rejected', 'target', 'result'),
       format: choice('csv', 'xlsx', 'json'),
       decimal: choice('.', ','),
     }),
     async (request, reply) => {
-      const { project, environment, pipeline } = await enter(request, 'pipeline rows')
       const { name, task, run, rows, format, decimal } = request.query
+      const role = rows === 'result' ? 'pipeline-reader' : 'pipeline-editor'
+      const { project, environment, pipeline } = await enter(request, 'pipeline rows', role)
+      function openRows(workspace: Workspace): Promise<Table | undefined> {
+        if (rows === 'result') return openResult(workspace, environment, pipeline(name), { task, run })
+        return rows === 'target'
+          ? pipeline(name).targetTable(workspace, task, run, format === 'json' ? shownRowsMax + 1 : undefined)
+          : pipeline(name).taskTable(workspace, task, { run, rejected: rows === 'rejected' })
+      }
       const closed = new AbortController()
       reply.raw.once('close', () => closed.abort())
       await inWorkspace({ environment, signal: closed.signal, timeoutMs: exportMsMax }, async (workspace) => {
-        const table = await (rows === 'target'
-          ? pipeline(name).targetTable(workspace, task, run, format === 'json' ? shownRowsMax + 1 : undefined)
-          : pipeline(name).taskTable(workspace, task, { run, rejected: rows === 'rejected' }))
+        const table = await openRows(workspace)
         if (table === undefined)
           throw new Fault('artifact-missing', `The task "${task}" has no ${rows} rows`, {
             hint: 'Choose a task that has succeeded.',

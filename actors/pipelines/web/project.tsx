@@ -28,9 +28,12 @@ const storageKey = 'troupe-project'
 
 export function WithProject({
   page,
+  needs = 'viewer',
   view: View,
 }: {
   page: string
+  /** Only the projects in which the caller has this role are offered. */
+  needs?: 'viewer' | 'reader'
   view: (props: ProjectProps) => ReactNode
 }): ReactNode {
   const query = useCommand<{ name: string; roles: string[] }[]>('pipeline project list', {})
@@ -40,7 +43,8 @@ export function WithProject({
   }, [chosen])
   return (
     <Loaded query={query}>
-      {(projects) => {
+      {(all) => {
+        const projects = all.filter(({ roles }) => roles.includes(`pipeline-${needs}`))
         const project =
           chosen === ''
             ? (projects.find(({ name }) => name === sessionStorage.getItem(storageKey)) ??
@@ -50,7 +54,7 @@ export function WithProject({
         if (project === undefined) {
           return (
             <Page title="No project">
-              <Empty title="Ask an administrator for a role such as pipeline-viewer in a project." />
+              <Empty title={`Ask an administrator for a role such as pipeline-${needs} in a project.`} />
             </Page>
           )
         }

@@ -63,6 +63,25 @@ export function Results(props: Props): ReactNode {
   )
 }
 
+/** The first rows of a download. */
+export function useRows(
+  project: string,
+  address: Record<string, string | number>,
+  isWanted = true,
+): Preview | { error: { message: string } } | undefined {
+  const url = urlOf(`${project}/result`, { ...address, format: 'json' })
+  const [result, setResult] = useState<Preview | { error: { message: string } }>()
+  useEffect(() => {
+    const abort = new AbortController()
+    if (isWanted)
+      fetch(url, { signal: abort.signal })
+        .then(async (response) => setResult((await response.json()) as Preview))
+        .catch((error: unknown) => abort.signal.aborted || setResult({ error: error as Error }))
+    return () => abort.abort()
+  }, [url, isWanted])
+  return result
+}
+
 function Result({
   run,
   task,
@@ -75,17 +94,8 @@ function Result({
   isShown: boolean
 }): ReactNode {
   const address = { name: run.pipeline, run: run.number, task, rows: 'target' }
-  const url = urlOf(`${run.project}/result`, { ...address, format: 'json' })
   const [isWanted, setWanted] = useState(isShown)
-  const [result, setResult] = useState<Preview | { error: { message: string } }>()
-  useEffect(() => {
-    const abort = new AbortController()
-    if (isWanted)
-      fetch(url, { signal: abort.signal })
-        .then(async (response) => setResult((await response.json()) as Preview))
-        .catch((error: unknown) => abort.signal.aborted || setResult({ error: error as Error }))
-    return () => abort.abort()
-  }, [url, isWanted])
+  const result = useRows(run.project, address, isWanted)
   return (
     <Card
       title={title}

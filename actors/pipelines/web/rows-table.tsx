@@ -3,6 +3,8 @@ import { Table } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { Preview } from '../execution/inspect.ts'
 
+export const isNumeric = (type: string): boolean => /^(\w*INT|INTEGER|DOUBLE|FLOAT|DECIMAL.*\))$/.test(type)
+
 export function RowsTable({
   label,
   preview,
@@ -17,7 +19,7 @@ export function RowsTable({
       empty="No rows"
       columns={preview.columns.map(({ name, type }) => ({
         title: name,
-        numeric: /^(\w*INT|INTEGER|DOUBLE|FLOAT|DECIMAL.*\))$/.test(type),
+        numeric: isNumeric(type),
         cell: (row: Preview['rows'][number]) => <Value value={row[name] ?? null} type={type} />,
       }))}
     />

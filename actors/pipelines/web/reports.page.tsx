@@ -1,0 +1,107 @@
+// The page of a `pipeline-reader`: the last successful result of each pipeline.
+import {
+  Card,
+  Empty,
+  Field,
+  formatNumber,
+  Loaded,
+  Notice,
+  Page,
+  Stack,
+  useCommand,
+  useUrlState,
+} from 'troupe/inspector'
+import { Downloads } from './files.tsx'
+import { WithProject } from './project.tsx'
+import { ResultChart } from './result-chart.tsx'
+import { useRows } from './result-view.tsx'
+import { RowsTable } from './rows-table.tsx'
+import type { ReactNode } from 'react'
+import type { ReportView } from '../service/results.ts'
+import type { ProjectProps } from './project.tsx'
+
+const timeOf = (time: string): string =>
+  new Date(time).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
+
+export default function ReportsPage(): ReactNode {
+  return <WithProject page="reports" needs="reader" view={Reports} />
+}
+
+function Reports({ project, picker }: ProjectProps): ReactNode {
+  const query = useCommand<ReportView[]>('pipeline results', { project }, { refreshMs: 30_000 })
+  const [chosen, choose] = useUrlState('name')
+  const report = chosen === '' ? query.data?.[0] : query.data?.find(({ name }) => name === chosen)
+  return (
+    <Page
+      title={report?.title ?? 'Reports'}
+      description={report && `Data from ${timeOf(report.asOf)}`}
+      actions={picker}
+    >
+      <Loaded query={query}>
+        {(reports) => (
+          <Stack>
+            {reports.some((other) => other !== report) && (
+              <Field
+                label="Report"
+                options={[
+                  ...(report ? [] : ['']),
+                  ...reports.map(({ name, title }) => ({ value: name, label: title })),
+                ]}
+                value={report?.name ?? ''}
+                onChange={choose}
+              />
+            )}
+            {report === undefined && <Empty title="There is no result to show." />}
+            {report?.failed !== undefined && (
+              <Notice tone="bad">
+                The last update failed on {timeOf(report.failed)}. This is the older result from{' '}
+                {timeOf(report.asOf)}.
+              </Notice>
+            )}
+            {report?.results.map((result) => (
+              <Result
+                key={`${report.name} ${report.run} ${result.task}`}
+                project={project}
+                report={report}
+                {...result}
+              />
+            ))}
+          </Stack>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Result({
+  project,
+  report,
+  task,
+  rows,
+  isWhole,
+}: ReportView['results'][number] & { project: string; report: ReportView }): ReactNode {
+  const address = { name: report.name, run: report.run, task, rows: 'result' }
+  const preview = useRows(project, address)
+  const title = report.results.length > 1 ? task : 'Result'
+  return (
+    <Card title={title}>
+      <Stack>
+        {!isWhole && <p className="muted">These are the rows that the last update has added or changed.</p>}
+        <Downloads project={project} {...address} label="the result" />
+        {preview && 'error' in preview && <Notice tone="bad">{preview.error.message}</Notice>}
+        {preview && 'rows' in preview && (
+          <>
+            <ResultChart preview={preview} />
+            {preview.hasMore && (
+              <p className="muted">
+                The first {formatNumber(preview.rows.length)} of {formatNumber(rows)} rows. A download has
+                all.
+              </p>
+            )}
+            <RowsTable label={title} preview={preview} />
+          </>
+        )}
+      </Stack>
+    </Card>
+  )
+}
