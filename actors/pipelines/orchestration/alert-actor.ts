@@ -1,8 +1,12 @@
 // Delivers alerts to one configured target, in order. The key is the target's position in the configuration,
-// or `PROJECT.PIPELINE` for the recipients that a pipeline's owner has chosen.
+// or `PROJECT.PIPELINE` for the recipients that a pipeline's owner has chosen. The queue `PROJECT.PIPELINE.results`
+// has its own recipients, and is the only one that gets results.
 import { appSettings, defineActor } from 'troupe'
-import { sendAlert } from '../../shared/alerts/send.ts'
+import { sendAlert, sendMail } from '../../shared/alerts/send.ts'
 import { parseAlertTargets } from '../../shared/alerts/targets.ts'
+import { actorEnvironment } from '../execution/environment.ts'
+import { resultMail } from './result-mail.ts'
+import type { Delivery } from './result-mail.ts'
 import type { Self, TaskFailed } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { AlertTarget, SmtpTarget } from '../../shared/alerts/targets.ts'
@@ -11,7 +15,15 @@ import type { PipelinesConfig } from '../execution/environment.ts'
 /** Pipeline alerts that wait for one target. Later ones are dropped with a warning. */
 const waitingAlertsMax = 100
 
-type AlertSelf = Self<{ readonly index?: number; recipients?: readonly string[]; queue: Alert[] }>
+/** Time for each step of the dialogue with the mail server. */
+const mailTimeoutMs = 60_000
+const retryMs = 60_000
+
+type AlertSelf = Self<
+  { readonly index?: number; recipients?: readonly string[]; queue: (Alert | Delivery)[] },
+  Record<never, never>,
+  { mail: { isSending: boolean } }
+>
 
 export function mailServerOf({ alerts = [] }: PipelinesConfig): SmtpTarget | undefined {
   return parseAlertTargets(alerts).find((target) => target.type === 'smtp')
@@ -30,12 +42,13 @@ export const alertActor = defineActor('pipeline-alert', {
   durable: 'state',
   state: (key: string): AlertSelf['state'] =>
     key.includes('.') ? { queue: [] } : { index: Number(key), queue: [] },
+  resources: { mail: (): { isSending: boolean } => ({ isSending: false }) },
   on: {
     /** Also applies to waiting alerts, so that correcting an address unblocks the queue. */
     address(self: AlertSelf, recipients: readonly string[]): void {
       self.state.recipients = recipients
     },
-    add(self: AlertSelf, alert: Alert): void {
+    add(self: AlertSelf, alert: Alert | Delivery): void {
       if (self.state.queue.length >= waitingAlertsMax)
         self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
       else if (self.state.queue.push(alert) === 1) self.after(0, 'send', undefined, { durable: true })
@@ -46,7 +59,8 @@ export const alertActor = defineActor('pipeline-alert', {
       const target = targetOf(appSettings<PipelinesConfig>(self, 'pipelines').config, self.state)
       if (target === undefined) self.log.warn(`The target was removed; dropped the alert "${alert.title}"`)
       // This timer retries after a failure or a crash.
-      self.after(60_000, 'send', undefined, { durable: true })
+      self.after(retryMs, 'send', undefined, { durable: true })
+      if ('results' in alert) return mailResult(self, target, alert)
       self.task(
         async (signal) => {
           if (target !== undefined) await sendAlert(target, alert, { signal })
@@ -55,10 +69,30 @@ export const alertActor = defineActor('pipeline-alert', {
       )
     },
     async sent(self: AlertSelf): Promise<void> {
+      self.resources.mail.isSending = false
       self.state.queue.shift()
       self.after(0, 'send', undefined, { durable: true })
       await self.save()
     },
-    failed: (self: AlertSelf, { fault }: TaskFailed): void => self.log.warn(`${fault.message}; retrying`),
+    failed(self: AlertSelf, { fault }: TaskFailed): void {
+      self.resources.mail.isSending = false
+      self.log.warn(`${fault.message}; retrying`)
+    },
   },
 })
+
+function mailResult(self: AlertSelf, target: AlertTarget | undefined, delivery: Delivery): void {
+  // A slow transfer cannot be aborted, so a second attempt would repeat the email.
+  if (self.resources.mail.isSending) return
+  self.resources.mail.isSending = true
+  const environment = actorEnvironment(self, delivery.project)
+  self.task(
+    async (signal) => {
+      if (target?.type !== 'smtp') return
+      const mail = await resultMail(delivery, environment, signal)
+      signal.throwIfAborted()
+      await sendMail(target, mail, mailTimeoutMs)
+    },
+    { key: 'delivery', done: 'sent', failed: 'failed' },
+  )
+}

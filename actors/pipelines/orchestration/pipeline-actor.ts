@@ -7,7 +7,7 @@ import { resolveParams } from '../definition/variables.ts'
 import { findAnomalies, findLosses } from './anomalies.ts'
 import { latestDue, skippedWarnings } from './catch-up.ts'
 import { initialState, isFinished, pipelineEvents } from './pipeline-state.ts'
-import { recipientQueue, reportRun } from './report.ts'
+import { mailResults, recipientQueue, reportRun, resultQueue } from './report.ts'
 import { runActor } from './run-actor.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Params, Pipeline } from '../definition/pipeline.ts'
@@ -82,11 +82,18 @@ export const pipelineActor = defineActor('pipeline', {
 
     async configure(
       self: PipelineSelf,
-      settings: Partial<Pick<Settings, 'isDeleted' | 'isPaused' | 'webhookHash' | 'recipients' | 'origin'>>,
+      settings: Partial<
+        Pick<
+          Settings,
+          'isDeleted' | 'isPaused' | 'webhookHash' | 'recipients' | 'resultRecipients' | 'origin'
+        >
+      >,
     ): Promise<void> {
       requireSaved(self.state)
       if (settings.recipients)
         recipientQueue(self, self.state).tell('address', settings.recipients, { reliable: true })
+      if (settings.resultRecipients)
+        resultQueue(self, self.state).tell('address', settings.resultRecipients, { reliable: true })
       if (settings.isDeleted === true) {
         for (const run of self.state.runs.toReversed()) await cancel(self, run.number)
       }
@@ -155,7 +162,7 @@ export const pipelineActor = defineActor('pipeline', {
 
     async finished(
       self: PipelineSelf,
-      { alerts = [], losses = [], newTargets = [], ...result }: RunResult,
+      { alerts = [], losses = [], newTargets = [], results = [], ...result }: RunResult,
     ): Promise<void> {
       const run = { ...requireRun(self.state, result.number), ...result, endedMs: self.now() }
       const anomalies = [
@@ -165,6 +172,7 @@ export const pipelineActor = defineActor('pipeline', {
         ...findAnomalies(run, self.state.runs),
       ]
       reportRun(self, self.state, { ...run, anomalies })
+      mailResults(self, self.state, run, results)
       dispatchSoon(self)
       const warnings = [
         ...skippedWarnings(requireSaved(self.state).pipeline, run),
@@ -288,6 +296,7 @@ async function dispatch(self: PipelineSelf): Promise<void> {
     startedMs: self.now(),
     checkpoints,
     ...(run.accepts === true && { accepts: true }),
+    ...((self.state.resultRecipients?.length ?? 0) > 0 && { mailsResults: true }),
     owner: self.ref,
   }
   runRef(self, number).tell('start', job, { reliable: true })

@@ -59,6 +59,8 @@ export interface Settings {
   webhookHash: string | undefined
   /** Email addresses that get this pipeline's alerts, besides the configured targets. */
   recipients?: readonly string[]
+  /** Email addresses that get the result of each successful run. */
+  resultRecipients?: readonly string[]
   /** Where the recipients reach the inspector. */
   origin?: string
   checkpoints: Readonly<Record<string, Checkpoint>>

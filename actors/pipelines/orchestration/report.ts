@@ -7,6 +7,7 @@ import type { RefOf, Self } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
 import type { PipelineState, RunSummary } from './pipeline-state.ts'
+import type { Result } from './results.ts'
 
 /** Queues an alert for every target with the calling handler's next write. */
 export function raiseAlert(self: Pick<Self, 'ref' | 'entity'>, alert: Alert): void {
@@ -22,15 +23,49 @@ export function recipientQueue(
   return self.entity(alertActor, `${project}.${name}`)
 }
 
+export function resultQueue(
+  self: Pick<Self, 'entity'>,
+  { project, name }: PipelineState,
+): RefOf<typeof alertActor> {
+  return self.entity(alertActor, `${project}.${name}.results`)
+}
+
+function pageOf(
+  self: Pick<Self, 'ref'>,
+  { project, name, origin }: PipelineState,
+  page: string,
+): string | undefined {
+  const { url = origin } = appSettings<PipelinesConfig>(self, 'pipelines').config
+  return url && `${url.replace(/\/$/, '')}/#/${page}?project=${project}&name=${name}`
+}
+
+/** Queues the email with the calling handler's next write. */
+export function mailResults(
+  self: Pick<Self, 'ref' | 'entity'>,
+  state: PipelineState,
+  run: RunSummary,
+  results: readonly Result[],
+): void {
+  const { project, name, current, resultRecipients = [] } = state
+  if (results.length === 0 || resultRecipients.length === 0) return
+  const { title = name, timeZone } = current?.pipeline ?? {}
+  const { runId = '', startedMs: asOfMs = run.logicalMs } = run
+  const link = pageOf(self, state, 'reports')
+  resultQueue(self, state).tell(
+    'add',
+    { runId, project, name, title, asOfMs, timeZone, link, results },
+    { reliable: true },
+  )
+}
+
 export function reportRun(
   self: Pick<Self, 'ref' | 'entity' | 'log'>,
   state: PipelineState,
   run: RunSummary,
 ): void {
   const { project, name } = state
-  const { url = state.origin } = appSettings<PipelinesConfig>(self, 'pipelines').config
-  const link =
-    url && `${url.replace(/\/$/, '')}/#/pipelines?project=${project}&name=${name}&run=${run.number}`
+  const page = pageOf(self, state, 'pipelines')
+  const link = page && `${page}&run=${run.number}`
   for (const alert of alertsOf(state, run)) {
     raiseAlert(self, { ...alert, link })
     if (state.recipients?.length)

@@ -2,7 +2,6 @@
 // because a target may hold the rows of other pipelines, or those of a later run that has failed.
 import type { Pipeline } from '../definition/pipeline.ts'
 import type { Batch } from '../storage/artifact-store.ts'
-import type { Tasks } from './run-state.ts'
 
 export interface Result {
   readonly task: string
@@ -11,7 +10,10 @@ export interface Result {
   readonly isWhole: boolean
 }
 
-export function resultsOf(pipeline: Pipeline | undefined, tasks: Tasks): Result[] {
+export function resultsOf(
+  pipeline: Pipeline | undefined,
+  tasks: Readonly<Record<string, { readonly output?: Batch | undefined }>>,
+): Result[] {
   return Object.entries(pipeline?.tasks ?? {}).flatMap(([task, { write = {} }]) => {
     const batch = tasks[task]?.output
     if (batch === undefined || (write['path'] ?? write['table']) === undefined) return []

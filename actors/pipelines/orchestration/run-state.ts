@@ -2,11 +2,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { withOddValues } from '../execution/query-failure.ts'
 import { dependenciesOf, taskOrder } from '../definition/graph.ts'
+import { resultsOf } from './results.ts'
 import { taskLogLinesMax } from './task-actor.ts'
 import type { FaultRecord, Ref } from 'troupe'
 import type { Endpoint, Params, Pipeline } from '../definition/pipeline.ts'
 import type { Outcome } from '../execution/attempt.ts'
 import type { Checkpoint } from '../execution/checkpoint.ts'
+import type { Result } from './results.ts'
 import type { LogLine, Progress } from './task-actor.ts'
 
 /** Times that a pipeline task is restarted after losing its node. They do not count as failed attempts. */
@@ -47,6 +49,7 @@ export interface RunJob {
   readonly isStrict?: boolean | undefined
   /** This rerun accepts the outcome of the tasks that have failed with `rows-missing`. */
   readonly accepts?: boolean | undefined
+  readonly mailsResults?: boolean
   readonly params: Params
   readonly logicalMs: number
   readonly startedMs?: number
@@ -68,6 +71,8 @@ export interface RunResult {
   readonly losses?: readonly string[]
   /** The sinks that keep rows in a fixed table, and had to create it. */
   readonly newTargets?: readonly string[]
+  /** With `mailsResults`, after a success. */
+  readonly results?: readonly Result[]
   readonly fault: FaultRecord | undefined
   /** A sink may have rows that the checkpoints do not cover yet, or that a new run would repeat. */
   readonly isPartlyLoaded: boolean
@@ -207,7 +212,7 @@ function keepsRows(write: Endpoint = {}): boolean {
 }
 
 export function resultOf(
-  { number, pipeline, incremental }: RunJob,
+  { number, pipeline, incremental, mailsResults }: RunJob,
   tasks: Tasks,
   isCancelled: boolean,
 ): RunResult {
@@ -235,6 +240,7 @@ export function resultOf(
     warnings: afterLosses(linesOf('warnings')),
     alerts: afterLosses(linesOf('alerts')),
     ...(losses.length > 0 && { losses }),
+    ...(isSuccess && mailsResults === true && { results: resultsOf(pipeline, tasks) }),
     newTargets: entries.flatMap(([task, { isTargetNew }]) =>
       isTargetNew && keepsRows(pipeline.tasks[task]?.write) ? task : [],
     ),

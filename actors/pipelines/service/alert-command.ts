@@ -1,4 +1,4 @@
-// Lets a project's owner choose who gets the alerts of one pipeline.
+// Lets a project's owner choose who gets the alerts or the results of one pipeline.
 import { Fault, formatLevels, param, requireFormatLevel } from 'troupe'
 import { mailServerOf } from '../orchestration/alert-actor.ts'
 import { pipelineName, projectCommand } from './project-command.ts'
@@ -13,16 +13,18 @@ const invalid = (message: string, hint: string): Fault => new Fault('option-inva
 
 export const alertCommand: AppCommand = projectCommand({
   name: 'pipeline notify',
-  summary: "Replace the list of people who get a pipeline's alerts by email.",
+  summary: "Replace the list of people who get a pipeline's alerts, or its results, by email.",
   role: 'pipeline-owner',
   parameters: {
     name: pipelineName,
     to: param.repeated(param.text('email address')),
+    results: param.flag('replace the list of those who get the result of each successful run instead'),
     origin: param.option(param.text("the inspector's address for links, unless pipelines.url is set")),
   },
   http: { method: 'PUT', path: '/pipelines/:name/recipients' },
-  async run({ name, to, origin }, { node, pipeline }) {
+  async run({ name, to, results, origin }, { node, pipeline }) {
     requireFormatLevel(node, formatLevels.pipelineRecipients, 'choose the recipients of alerts')
+    if (results) requireFormatLevel(node, formatLevels.pipelineDelivery, 'choose the recipients of results')
     const wrong = to.find((address) => !emailAddress.test(address))
     if (wrong !== undefined)
       throw invalid(`"${wrong.slice(0, 100)}" is not an email address`, 'Write NAME@DOMAIN.')
@@ -35,7 +37,8 @@ export const alertCommand: AppCommand = projectCommand({
         'No mail server is configured',
         'Ask an administrator to add an smtp target to pipelines.alerts.',
       )
-    await pipeline(name).ask((ref) => ref.ask('configure', { recipients: to, ...(origin && { origin }) }))
-    return { name, recipients: to }
+    const list = results ? { resultRecipients: to } : { recipients: to }
+    await pipeline(name).ask((ref) => ref.ask('configure', { ...list, ...(origin && { origin }) }))
+    return { name, ...list }
   },
 })

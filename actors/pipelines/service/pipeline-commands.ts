@@ -37,6 +37,7 @@ export interface PipelineDetails extends PipelineSummary {
   readonly lastSuccess: number | undefined
   readonly hasWebhook: boolean
   readonly recipients: readonly string[]
+  readonly resultRecipients?: readonly string[]
   readonly partlyLoaded: number | undefined
 }
 
@@ -207,6 +208,7 @@ export const pipelineCommands: readonly AppCommand[] = [
         lastSuccess: info.runs.find(({ status }) => status === 'succeeded')?.number,
         hasWebhook,
         recipients: info.recipients ?? [],
+        ...(info.resultRecipients && { resultRecipients: info.resultRecipients }),
         partlyLoaded: info.partlyLoaded,
       }
     },

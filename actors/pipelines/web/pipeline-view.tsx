@@ -268,20 +268,34 @@ function Triggers({
   )
 }
 
-function Alerts({ project, can, details: { name, recipients } }: DetailProps): ReactNode {
+function Alerts(props: DetailProps): ReactNode {
+  return (
+    <Stack>
+      <Recipients {...props} results={false} />
+      <Recipients {...props} results />
+    </Stack>
+  )
+}
+
+function Recipients({ project, can, details, results }: DetailProps & { results: boolean }): ReactNode {
+  const { name } = details
+  const recipients = (results ? details.resultRecipients : details.recipients) ?? []
   const save = ({ to }: { to: string }) =>
     call('pipeline notify', {
       project,
       name,
       to: to.split(/[\s,;]+/).filter(Boolean),
+      results,
       origin: location.origin,
     })
   return (
-    <Card title="Email about failed and unusual runs">
+    <Card
+      title={results ? 'Email with the result of each successful run' : 'Email about failed and unusual runs'}
+    >
       {can('owner') ? (
-        <Form submit="Save" success="Saved" onSubmit={save}>
+        <Form submit={results ? 'Set readers' : 'Save'} success="Saved" onSubmit={save}>
           <Field
-            label="Recipients"
+            label={results ? 'Readers' : 'Recipients'}
             name="to"
             defaultValue={recipients.join(', ')}
             hint="Addresses, separated by commas"

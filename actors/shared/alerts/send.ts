@@ -61,7 +61,12 @@ export async function sendAlert(target: AlertTarget, alert: Alert, options: Send
   const { signal = new AbortController().signal, attemptsMax = 3, timeoutMs = 10_000 } = options
   for (let attempt = 1; ; attempt++) {
     try {
-      if (target.type === 'smtp') return await sendMail(target, alert, timeoutMs)
+      if (target.type === 'smtp')
+        return await sendMail(
+          target,
+          { key: keyOf(alert), subject: subjectOf(alert), text: bodyOf(alert) },
+          timeoutMs,
+        )
       return await post(target, alert, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]))
     } catch (error) {
       const retryAfterMs = error instanceof Refusal ? error.retryAfterMs : 0
@@ -123,7 +128,20 @@ function slackMessage(alert: Alert): object {
   }
 }
 
-async function sendMail({ url, from, to }: SmtpTarget, alert: Alert, timeoutMs: number): Promise<void> {
+export interface Mail {
+  /** Becomes the `Message-ID`. */
+  readonly key: string
+  readonly subject: string
+  readonly text: string
+  readonly attachments?: { readonly filename: string; readonly content: Buffer }[]
+}
+
+/** Makes one attempt. */
+export async function sendMail(
+  { url, from, to }: SmtpTarget,
+  { key, ...mail }: Mail,
+  timeoutMs: number,
+): Promise<void> {
   const { createTransport } = await import('nodemailer')
   // The URL is not passed on, because its query could select a transport that runs a program.
   const { protocol, hostname, port, username, password } = new URL(url)
@@ -143,9 +161,8 @@ async function sendMail({ url, from, to }: SmtpTarget, alert: Alert, timeoutMs: 
     await transport.sendMail({
       from,
       to: [to].flat(),
-      subject: subjectOf(alert),
-      text: bodyOf(alert),
-      messageId: `<${keyOf(alert)}@troupe.invalid>`,
+      ...mail,
+      messageId: `<${key}@troupe.invalid>`,
     })
   } finally {
     transport.close()
