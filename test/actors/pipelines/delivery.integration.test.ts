@@ -1,0 +1,148 @@
+// A result reaches its readers by the page and by email, and nothing else does.
+import { spawn } from 'node:child_process'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { webFolder } from '../../../node/inspector/web-build.ts'
+import { hasChromium, launchChromium } from '../../support/browser.ts'
+import { freePort, pythonBin } from '../../support/programs.ts'
+import { acceptsConnections } from '../../support/readiness.ts'
+import { serveInProcess } from '../../support/serve.ts'
+import { api, eventually, project } from './fixtures.ts'
+
+const python = pythonBin('aiosmtpd')
+const tasks = {
+  orders: { read: { path: 'orders.csv' } },
+  totals: {
+    inputs: ['orders'],
+    sql: 'SELECT city, sum(amount)::INT AS total FROM orders GROUP BY 1 ORDER BY 1',
+  },
+  load: { inputs: ['totals'], write: { path: 'out.sqlite', table: 'totals', mode: 'replace' } },
+}
+const orders = 'city,amount,secret\nOslo,2,x\nOslo,3,y\nRiga,4,z\n'
+const totals = [
+  { city: 'Oslo', total: 5 },
+  { city: 'Riga', total: 4 },
+]
+
+async function run(service, text = orders) {
+  await service.call('pipeline upload', { file: { name: 'orders.csv', text } })
+  await service.call('pipeline save', {
+    definition: JSON.stringify({ name: 'sales', title: 'Sales by city', tasks }),
+  })
+  await service.call('pipeline run', { name: 'sales', wait: true })
+}
+
+async function tokenOf(service, role) {
+  const user = { name: role.replace(/\W/g, ''), password: crypto.randomUUID() }
+  await service.call('user create', { ...user, role: [role] })
+  return (await service.call('login', user)).token
+}
+
+test('a reader gets the last good result and nothing else, and other roles gain nothing', async () => {
+  await using service = await serveInProcess({ apps: ['pipelines'] })
+  await run(service)
+  await run(service, 'city,amount,secret\n')
+  const [reader, viewer] = [
+    await tokenOf(service, 'pipeline-reader@default'),
+    await tokenOf(service, 'pipeline-viewer'),
+  ]
+  const get = (path, token = reader) =>
+    fetch(service.url + path, { headers: { authorization: `Bearer ${token}` } })
+  const rows = '/files/pipelines/default/result?name=sales&format=json'
+  expect(await (await get('/api/v1/pipeline-results')).json()).toMatchObject([
+    { title: 'Sales by city', run: 1, failed: expect.any(String), results: [{ task: 'load', rows: 2 }] },
+  ])
+  expect((await (await get(`${rows}&task=load&rows=result`)).json()).rows).toEqual(totals)
+  for (const query of ['task=orders', 'task=totals', 'task=load&run=2'])
+    expect((await get(`${rows}&rows=result&${query}`)).status, query).toBe(404)
+  for (const path of [
+    ...['output', 'rejected', 'target'].map((kind) => `${rows}&task=load&rows=${kind}`),
+    '/files/pipelines/default?path=out.sqlite',
+    ...['pipelines', 'pipelines/sales', 'pipelines/sales/runs/1', 'connectors'].map(
+      (route) => `/api/v1/${route}`,
+    ),
+  ])
+    expect((await get(path)).status, path).toBe(403)
+  for (const path of ['/api/v1/pipeline-results', `${rows}&task=load&rows=result`])
+    expect((await get(path, viewer)).status, path).toBe(403)
+})
+
+test.skipIf(python === undefined)(
+  'mails each result once, through a restart, and only to its own list',
+  async () => {
+    const [port, files] = [await freePort(), project()]
+    const alerts = [
+      { type: 'smtp', url: `smtp://127.0.0.1:${port}`, from: 'a@example.com', to: 'ops@example.com' },
+    ]
+    const options = {
+      apps: ['pipelines'],
+      data: files.path('data'),
+      config: { pipelines: { alerts, url: 'https://example.com' } },
+    }
+    using server = spawn(`${python}/python`, ['-u', '-m', 'aiosmtpd', '-n', '-l', `127.0.0.1:${port}`])
+    let output = ''
+    server.stdout.on('data', (chunk) => (output += chunk))
+    const mails = () => output.split('END MESSAGE').slice(0, -1)
+    await expect.poll(() => acceptsConnections(port), eventually).toBe(true)
+    {
+      await using service = await serveInProcess(options)
+      await run(service)
+      await service.call('pipeline notify', { name: 'sales', to: ['oncall@example.com'] })
+      await service.call('pipeline notify', { name: 'sales', to: ['boss@example.com'], results: true })
+      await run(service)
+      await run(service, 'city,amount,secret\n')
+      await expect.poll(() => mails().length, eventually).toBe(3)
+    }
+    await using service = await serveInProcess(options)
+    await run(service)
+    await expect.poll(() => mails().length, eventually).toBe(6)
+    const results = mails().filter((mail) => mail.includes('sales.xlsx'))
+    expect(results.map((mail) => /^To: (.*)/m.exec(mail)?.[1])).toEqual([
+      'boss@example.com',
+      'boss@example.com',
+    ])
+    expect(new Set(results.map((mail) => /^Message-ID: .*/im.exec(mail)?.[0])).size).toBe(2)
+    expect(results[0]).toContain('https://example.com/#/reports')
+    files.put('mailed.xlsx', Buffer.from(/^UEsD[\w+/=\s]+/m.exec(results[0]!)![0], 'base64'))
+    expect((await files.read({ path: 'mailed.xlsx' })).rows).toEqual(totals)
+  },
+)
+
+test.skipIf(!hasChromium)(
+  'a reader sees the report on a phone, and an owner adds a file at a URL',
+  async () => {
+    await webFolder()
+    await using service = await serveInProcess({ apps: ['agents'] })
+    await run(service)
+    await run(service, 'city,amount,secret\n')
+    await using browser = await launchChromium()
+    async function signIn(token, width) {
+      const context = await browser.newContext({ viewport: { width, height: 800 } })
+      await context.request.post(`${service.url}/api/v1/session`, {
+        data: { token },
+        headers: { origin: service.url },
+      })
+      return context.newPage()
+    }
+    const page = await signIn(await tokenOf(service, 'pipeline-reader@default'), 390)
+    await page.goto(service.url)
+    await page.getByText('The last update failed').waitFor()
+    await page.getByRole('figure', { name: 'total by city' }).waitFor()
+    await page.getByRole('cell', { name: 'Riga' }).waitFor()
+    if (process.env['SCREENSHOTS'])
+      await page.screenshot({ path: join(process.env['SCREENSHOTS'], 'report.png') })
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390)
+
+    const owner = await signIn(service.token, 1200)
+    await owner.goto(`${service.url}/#/pipelines?name=sales`)
+    await owner.getByRole('button', { name: 'Accept this run' }).waitFor()
+    await owner.getByText('Add sources or hide columns').first().click()
+    await owner.getByRole('button', { name: 'Add a file at a URL' }).first().click()
+    const dialog = owner.getByRole('dialog')
+    await dialog.locator('[name="name"]').fill('plan')
+    await dialog.locator('[name="option.url"]').fill(await api(() => 'city,planned\nOslo,7\n'))
+    await dialog.locator('[name="option.format"]').selectOption('csv')
+    await dialog.getByRole('button', { name: 'Save connection' }).click()
+    await owner.getByLabel('planned').waitFor()
+  },
+)
