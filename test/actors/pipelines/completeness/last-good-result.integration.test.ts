@@ -14,12 +14,12 @@ test.for([table, { path: 'out.csv' }])('an empty source does not empty %j', asyn
   await run(copy(csv, write))
   put('in.csv', 'id\n')
   expect((await run(copy(csv, write))).fault?.code).toBe('rows-missing')
-  expect((await read(write)).rows).toHaveLength(2)
+  expect((await read({ ...write, mode: undefined })).rows).toHaveLength(2)
   expect(await run(copy(csv, write, { allowEmpty: true }))).toMatchObject({
     status: 'succeeded',
     warnings: [],
   })
-  expect((await read(write)).rows).toEqual([])
+  expect((await read({ ...write, mode: undefined })).rows).toEqual([])
 })
 
 test('an earlier compatibility empties the target with a warning', async () => {
@@ -30,7 +30,7 @@ test('an earlier compatibility empties the target with a warning', async () => {
   expect((await run(copy(csv, table))).warnings).toContain(
     'load: The target had rows, and this run has none for it',
   )
-  expect((await read(table)).rows).toEqual([])
+  expect((await read({ ...table, mode: undefined })).rows).toEqual([])
 })
 
 test('an append, an increment and a new target may be empty', async () => {
