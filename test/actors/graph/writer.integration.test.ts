@@ -70,7 +70,18 @@ test.skipIf(!hasChromium)(
     if (process.env['SCREENSHOTS'])
       await page.screenshot({ path: join(process.env['SCREENSHOTS'], 'writer.png'), fullPage: true })
 
+    await service.call('graph put', { id: 'Грядка', text: '![[image.png]]' })
+    const bed = await context.newPage()
+    await bed.goto(`${url}/#/graph?note=Грядка`)
+    const widths = () =>
+      bed.evaluate('[...document.querySelectorAll(".note-text img")].map((image) => image.naturalWidth)')
+    await eventually(widths).toEqual([120])
+    await bed.close()
+
     await click('Delete')
+    await eventually(async () =>
+      Object.keys((await service.call('graph get', { id: 'Грядка' })).attachments),
+    ).toEqual(['image.png'])
     await click('Undo')
     await click('Delete')
     await page.getByRole('tab', { name: 'Deleted' }).click()
