@@ -176,6 +176,8 @@ const table = {
 
   /** A journal whose only fault is a torn last write keeps its copies after a crash. */
   keepsCopiesAfterTornWrite: { since: '0.8' },
+  /** A lease above the default adds to the time for which a mirror may lag, so a crashed one is not replaced early. */
+  waitsForMirrorRemoval: { since: '0.8' },
   /** An operator's drain and a shrink last through a restart of the node. */
   keepsDrains: { since: '0.8' },
   /** A continuous backup goes on while some roots are unavailable, and a restore takes its newest cut. */

@@ -201,6 +201,10 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'node/cluster/mirrors/torn-tail.test.ts',
     'two nodes serve everything after a torn write',
   ],
+  waitsForMirrorRemoval: [
+    'node/cluster/mirrors/torn-tail.test.ts',
+    'a crashed mirror gets only what it missed',
+  ],
   keepsDrains: [
     'node/cluster/membership/kept-drain.test.ts',
     'outlasts a lost lease, and a restart leaves the node',

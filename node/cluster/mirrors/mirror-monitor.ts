@@ -96,9 +96,9 @@ export class MirrorMonitor {
    * gets only what it has missed. Otherwise its replacement would get a copy of everything.
    */
   #lateMsOf(peer: number): number {
-    const { facts, keepsCopiesAfterCrash } = this.#deps
+    const { facts, waitsForMirrorRemoval } = this.#deps
     const member = facts().member(peer)
-    if (member === undefined || keepsCopiesAfterCrash?.() !== true) return mirrorLateMs
+    if (member === undefined || waitsForMirrorRemoval?.() !== true) return mirrorLateMs
     return Math.min(replicaStallMsMax, mirrorLateMs + leaseMsOf(member) - leaseMsDefault)
   }
 

@@ -73,6 +73,7 @@ export function openMirrors(
       (deps.isFromBackup === true && behaviourOf(runtime.host).distrustsBackups) ||
       (deps.isFromJournalBackup === true && behaviourOf(runtime.host).distrustsRestoredJournals),
     holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
+    waitsForMirrorRemoval: () => behaviourOf(runtime.host).waitsForMirrorRemoval,
     keepsCopiesAfterCrash: () => behaviourOf(runtime.host).keepsCopiesAfterTornWrite,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {

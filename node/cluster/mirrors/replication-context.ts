@@ -18,8 +18,10 @@ export interface MirrorsDeps extends OwnershipDeps {
   readonly isFromBackup?: boolean | undefined
   /** Whether the cluster should wait for this node's return before it makes new copies. Default: no. */
   holdsPlacement?(): boolean
-  /** Whether a crashed node keeps its copies despite a torn tail, and its place as a mirror despite a long lease. Default: no. */
+  /** Whether a node keeps its copies after a torn write. */
   keepsCopiesAfterCrash?(): boolean
+  /** Whether a longer lease delays the replacement of a lagging mirror. */
+  waitsForMirrorRemoval?(): boolean
   /** The number of the council's voters. */
   voters?(): number
   /** Resolves after the command is applied locally. */
