@@ -84,13 +84,19 @@ export const connectorCommands: readonly AppCommand[] = [
       name: connectionName,
       connector: param.text('such as postgres'),
       options: objectParam('its address and credentials'),
+      test: param.flag('store nothing, and only list the tables or read the file with these options'),
     },
     http: { method: 'POST', path: '/connectors', status: 201 },
-    async run({ name, connector, options }, { node, project, environment }) {
+    async run({ name, connector, options, test }, { node, project, environment, signal }) {
       checkOptions(getConnector(connector), options, 'connection')
       if (connector === 'http-file')
         requireFormatLevel(node, formatLevels.pipelineDelivery, 'save a connection to a file at a URL')
       if (typeof options['path'] === 'string') environment.resolvePath(options['path'])
+      if (test) {
+        const connection = (): Promise<Endpoint> => Promise.resolve({ ...options, connector })
+        await describeSource({ connection: name }, { environment: { ...environment, connection }, signal })
+        return viewOf(name, { ...options, connector })
+      }
       await vault(node).set(
         connectionSecret(project, checkName('connection', name)),
         JSON.stringify({ ...options, connector }),

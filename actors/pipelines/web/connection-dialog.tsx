@@ -1,12 +1,15 @@
 // The form for a connection, generated from the connector's options.
-import { useState } from 'react'
-import { call, Dialog, Facts, Field, Form, parseJson, useCommand } from 'troupe/inspector'
+import { useRef, useState } from 'react'
+import { Button, call, Dialog, Facts, Field, Form, parseJson, useCommand } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { Connector, OptionSpec } from '../connectors/connector.ts'
 import type { ConnectionView } from '../service/connector-commands.ts'
 
 const settingsOf = (connector: Connector | undefined) =>
   Object.entries(connector?.options ?? {}).filter(([, { scope }]) => scope === 'connection')
+
+/** The others cannot be read without the options of a task, such as a topic. */
+const testable = new Set(['postgres', 'mysql', 'clickhouse', 'http-file'])
 
 export function ConnectionDialog({
   project,
@@ -22,7 +25,8 @@ export function ConnectionDialog({
   const { data: connectors = [] } = useCommand<Connector[]>('connector types', {})
   const [type, setType] = useState(connection.connector)
   const connector = connectors.find(({ name }) => name === type)
-  async function save(values: Record<string, string>): Promise<void> {
+  const inForm = useRef<HTMLDivElement>(null)
+  async function send(values: Record<string, string>, test: boolean): Promise<void> {
     const options = settingsOf(connector).map(
       ([name, spec]) => [name, parseOption(values[`option.${name}`] ?? '', spec)] as const,
     )
@@ -31,7 +35,15 @@ export function ConnectionDialog({
       name: values['name'],
       connector: type,
       options: Object.fromEntries(options),
+      test,
     })
+  }
+  async function tryOptions(): Promise<void> {
+    const fields = new FormData(inForm.current?.closest('form') ?? undefined)
+    await send({ ...(Object.fromEntries(fields) as Record<string, string>), name: 'unsaved' }, true)
+  }
+  async function save(values: Record<string, string>): Promise<void> {
+    await send(values, false)
     onSaved?.(values['name'] ?? '')
     onClose()
   }
@@ -46,6 +58,13 @@ export function ConnectionDialog({
         {settingsOf(connector).map(([name, spec]) => (
           <OptionField key={`${type} ${name}`} name={name} spec={spec} saved={connection.options[name]} />
         ))}
+        {testable.has(type) && (
+          <div ref={inForm}>
+            <Button success="The connection works" onClick={tryOptions}>
+              Test connection
+            </Button>
+          </div>
+        )}
         <Facts
           items={{ Reads: connector?.guarantees.read ?? 'no', Writes: connector?.guarantees.write ?? 'no' }}
         />

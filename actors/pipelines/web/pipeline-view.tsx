@@ -27,6 +27,7 @@ import { PipelineEditor } from './editor.tsx'
 import { RevisionCard } from './request-form.tsx'
 import { RunHistory, RunPanel } from './run-view.tsx'
 import { InputFiles, Results } from './result-view.tsx'
+import { ScheduleForm } from './schedule-form.tsx'
 import { scheduleZoneOf } from '../definition/pipeline.ts'
 import type { Saved } from '../orchestration/pipeline-client.ts'
 import type { ReactNode } from 'react'
@@ -190,11 +191,8 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
   )
 }
 
-function Triggers({
-  project,
-  can,
-  details: { name, state, pipeline, nextRun, hasWebhook },
-}: DetailProps): ReactNode {
+function Triggers({ project, can, details }: DetailProps): ReactNode {
+  const { name, state, pipeline, nextRun, hasWebhook } = details
   const [webhook, setWebhook] = useState<{ path?: string; secret?: string }>({})
   const verb = state === 'paused' ? 'Resume' : 'Pause'
   const changeWebhook = async (disable: boolean) =>
@@ -212,13 +210,16 @@ function Triggers({
           </Button>
         }
       >
-        <Facts
-          items={{
-            Cron: pipeline.schedule?.cron ?? 'none',
-            'Time zone': scheduleZoneOf(pipeline),
-            'Next run': nextRun ? formatTime(nextRun) : 'none',
-          }}
-        />
+        <Stack>
+          <Facts
+            items={{
+              Cron: pipeline.schedule?.cron ?? 'none',
+              'Time zone': scheduleZoneOf(pipeline),
+              'Next run': nextRun ? formatTime(nextRun) : 'none',
+            }}
+          />
+          {can('editor') && <ScheduleForm project={project} details={details} />}
+        </Stack>
       </Card>
       <Card title="Webhook">
         <Stack>

@@ -35,14 +35,14 @@ function useLastSuccess({ project, details: { name, lastSuccess: run } }: Props)
 
 export function Results(props: Props): ReactNode {
   const run = useLastSuccess(props)
-  const { status, version } = props.details
+  const { status, version, alert } = props.details
   if (run === undefined) return null
   const sinks = run.tasks.filter(({ kind }) => kind === 'write')
   return (
     <>
       {status === 'failed' && (
         <Notice tone="bad">
-          The latest run has failed; its cause is below. This is the result of run {run.number}.
+          The latest run has failed: {alert}. This is the result of run {run.number}.
         </Notice>
       )}
       {run.version !== version && (

@@ -1,4 +1,5 @@
 // A run with its live graph, logs and rows, and the history of runs.
+import { useState } from 'react'
 import {
   Button,
   call,
@@ -19,6 +20,7 @@ import {
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
+import { ConnectionDialog } from './connection-dialog.tsx'
 import { RunDag } from './dag.tsx'
 import { Downloads } from './files.tsx'
 import { RevisionCard } from './request-form.tsx'
@@ -29,6 +31,7 @@ import type { Pipeline } from '../definition/pipeline.ts'
 import type { ReactNode } from 'react'
 import type { Preview } from '../execution/inspect.ts'
 import type { RunView, TaskView } from '../orchestration/pipeline-client.ts'
+import type { ConnectionView } from '../service/connector-commands.ts'
 import type { RunRow } from '../service/run-commands.ts'
 import type { ProjectProps } from './project.tsx'
 
@@ -81,6 +84,9 @@ function Run({
         <Notice tone="bad">
           {run.fault.message}. {run.fault.hint}
         </Notice>
+      )}
+      {run.fault?.code === 'connector-failed' && can('owner') && (
+        <FailedConnection run={run} pipeline={pipeline} />
       )}
       {run.fault?.code === 'rows-missing' && isLatest && can('runner') && (
         <div>
@@ -140,6 +146,29 @@ function Run({
         </Stack>
       </details>
     </Stack>
+  )
+}
+
+/** Leads from a failure such as a refused password to the connection that the task has used. */
+function FailedConnection({
+  run: { project, tasks },
+  pipeline,
+}: {
+  run: RunView
+  pipeline: Pipeline
+}): ReactNode {
+  const { read, write } = pipeline.tasks[tasks.find(({ status }) => status === 'failed')?.name ?? ''] ?? {}
+  const { data: connections } = useCommand<ConnectionView[]>('connector list', { project })
+  const connection = connections?.find(({ name }) => name === (read ?? write)?.connection)
+  const [isOpen, setOpen] = useState(false)
+  if (connection === undefined) return null
+  return (
+    <div>
+      <Button onClick={() => setOpen(true)}>Edit the connection {connection.name}</Button>
+      {isOpen && (
+        <ConnectionDialog project={project} connection={connection} onClose={() => setOpen(false)} />
+      )}
+    </div>
   )
 }
 

@@ -142,7 +142,33 @@ test.skipIf(!hasChromium)(
     await dialog.locator('[name="name"]').fill('plan')
     await dialog.locator('[name="option.url"]').fill(await api(() => 'city,planned\nOslo,7\n'))
     await dialog.locator('[name="option.format"]').selectOption('csv')
+    await dialog.getByRole('button', { name: 'Test connection' }).click()
+    await owner.getByText('The connection works').waitFor()
+    expect(await service.call('connector list', {})).toEqual([])
     await dialog.getByRole('button', { name: 'Save connection' }).click()
     await owner.getByLabel('planned').waitFor()
+
+    const definition = JSON.stringify({
+      name: 'plan',
+      retry: { attemptsMax: 1 },
+      tasks: { a: { read: { connection: 'plan' } } },
+    })
+    await service.call('pipeline save', { definition })
+    const url = await api((_, response) => (response.writeHead(401), 'Wrong password'))
+    const refused = { name: 'plan', connector: 'http-file', options: { url, format: 'csv' } }
+    await expect(service.call('connector save', { ...refused, test: true })).rejects.toThrow('status 401')
+    await service.call('connector save', refused)
+    await service.call('pipeline run', { name: 'plan', wait: true })
+    await owner.getByRole('tab', { name: 'Triggers' }).click()
+    await owner.getByLabel('When to run').fill('*/30 7 * * *')
+    await owner.getByLabel('In the time zone').fill('Europe/Riga')
+    await owner.getByRole('button', { name: 'Set schedule' }).click()
+    await owner.getByText('Saved as a new version').waitFor()
+    const { pipeline } = await service.call('pipeline show', { name: 'sales' })
+    expect(pipeline).toMatchObject({ tasks, schedule: { cron: '*/30 7 * * *', timeZone: 'Europe/Riga' } })
+
+    await owner.goto(`${service.url}/#/pipelines?name=plan`)
+    await owner.getByRole('button', { name: 'Edit the connection plan' }).click()
+    expect(await dialog.locator('[name="option.url"]').inputValue()).toBe(url)
   },
 )
