@@ -105,6 +105,9 @@ export const formatLevels = {
   graphStableFileIds: 4,
   graphPropertyMerge: 5,
 
+  // Healing
+  healingProposals: 9,
+
   // Identity
   identityProviderAccounts: 4,
   identityPages: 4,

@@ -205,6 +205,14 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'node/cluster/mirrors/torn-tail.test.ts',
     'a crashed mirror gets only what it missed',
   ],
+  keepsLastGoodResult: [
+    'actors/pipelines/completeness/last-good-result.integration.test.ts',
+    'an empty source does not empty',
+  ],
+  announcesProposals: [
+    'actors/healing/proposal-alerts.integration.test.ts',
+    "announces a member's proposal once",
+  ],
   keepsDrains: [
     'node/cluster/membership/kept-drain.test.ts',
     'outlasts a lost lease, and a restart leaves the node',

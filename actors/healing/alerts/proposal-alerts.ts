@@ -26,7 +26,7 @@ export class ProposalAlerts {
   start(nowMs: number): void {
     const { node, config, app } = this.#service
     if (config.alerts.length === 0 || !node.behaviour.announcesProposals) return
-    if (node.formatLevel < formatLevels.pipelineDelivery) return
+    if (node.formatLevel < formatLevels.healingProposals) return
     if (this.#sending !== undefined) return
     this.#sending = this.#send(nowMs)
       .catch((error: unknown) => {
