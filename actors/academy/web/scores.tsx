@@ -31,7 +31,7 @@ export function Scores(): ReactNode {
               empty={t('No quests')}
               columns={[
                 { title: t('Item'), cell: (row) => withTranslation(row.item, t) },
-                { title: t('Found in'), cell: (row) => withTranslation(row.from, t) },
+                { title: t('Found in'), cell: (row) => row.from && withTranslation(row.from, t) },
                 {
                   title: t('Give it to'),
                   cell: (row) =>
