@@ -4,9 +4,10 @@ import { Fault } from '../../../runtime/fault.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { decodeKey } from '../../../runtime/entity-key.ts'
 import { parentMetadata } from './history.ts'
-import { callOf, countsParents } from './waiting-parents.ts'
+import { callOf, countsParents, untilParentsAreKnown } from './waiting-parents.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './steps/step-ask.ts'
+import { localRef } from '../../../runtime/messaging/ref.ts'
 import type { Definition, Ref } from '../../../runtime/actor.ts'
 import type { History, StepRecord, WaitingParent } from './history.ts'
 import type { AttemptFacts, StepRequest } from './steps/step-request.ts'
@@ -136,6 +137,7 @@ async function runChild(call: ChildCall, context: StepContext, facts: AttemptFac
       if (!Fault.is(reason) || reason.code !== 'workflow-cancelled') throw error
       const { keepsSharedChildren } = facts.behaviour
       const mayLeave = keepsSharedChildren || history.steps.get(step.key)?.cancellation !== undefined
+      if (mayLeave && history.copiesInputs !== true) await untilParentsAreKnown(localRef(ref).host, stopped)
       const metadata = { ...originOf(facts), ...(mayLeave && { [leavingMetadata]: 'true' }) }
       const reply = await insist(() => ref.ask('cancel', reason.message, { metadata }))
       if ((reply as CancelReply).isShared === true && keepsSharedChildren) throw Fault.from(reason.toJSON())

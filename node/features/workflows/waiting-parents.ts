@@ -6,6 +6,8 @@
 // Below the format level for that, only the parents to which the run reports its end are known.
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { isActive, waitingCallsOf } from './history.ts'
+import { AppClock } from '../../platform/app-clock.ts'
+import type { Host } from '../../../runtime/cell.ts'
 import type { History, WaitingParent } from './history.ts'
 import type { RunLog } from './run-log.ts'
 
@@ -32,4 +34,19 @@ export function recordLeaving(log: RunLog, call: string, formatLevel: number): v
   const others = parents.filter((parent) => callOf(parent) !== call)
   if (others.length < parents.length) log.record('parentsChanged', others)
   if (countsParents(formatLevel) && waitingCallsOf(log.history).has(call)) log.record('parentLeft', call)
+}
+
+/** A parent that has not joined makes itself known by polling its child within this time, also after a restart. */
+const unknownParentsMs = 12_000
+const knownFromMs = new WeakMap<Host, number>()
+
+/**
+ * For a parent that began before its cluster counted parents, and is about to cancel a child that others like it may share.
+ * Once the cluster counts them, no further unknown parent appears, so each thread waits only once.
+ */
+export async function untilParentsAreKnown(host: Host, stopped: AbortSignal): Promise<void> {
+  const clock = new AppClock(host.clock)
+  const dueMs = knownFromMs.get(host) ?? clock.now() + unknownParentsMs
+  if (countsParents(host.formatLevel())) knownFromMs.set(host, dueMs)
+  if (dueMs > clock.now()) await clock.sleep(dueMs - clock.now(), stopped)
 }

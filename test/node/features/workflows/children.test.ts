@@ -134,3 +134,18 @@ test('another parent is refused only if the key has the ids of both', async () =
     message: expect.stringMatching(/"whole\/a.+b".*"whole\/a"/),
   })
 })
+
+test('a parent that began before parents were counted leaves a child that another has only just joined', async () => {
+  await using node = await startTestNode({ compatibility: '0.8' })
+  node.runtime.host.formatLevel = () => 8
+  const rates = defineWorkflow('rates', (flow) => flow.waitFor('go'))
+  const invoice = defineWorkflow('invoice', (flow) => flow.child(rates, 'today'))
+  for (const key of ['x', 'z']) await node.entity(invoice, key).ask('start')
+  await node.advance(500)
+  await node.entity(invoice, 'x').ask('cancel')
+  await node.advance(20_000)
+  await node.entity(rates, 'today').ask('signal', { name: 'go', payload: 7 })
+  await node.advance(10_000)
+  expect(await node.entity(invoice, 'x').ask('status')).toMatchObject({ status: 'cancelled' })
+  expect(await node.entity(invoice, 'z').ask('status')).toMatchObject({ status: 'completed', result: 7 })
+})

@@ -5,7 +5,6 @@ import { dirname, join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { startNode, workflowResult } from 'troupe'
-import { eventually } from '../../../support/readiness.ts'
 import { crawl, part, refunded, sharer, trip } from './released/children.ts'
 import { calls, order } from './released/order.ts'
 
@@ -67,7 +66,6 @@ test('runs with children that 0.7.0 has stored continue', { timeout: 60_000 }, a
   for (const workflow of [crawl, part, sharer, trip]) node.entities(workflow)
   const resultOf = (workflow, key) => workflowResult(node.entity(workflow, key)).catch(({ code }) => code)
   const finish = (key) => node.entity(part, key).ask('signal', { name: 'go' })
-  const attemptsOf = async (key) => (await node.entity(sharer, key).ask('status')).steps[0].attempts
   for (const age of ['old', 'young']) {
     // The children keep the inputs with which they were started.
     for (const page of [1, 2, 3]) await finish(`pages-${age[0]}-${page}`)
@@ -77,8 +75,7 @@ test('runs with children that 0.7.0 has stored continue', { timeout: 60_000 }, a
     expect([await resultOf(trip, age), refunded.pop()]).toEqual(['hotel-full', age])
     expect(await resultOf(part, `${age}-flight`)).toBe('workflow-cancelled')
 
-    // The last parent is not among the eight to which the child reports, so it counts once its attempt is repeated.
-    await eventually(async () => expect(await attemptsOf(`${age}9`)).toBeGreaterThan(1))
+    // The last parent is not among the eight to which the child reports.
     for (let index = 0; index < 9; index++) {
       await node.entity(sharer, `${age}${index}`).ask('cancel')
       expect(await resultOf(sharer, `${age}${index}`)).toBe('workflow-cancelled')
