@@ -131,6 +131,8 @@ export interface Driver<O = never> {
   write?(options: O, table: Table, context: WriteContext): Promise<void>
   /** Confirms a position to the source after every sink has committed. It may be repeated. */
   commit?(options: O, position: unknown, context: ConnectorContext): Promise<void>
+  /** Takes the place of `read` in a run that continues with the rows that it has already read. */
+  resume?(options: O, context: ConnectorContext): Promise<void>
   /** Frees what the source keeps for this task. */
   release?(options: O, context: ConnectorContext): Promise<void>
   /** Lists the tables. It gets only the connection options. */

@@ -16,7 +16,7 @@ import type { Batch } from '../storage/artifact-store.ts'
 import type { BaselineContext } from './baseline.ts'
 import type { Environment } from './environment.ts'
 import type { Checkpoint, Checkpoints } from './checkpoint.ts'
-import type { ReadContext } from '../connectors/connector.ts'
+import type { ConnectorContext, Driver, ReadContext } from '../connectors/connector.ts'
 
 /** Time for one attempt of a pipeline task. */
 const taskTimeoutMsDefault = 3_600_000
@@ -162,20 +162,34 @@ async function rowCount(workspace: Workspace, table: Table | undefined): Promise
   )
 }
 
+type Options = Readonly<Record<string, unknown>>
+type SourceJob = Pick<TaskJob, 'task' | 'taskId' | 'connections' | 'variables'>
+
 /** Confirms a position to a source or, without a position, frees what the source keeps for the task. */
 export function settleSource(
-  job: Pick<TaskJob, 'task' | 'taskId' | 'connections' | 'variables'>,
+  job: SourceJob,
   position: unknown,
   environment: Environment,
   signal: AbortSignal,
 ): Promise<void> {
+  return withSource(job, environment, signal, (driver, options, context) =>
+    position === undefined ? driver.release?.(options, context) : driver.commit?.(options, position, context),
+  )
+}
+
+export function resumeSource(job: SourceJob, environment: Environment, signal: AbortSignal): Promise<void> {
+  return withSource(job, environment, signal, (driver, options, context) => driver.resume?.(options, context))
+}
+
+function withSource(
+  job: SourceJob,
+  environment: Environment,
+  signal: AbortSignal,
+  action: (driver: Driver<Options>, options: Options, context: ConnectorContext) => Promise<void> | undefined,
+): Promise<void> {
   return inWorkspace({ environment, signal }, async (workspace) => {
     const source = await resolveEndpoint(job.task.read ?? {}, 'read', { ...job, environment })
     const context = { workspace, taskId: job.taskId, store: await environment.store() }
-    await withDriver(source, workspace.signal, (driver, options) =>
-      position === undefined
-        ? driver.release?.(options, context)
-        : driver.commit?.(options, position, context),
-    )
+    await withDriver(source, workspace.signal, (driver, options) => action(driver, options, context))
   })
 }

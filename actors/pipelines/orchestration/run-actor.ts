@@ -3,7 +3,7 @@ import { appSettings, defineActor, formatLevels } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { consumersOf, cursorOf, sourcesOf } from '../definition/graph.ts'
 import { variablesOf } from '../definition/variables.ts'
-import { settleSource, timeoutOf } from '../execution/attempt.ts'
+import { resumeSource, settleSource, timeoutOf } from '../execution/attempt.ts'
 import { formerCheckpoints } from '../execution/checkpoint.ts'
 import { actorEnvironment, groupIdOf, taskIdOf } from '../execution/environment.ts'
 import { exportEvents, taskEvents } from './export-actor.ts'
@@ -16,6 +16,9 @@ import type { PipelinesConfig } from '../execution/environment.ts'
 import type { Payloads } from './payloads.ts'
 import type { RunJob, Tasks, TaskState } from './run-state.ts'
 import type { Progress } from './task-actor.ts'
+
+/** Shorter than an ask's timeout, because the run answers nothing meanwhile. */
+const resumeMs = 3_000
 
 export interface RunState {
   job: RunJob | undefined
@@ -53,6 +56,7 @@ export const runActor = defineActor('pipeline-run', {
       // The durable timer activates this entity after a restart or failover.
       self.every(2000, 'wake', undefined, { durable: true })
       await self.persist('started', { job, tasks: initialTasks(job, self.state.job, self.state.tasks) })
+      await resumeSources(self, job)
       await advance(self)
     },
     wake: (): void => undefined,
@@ -203,6 +207,19 @@ function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
     timeZone: pipeline.timeZone,
     isStrict: job.isStrict,
   }
+}
+
+/** Tells the sources that a continued run will not read again. The run goes on if one cannot be reached. */
+async function resumeSources(self: RunSelf, job: RunJob): Promise<void> {
+  const { tasks } = self.state
+  const kept = job.incremental.filter((name) => tasks[name]?.status === 'succeeded')
+  if (kept.length === 0 || isInspecting(self)) return
+  const signal = AbortSignal.any([self.signal, AbortSignal.timeout(resumeMs)])
+  for (const name of kept)
+    await resumeSource(taskJob(job, tasks, name), actorEnvironment(self, job.project), signal).catch(
+      (error: unknown) =>
+        self.log.warn(`Cannot reach the source "${name}" of a continued run: ${messageOf(error)}`),
+    )
 }
 
 /** Every sink has committed and the journal has recorded it, so the sources may discard what was read. */

@@ -163,6 +163,23 @@ describe.skipIf(postgres18Bin() === undefined)('on PostgreSQL 18', () => {
     await source.expectStreamed()
   })
 
+  test('a continued run repairs the publication, although its sink still fails', async () => {
+    const source = await capture('continued')
+    await source.sql(`${full('items', 'stored')} ${writes('items', 1)}`)
+    await source.expectStreamed()
+    await source.sql(
+      'ALTER TABLE copy ADD CONSTRAINT small CHECK (n < 10); INSERT INTO items (id, n) VALUES (99, 30)',
+    )
+    const { number, status } = await source.run()
+    expect(status).toBe('failed')
+    await source.sql(withoutGenerated)
+    await expect(source.sql('UPDATE items SET n = n')).rejects.toThrow('cannot update')
+    expect(await source.run()).toMatchObject({ number, status: 'failed' })
+    await source.sql(`${writes('items', 2)} ALTER TABLE copy DROP CONSTRAINT small`)
+    await source.run()
+    await source.expectStreamed()
+  })
+
   test('change capture refuses a virtual column in the identity, and leaves the table writable', async () => {
     const source = await capture('refused')
     await source.sql(full('items', 'virtual'))

@@ -108,6 +108,12 @@ export const postgresCdc: Driver<CdcOptions> = {
     await new SlotClaim(client, taskId).confirm((position as Position).lsn)
   },
 
+  // A sink that keeps failing must not keep the source's writes blocked.
+  async resume(options, { workspace, taskId }) {
+    await using client = await connect(options, workspace.signal)
+    await repairPublication(client, taskId)
+  },
+
   async release(options, { workspace, taskId }) {
     await using client = await connect(options, workspace.signal)
     await new SlotClaim(client, taskId).release()
