@@ -125,7 +125,7 @@ function numbers(sample: ProgressSample, counts: 'bytes' | undefined): string {
   const text = counts === 'bytes' ? sizeText : (count: number) => String(Math.round(count))
   const percent = `${Math.floor(share(sample) * 100)} %`.padStart(5)
   const left = rate > 0 ? `, ${timeText(roundedMs(((all - done) * 1_000) / rate))} left` : ''
-  const speed = rate > 0 ? `, ${text(rate)}/s` : ''
+  const speed = rate > 0 ? `, ${text(Math.round(rate))}/s` : ''
   return `${percent}, ${text(Math.min(done, all))} of ${text(all)}${speed}${left}`
 }
 
