@@ -298,7 +298,7 @@ test('top prints one sorted sample without a terminal', async () => {
   await harness.node.advance(1_000)
   await again.ended
   const [frame] = harness.out.slice(-2).map((text) => JSON.parse(text) as { data: { rows: unknown[] } })
-  expect(frame?.data.rows[0]).toMatchObject({ path: 'slow', waitMs: 1_000, waiting: 2 })
+  expect(frame?.data.rows[0]).toMatchObject({ path: 'slow', waitMs: 2_000, waiting: 2 })
   await harness.run('resume slow')
 })
 
