@@ -12,7 +12,7 @@ import type { Alert } from '../../shared/alerts/send.ts'
 import type { AlertTarget, SmtpTarget } from '../../shared/alerts/targets.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
 
-/** Pipeline alerts that wait for one target. Later ones are dropped with a warning. */
+/** Pipeline alerts that wait for one target. Later ones are dropped with a warning; emails with results never are. */
 const waitingAlertsMax = 100
 
 /** Time for each step of the dialogue with the mail server. */
@@ -49,7 +49,7 @@ export const alertActor = defineActor('pipeline-alert', {
       self.state.recipients = recipients
     },
     add(self: AlertSelf, alert: Alert | Delivery): void {
-      if (self.state.queue.length >= waitingAlertsMax)
+      if (!('results' in alert) && self.state.queue.length >= waitingAlertsMax)
         self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
       else if (self.state.queue.push(alert) === 1) self.after(0, 'send', undefined, { durable: true })
     },
