@@ -183,7 +183,13 @@ test.each([
 
 test('describes the requested tables of a wide schema, and those that they join', () => {
   const columns = Array.from({ length: 20 }, (_, index) => ({ name: `attribute_${index}`, type: 'VARCHAR' }))
-  const table = (name, foreignKeys = []) => ({ name, columns, primaryKey: [], foreignKeys })
+  const table = (name, foreignKeys = []) => ({
+    name,
+    read: { table: name },
+    columns,
+    primaryKey: [],
+    foreignKeys,
+  })
   const others = Array.from({ length: 300 }, (_, index) => table(`module_${index}`))
   const invoice = table('SalesInvoice', [{ columns: ['buyer'], table: 'party', references: ['id'] }])
   const text = schemaText([...others, table('party'), invoice], 'invoices by country')

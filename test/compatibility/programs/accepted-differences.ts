@@ -2,8 +2,14 @@
 // A test is named by its file and the start of its name; a file named alone is not run. The upgrade guide names those that users notice.
 type Difference = readonly [test: string, wrongResult: string]
 
+const journalReads = (folder: string, tier = ''): Difference => [
+  `test/node/${folder}/queries${tier}.test.ts: an index reads the journal only where its own type has records`,
+  'No wrong result: it spies on an internal read of the journal, which recent records no longer need.',
+]
+
 const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
+    journalReads('queries'),
     [
       'test/actors/academy/classes.test.ts: an exported avatar continues',
       'An import ran onStart again, which overwrote the imported memory.',
@@ -50,6 +56,7 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
     ],
   ],
   '0.3.0': [
+    journalReads('queries'),
     [
       'test/actors/agents/upgrade.long.test.ts: 0.2.0 reads all',
       "No wrong result: it compares a conversation's view with that of 0.2.0, and the view has gained fields.",
@@ -61,6 +68,7 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
       "It contradicts 0.4.0, whose rules a new graph has without the setting '0.5'.",
     ],
   ],
+  '0.7.0': [journalReads('features/queries', '.integration')],
 }
 
 export const acceptedNames = (version: string): string[] =>

@@ -1,6 +1,7 @@
 // A few tests of the first and the last release, unedited, on today's source. tests.long.test.ts runs all releases.
 import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { expectOnlyAcceptedFailures } from './expect-accepted.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
 
 const patterns = [
@@ -19,8 +20,7 @@ test.skipIf(!hasHistory).each([releases[0], releases.at(-1)])(
     tree.useSource()
     const files = globSync(patterns, { cwd: tree.folder })
     expect(files).toHaveLength(patterns.length)
-    const { passed, failed } = await tree.runTests(files, withoutSlowTests)
-    expect(failed).toEqual({})
+    const { passed } = await expectOnlyAcceptedFailures(release, tree, files, withoutSlowTests)
     expect(new Set(passed.map((name) => name.split(':')[0]))).toEqual(new Set(files))
   },
 )

@@ -5,13 +5,15 @@ import { cursorText } from '../../../../actors/pipelines/connectors/http/cursor-
 import { serveInProcess } from '../../../support/serve.ts'
 import { api, eventually } from '../fixtures.ts'
 import { spentQuota, styles, ticketApi } from './ticket-api.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 const service = await serveInProcess({ apps: ['pipelines'] })
-afterAll(() => service.stop())
+/** Before the row `createsStrictPipelines`, a pipeline is strict only on request. */
+const earlier = await serveInProcess({ apps: ['pipelines'], compatibility: '0.6' })
+afterAll(() => Promise.all([service.stop(), earlier.stop()]))
 let pipelines = 0
 
-async function sync(url, read, { mode = 'upsert', strict = false, timeoutMs = 600_000 } = {}) {
+async function sync(url, read, { mode = 'upsert', strict = undefined, timeoutMs = 600_000 } = {}) {
+  const host = strict === false ? earlier : service
   const name = `sync${pipelines++}`
   const target = { path: `${name}.sqlite`, table: 't' }
   const tasks = {
@@ -19,21 +21,21 @@ async function sync(url, read, { mode = 'upsert', strict = false, timeoutMs = 60
     load: { inputs: ['a'], write: { ...target, mode, ...(mode === 'upsert' && { key: ['id'] }) } },
   }
   const save = (description, options) =>
-    service.call('pipeline save', {
+    host.call('pipeline save', {
       definition: JSON.stringify({ name, description, retry: { attemptsMax: 1 }, tasks }),
       ...options,
     })
-  await service.call('connector save', { name, connector: 'http', options: { url } })
+  await host.call('connector save', { name, connector: 'http', options: { url } })
   await save('first', { strict })
   return {
     name,
     save,
     async run() {
-      const { number } = await service.call('pipeline run', { name })
-      return service.call('pipeline status', { name, run: number, wait: true })
+      const { number } = await host.call('pipeline run', { name })
+      return host.call('pipeline status', { name, run: number, wait: true })
     },
     async rows() {
-      const { rows } = await service.call('connector preview', { source: target, limit: 1000 })
+      const { rows } = await host.call('connector preview', { source: target, limit: 1000 })
       return rows.map(({ id, edits }) => ({ id, edits })).toSorted((a, b) => a.id - b.id || a.edits - b.edits)
     },
   }
@@ -133,9 +135,11 @@ test.for([
   ['truncated', graph({}, { truncated: true })],
   ['incomplete_results', graph({}, { incomplete_results: true })],
 ])('"%s" fails a pipeline that was created strict, and warns in any other', async ([text, page]) => {
-  useDefaultsBefore('createsStrictPipelines')
   const url = await api(() => page)
-  const [strict, other] = [await sync(url, { records }, { strict: true }), await sync(url, { records })]
+  const [strict, other] = [
+    await sync(url, { records }, { strict: true }),
+    await sync(url, { records }, { strict: false }),
+  ]
   await strict.save('again', {})
   await other.save('again', { strict: true })
   expect((await strict.run()).fault.message).toContain(text)
@@ -198,7 +202,6 @@ test.for([
   { strict: false, mode: 'append', written: [6, 0, 0] },
   { strict: true, mode: 'append', written: [5, 1, 0] },
 ])('equal records on two pages all arrive: $mode, strict $strict', async ({ written, ...options }) => {
-  if (!options.strict) useDefaultsBefore('createsStrictPipelines')
   for (const ids of [
     [1, 2, 2, 3, 4, 5],
     [1, 2, 2, 3, 4, 4],
