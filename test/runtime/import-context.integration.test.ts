@@ -27,7 +27,7 @@ test.each([
 ])('with %s %j, actors see: %s', async (compatibility, options, expected) => {
   const args = [...packageNodeArgs, ...options, '--input-type=module', '--eval', program, compatibility]
   // As in a user's program, the node has the oldest defaults until its setting applies.
-  const env = { ...process.env, TEST_UNPINNED: '' }
+  const env = { ...process.env, TEST_UNPINNED: '0.4' }
   const { stdout } = await promisify(execFile)(process.execPath, args, { env })
   expect(stdout.trim()).toBe(expected)
 })
