@@ -12,7 +12,7 @@ const earlier = await serveInProcess({ apps: ['pipelines'], compatibility: '0.6'
 afterAll(() => Promise.all([service.stop(), earlier.stop()]))
 let pipelines = 0
 
-async function sync(url, read, { mode = 'upsert', strict = undefined, timeoutMs = 600_000 } = {}) {
+async function sync(url, read, { mode = 'upsert', strict, timeoutMs = 600_000 }: any = {}) {
   const host = strict === false ? earlier : service
   const name = `sync${pipelines++}`
   const target = { path: `${name}.sqlite`, table: 't' }
