@@ -68,7 +68,15 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
       "It contradicts 0.4.0, whose rules a new graph has without the setting '0.5'.",
     ],
   ],
-  '0.7.0': [journalReads('features/queries', '.integration')],
+  '0.7.0': [
+    journalReads('features/queries', '.integration'),
+    [
+      'test/node/journal/folder-upgrade.test.ts: an app that does not load',
+      "No wrong result: it expects its own release's format number.",
+    ],
+    ['test/node/hosting/threads/thread-entry.test.ts', 'It loads an internal module by its path.'],
+    ['test/node/platform/modules/node-24.test.ts', 'It loads internal modules by their paths.'],
+  ],
 }
 
 export const acceptedNames = (version: string): string[] =>
