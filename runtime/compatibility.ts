@@ -210,6 +210,12 @@ const table = {
   keepsSharedChildren: { since: '0.8' },
   /** A `schedule` that changes nothing is answered at once, also while its job runs. */
   answersUnchangedSchedule: { since: '0.8' },
+  /** A picture that is pasted into a note is a node, and so is a removed attachment to which other notes link. */
+  storesPicturesAsNodes: { since: '0.8' },
+  /** A revision of a pipeline warns of the rows that it replaces only if it cannot compute them again. */
+  warnsOnlyOfLostRows: { since: '0.8' },
+  /** The report of a failed simulation begins with the possible causes. */
+  beginsReportWithCauses: { since: '0.8' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */
