@@ -81,6 +81,7 @@ export class Mirrors implements Mirroring {
     this.pool = new ReplicatorPool(this.#context, (peer) => ({
       ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
       isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
+      keepsNewer: (id) => !this.#running.has(id) && this.sets.hasStopped(id, peer),
       beforeReset: (id, isDiverged) => this.sets.exclude(peer, id, isDiverged),
       damaged: (id) => void this.replaceDamaged([id]),
       acceptsFirst: () =>
@@ -325,9 +326,12 @@ export class Mirrors implements Mirroring {
           : this.fetcher.stoppedRootOf(peer, id)
       },
       unitOf: (peer, id) => ownership.ofActor(id, peer),
-      isRunning: (id) => {
+      isRunning: (peer, id) => {
         const unit = this.#running.has(id) ? ownership.ofActor(id) : undefined
-        return unit !== undefined && facts().replicas(unit.key).inSync.length === 0
+        if (unit === undefined) return false
+        return (
+          facts().replicas(unit.key).inSync.length === 0 || this.fetcher.stoppedRootOf(peer, id) !== undefined
+        )
       },
       refused: () => this.malformed++,
     })

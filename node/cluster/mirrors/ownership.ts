@@ -5,6 +5,7 @@ import { shardIn, shardKey, writerOf } from '../../../runtime/cluster/state/repl
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
 import { heldNodesOf, openMembersOf } from '../../../runtime/cluster/state/held-placement.ts'
+import { prefixesOf } from '../../../runtime/path.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 
 export interface Unit {
@@ -46,6 +47,12 @@ export class Ownership {
     const end = id.indexOf('/', id.indexOf('/') + 1)
     const entity = end < 0 ? id : id.slice(0, end)
     return this.#deps.isEntity(entity) ? shardKey(shardOf(entity, this.#deps.facts().shardGroups)) : undefined
+  }
+
+  /** Whether an actor at or below a stopped root is a part of it, and not of a running root or an entity further down. */
+  isPartOfStopped(id: string, rootPath: string): boolean {
+    const key = this.keyOf(id) ?? rootPath
+    return key === rootPath || key === this.keyOf(prefixesOf(rootPath).at(-1) ?? '')
   }
 
   /** The actor's unit, if the member owns it. */

@@ -23,8 +23,8 @@ export interface ReplicationServerDeps {
   keyOf(member: number, id: string): string | undefined
   /** The actor's unit, if the member owns it. */
   unitOf(member: number, id: string): Unit | undefined
-  /** Whether a merge must leave the actor alone, because it is running here. */
-  isRunning(id: string): boolean
+  /** Whether the member's merge or its copy of a stopped root must leave the actor alone, because it is running here. */
+  isRunning(member: number, id: string): boolean
   setAside(id: string): Promise<void>
   /** Counts protocol violations. */
   refused(reason: string): void
@@ -112,7 +112,7 @@ export class ReplicationServer {
     if (epoch === closingEpoch) this.#close(from, id)
     const key = keyOf(from, id)
     if (key === undefined || epoch === closingEpoch) return refusal(0)
-    if (isRunning(id)) return newerThanAny
+    if (isRunning(from, id)) return newerThanAny
     this.#close(from, id)
     try {
       const found = await this.#follow(from, id, epoch)

@@ -39,8 +39,6 @@ export interface NextCopy {
  */
 export function nextCopyOf(facts: ClusterFacts, key: string): NextCopy | undefined {
   if (stoppedEpochOf(key, facts.home(key)) === undefined) return undefined
-  // The owner of a running ancestor writes these streams.
-  if ((facts.under(key)?.top ?? key) !== key) return undefined
   const set = facts.replicas(key)
   const live = inSyncMembers(facts, set)
   if (holdersOf(set).length === 0 || missingHolders(facts, set).length > 0) return undefined

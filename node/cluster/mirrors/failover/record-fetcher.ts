@@ -70,7 +70,7 @@ export class RecordFetcher {
       const isUnchanged =
         began?.version === facts().replicas(key).version &&
         began.epoch === stoppedEpochOf(key, facts().home(key))
-      return isUnchanged && (ownership.keyOf(id) ?? key) === key ? key : undefined
+      return isUnchanged && ownership.isPartOfStopped(id, key) ? key : undefined
     })
   }
 

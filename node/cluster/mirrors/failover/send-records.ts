@@ -35,7 +35,7 @@ export async function sendRecords(
       // Just below the owner's own epochs, so that its first claim fences this transfer.
       return unit === undefined ? undefined : unit.firstEpoch - 1
     },
-    keepsNewer: (id) => !sets.has(ownership.keyOf(id) ?? '', member()),
+    keepsNewer: (id) => !sets.has(ownership.keyOf(id) ?? '', member()) || sets.hasStopped(id, owner),
   })
   try {
     for await (const ids of actorPages(deps, keys)) await transferAll(replicator, ids, clock)
@@ -54,9 +54,10 @@ const stoppedEpoch = 1
 async function sendStopped(deps: SendRecordsDeps, key: string, to: number): Promise<void> {
   const { clock, facts, journal, member, ownership, pool, sets } = deps
   const { version } = facts().replicas(key)
-  const isOwn = (id: string): boolean => (ownership.keyOf(id) ?? key) === key
-  // Of two nested roots, either may have written to a stream last.
+  const isOwn = (id: string): boolean => ownership.isPartOfStopped(id, key)
+  // A root shares its streams with a root or an entity above it, and either may have written last.
   const isShared = (id: string): boolean =>
+    (ownership.keyOf(id) ?? key) !== key ||
     [id, ...prefixesOf(id)].some((path) => path !== key && facts().replicas(path) !== noReplicas)
   const replicator = pool.open(to, {
     ownerOf: (id) =>

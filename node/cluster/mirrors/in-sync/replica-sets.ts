@@ -13,6 +13,8 @@ import {
   splitMembers,
 } from '../../../../runtime/cluster/state/replica-set.ts'
 import { hasFloor } from '../../../../runtime/cluster/state/redundancy.ts'
+import { prefixesOf } from '../../../../runtime/path.ts'
+import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
 import type { CatchUp } from '../catch-up/catch-up.ts'
@@ -63,6 +65,18 @@ export class ReplicaSets {
   has(key: string, member: number): boolean {
     const facts = this.#deps.facts()
     return facts.replicas(key).inSync.some((node) => facts.replicaMember(node)?.number === member)
+  }
+
+  /**
+   * Whether the member is in sync for a stopped root that the actor is a part of. A running ancestor copies those streams
+   * too, but its node may have outdated ones.
+   */
+  hasStopped(id: string, member: number): boolean {
+    const { facts, ownership } = this.#deps
+    const isStopped = (key: string): boolean => stoppedEpochOf(key, facts().home(key)) !== undefined
+    return [id, ...prefixesOf(id)].some(
+      (key) => this.has(key, member) && isStopped(key) && ownership.isPartOfStopped(id, key),
+    )
   }
 
   mirrorsOf({ isMirrored }: Unit): readonly number[] {

@@ -52,10 +52,10 @@ export class StoppedCopies {
     this.#isRunning = false
   }
 
-  /** The records of a root below an entity are written by the owner of its shard. */
+  /** A root's name may have become an entity's, whose shard has the records. */
   #isWanted(key: string): boolean {
     const { facts, member, ownership } = this.#deps
-    return nextCopyOf(facts(), key)?.holder.number === member() && (ownership.keyOf(key) ?? key) === key
+    return nextCopyOf(facts(), key)?.holder.number === member() && ownership.isPartOfStopped(key, key)
   }
 
   /** Nested roots share streams, so they take turns. */

@@ -1,5 +1,5 @@
 // The records of a durable root keep their copies while it does not run.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { book, Machines } from './machines.ts'
 
 const stoppedOf = (cluster) => cluster.running[0].cluster.mirrors.copies.measure().stopped
@@ -63,4 +63,53 @@ test('records that arrive after their erasure are erased too', async () => {
   await cluster.advance(5_000)
   const ref = await cluster.through(cluster.node('a').node.spawn(book, 'book'))
   expect(await cluster.through(ref.ask('get'))).toEqual([0, 0])
+})
+
+describe('a stopped root below a running actor', () => {
+  const shelve = (cluster, name) => cluster.through(cluster.node(name).node.spawn(book, 'shelf'))
+
+  test.for(['shelf', 'item/1'])('keeps its copies below %s', async (parent) => {
+    await using cluster = await Machines.open()
+    await cluster.addToBook('a', `${parent}/book`, 5)
+    await shelve(cluster, 'b')
+    for (const name of 'abc') {
+      await cluster.replace(name)
+      expect(stoppedOf(cluster).roots).toEqual([0, 0, 1])
+    }
+    await cluster.expectAllServed(cluster.node(cluster.facts.home('shelf').node))
+  })
+
+  test('is not overwritten by the outdated records on the node of that actor', async () => {
+    await using cluster = await Machines.open()
+    await cluster.addToBook('a', 'shelf/book', 1)
+    await cluster.addToBook('a', 'shelf', 1)
+    cluster.books.delete('shelf')
+    const inner = await cluster.through(cluster.node('c').node.spawn(book, 'shelf/book'))
+    await cluster.advance(5_000)
+    inner.tell('close')
+    await cluster.advance(1_000)
+    await cluster.addToBook('c', 'shelf/book', 2)
+    expect(cluster.facts.replicas('shelf/book').inSync).not.toContain('a')
+    const shelf = await shelve(cluster, 'a')
+    await cluster.through(shelf.ask('add', 1))
+    await cluster.advance(5_000)
+    for (const name of 'bc') {
+      await cluster.through(cluster.node('a').node.move(shelf, { node: name }))
+      await cluster.advance(5_000)
+    }
+    await cluster.expectAllServed(cluster.node('c'))
+  })
+
+  test('does not disturb a child that now writes under its name', async () => {
+    await using cluster = await Machines.open()
+    await cluster.addToBook('a', 'shelf/page', 5)
+    const shelf = await shelve(cluster, 'a')
+    const ask = (type, payload?) => cluster.through(shelf.ask(type, payload, { timeoutMs: 20_000 }))
+    for (const name of 'bcbc') {
+      await ask('add', 1)
+      await cluster.replace(name)
+    }
+    expect(await ask('get')).toEqual([4, 9])
+    expect(stoppedOf(cluster).roots).toEqual([0, 0, 1])
+  })
 })
