@@ -216,6 +216,8 @@ const table = {
   warnsOnlyOfLostRows: { since: '0.8' },
   /** The report of a failed simulation begins with the possible causes. */
   beginsReportWithCauses: { since: '0.8' },
+  /** Requests start in slices of 2 ms instead of 10, so writes wait less, and busy actors get more of the thread. */
+  shortensRequestSlices: { since: '0.8' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

@@ -261,6 +261,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     "a transaction's body sees its own caller's stores",
   ],
   generatesFullDefinitions: ['actors/agents/loop.integration.test.ts', 'repairs a query from its real error'],
+  shortensRequestSlices: ['node/server/http/limits/request-slices.test.ts', 'a burst starts in slices'],
 }
 
 const rows = Object.keys(behaviourOf({ compatibility: () => newestCompatibility })) as (keyof Behaviour)[]

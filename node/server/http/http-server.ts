@@ -48,8 +48,10 @@ export interface HttpServer {
 /** Starts serving a node's API on a bound listener. */
 export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
   const { listener, node, options } = deps
-  if (listener.queue !== undefined)
+  if (listener.queue !== undefined) {
     listener.queue.refusesLongWaits = () => node.behaviour.loneNodeShedsRequests || hasPeers(node)
+    listener.queue.hasShortSlices = () => node.behaviour.shortensRequestSlices
+  }
   const http: FastifyInstance = fastify({
     bodyLimit: options.bodyBytesMax ?? bodyBytesMaxDefault,
     trustProxy: proxyHopsOf(options) > 0 && ((_, hop) => hop < proxyHopsOf(options)),

@@ -7,8 +7,11 @@ import { Fault } from '../../../../runtime/fault.ts'
 export const requestWaitMsMax = 3_000
 /** Clients' requests that wait for the main thread. */
 export const queuedRequestsMax = 100_000
-/** A write needs about seven turns of the event loop, and waits for one slice of other requests in each. */
-const sliceMs = 2
+/**
+ * A write needs about seven turns of the event loop, and waits for one slice of other requests in each. But actors on the
+ * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests.
+ */
+const [shortSliceMs, longSliceMs] = [2, 10]
 /** A queue whose oldest request is younger is a burst. */
 const standingMs = 1_000
 /** A command runs in later microtasks, so its time shows only after all frames of the same packet were admitted. */
@@ -23,6 +26,7 @@ interface Waiting {
 export class RequestQueue {
   /** If it returns false, requests wait however long it takes, and only their number is limited. */
   refusesLongWaits: () => boolean = () => true
+  hasShortSlices: () => boolean = () => true
   /** In order of arrival. */
   readonly #waiting = new Set<Waiting>()
   #oldestSinceMs = 0
@@ -50,13 +54,17 @@ export class RequestQueue {
     return new Promise((start) => this.#waiting.add({ sinceMs: nowMs, start }))
   }
 
+  get #sliceMs(): number {
+    return this.hasShortSlices() ? shortSliceMs : longSliceMs
+  }
+
   #fitsInSlice(nowMs: number, isCommand: boolean): boolean {
     if (this.#sliceSinceMs === undefined) {
       this.#sliceSinceMs = nowMs
       setImmediate(() => (this.#sliceSinceMs = undefined))
     }
     if (isCommand && this.#unmeasured++ === 0) queueMicrotask(() => (this.#unmeasured = 0))
-    return nowMs - this.#sliceSinceMs < sliceMs && this.#unmeasured <= unmeasuredCommandsMost
+    return nowMs - this.#sliceSinceMs < this.#sliceMs && this.#unmeasured <= unmeasuredCommandsMost
   }
 
   async #drain(): Promise<void> {
@@ -70,7 +78,7 @@ export class RequestQueue {
       slice.started++
       // A tick that is queued from a microtask runs once the request has nothing left to do at once.
       await new Promise<void>((resolve) => process.nextTick(resolve))
-      if (performance.now() - slice.sinceMs < sliceMs) continue
+      if (performance.now() - slice.sinceMs < this.#sliceMs) continue
       await nextLoopTurn()
       const nowMs = performance.now()
       this.#paceMs += newSliceWeight * ((nowMs - slice.sinceMs) / slice.started - this.#paceMs)
