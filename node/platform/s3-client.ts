@@ -2,9 +2,10 @@
 import { getFips, hash } from 'node:crypto'
 import { open, writeFile } from 'node:fs/promises'
 import { Fault } from '../../runtime/fault.ts'
-import { s3Fault, withS3Retries } from './s3-failures.ts'
+import { briefRetries, s3Fault, withS3Retries } from './s3-failures.ts'
 import { xmlElements } from './xml-elements.ts'
 import type { FileHandle } from 'node:fs/promises'
+import type { S3Retries } from './s3-failures.ts'
 
 /** A bucket and its credentials. */
 export interface S3Options {
@@ -56,13 +57,15 @@ export async function loadSigner(): Promise<{ readonly AwsClient: new (options: 
 
 /**
  * A small client for S3 and compatible stores. It needs the package `aws4fetch`.
- * A request is repeated for about six seconds after a lost connection, a broken body, throttling or a server error.
+ * A request is repeated three times within a third of a second after throttling or a server error.
  */
 export class S3Client {
   readonly #options: S3Options
   readonly #signal: AbortSignal | undefined
   /** Whether a response has shown that the bucket keeps the versions of its objects. @internal */
   hasSeenVersions = false
+  /** @internal */
+  retries: S3Retries = briefRetries
 
   constructor(options: S3Options, signal?: AbortSignal) {
     this.#options = options
@@ -76,7 +79,7 @@ export class S3Client {
 
   /** Like `get`, with the object's ETag. @internal */
   async getVersioned(key: string): Promise<Versioned | undefined> {
-    return await withS3Retries(this.#signal, () => this.#getOnce(key))
+    return await withS3Retries(this.retries, this.#signal, () => this.#getOnce(key))
   }
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
@@ -119,7 +122,11 @@ export class S3Client {
         return isRepeat ? ownVersion(await this.#getOnce(key)) : undefined
       }
     }
-    return await withS3Retries(this.#signal, checkedBy === 'store' ? checkInStore : checkInClient)
+    return await withS3Retries(
+      this.retries,
+      this.#signal,
+      checkedBy === 'store' ? checkInStore : checkInClient,
+    )
   }
 
   async download(key: string, file: string): Promise<void> {
@@ -218,7 +225,7 @@ export class S3Client {
 
   /** `read` is part of each attempt, because a connection can also break within the body. */
   #request<T>(request: S3Request, read: (response: Response) => Promise<T>): Promise<T> {
-    return withS3Retries(this.#signal, () => this.#send(request).then(read))
+    return withS3Retries(this.retries, this.#signal, () => this.#send(request).then(read))
   }
 
   /** One attempt. */

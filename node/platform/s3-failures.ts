@@ -4,8 +4,20 @@ import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
 import { xmlElements } from './xml-elements.ts'
 
+export interface S3Retries {
+  readonly delaysMs: readonly number[]
+  /** Whether a lost connection or a broken body is repeated too, and not only an error of the store. */
+  readonly coversConnections: boolean
+}
+
+/** For a caller that may be within an ask or a task, and has its own way to handle a failure. */
+export const briefRetries: S3Retries = { delaysMs: [40, 80, 160], coversConnections: false }
 /** About six seconds in all: longer than a burst of throttling, and shorter than a call between nodes may take. */
-const retryDelaysMs = [100, 200, 400, 800, 1_600, 3_200]
+export const backupRetries: S3Retries = {
+  delaysMs: [100, 200, 400, 800, 1_600, 3_200],
+  coversConnections: true,
+}
+
 const messageCharactersMax = 300
 const passingStatuses = new Set<unknown>([408, 429, 500, 502, 503, 504])
 const passingCodes = new Set<unknown>(['RequestTimeout', 'BadDigest', 'ConditionalRequestConflict'])
@@ -48,22 +60,23 @@ export function s3Fault(object: string, status: number, xml: string): Fault {
   })
 }
 
-function mayPass(error: unknown): boolean {
+function mayPass(error: unknown, { coversConnections }: S3Retries): boolean {
   if (Fault.is(error)) return isPassing(error.details?.['code'], error.details?.['s3Status'])
   // This is how `fetch` reports a failed connection or a broken body.
-  return error instanceof TypeError && error.cause !== undefined
+  return coversConnections && error instanceof TypeError && error.cause !== undefined
 }
 
 /** Throws the last failure. A request that has reached its timeout is not repeated. */
 export async function withS3Retries<T>(
+  retries: S3Retries,
   signal: AbortSignal | undefined,
   attempt: () => Promise<T>,
 ): Promise<T> {
-  for (const delayMs of retryDelaysMs) {
+  for (const delayMs of retries.delaysMs) {
     try {
       return await attempt()
     } catch (error) {
-      if (!mayPass(error)) throw error
+      if (!mayPass(error, retries)) throw error
     }
     // The jitter separates requests that were throttled together.
     await sleep(delayMs * (0.8 + 0.4 * Math.random()), undefined, { signal }).catch(() =>

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import manifest from '../../../package.json' with { type: 'json' }
 import { describeValue, seededRandom } from '../values.ts'
 import { access } from './access.ts'
+import { buckets } from './buckets.ts'
 import { bursts } from './bursts.ts'
 import { cachedReads } from './cached-reads.ts'
 import { contexts } from './contexts.ts'
@@ -28,6 +29,7 @@ const programs = {
   contexts,
   stores,
   cachedReads,
+  buckets,
   bursts,
 }
 const since06 = /^0\.[45]\./.test(manifest.version)

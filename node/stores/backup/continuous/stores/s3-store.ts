@@ -1,6 +1,7 @@
 // Keeps a backup's objects below a prefix in S3 or a compatible store.
 import { Fault } from '../../../../../runtime/fault.ts'
 import { S3Client } from '../../../../platform/s3-client.ts'
+import { backupRetries } from '../../../../platform/s3-failures.ts'
 import { credentialsFrom } from './s3-credentials.ts'
 import { joinPages } from './contract.ts'
 import type { ObjectStore, Page } from './contract.ts'
@@ -33,6 +34,7 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
   const withClient = async <T>(request: (client: S3Client) => Promise<T>): Promise<T> => {
     try {
       const client = new S3Client({ ...options, ...(await credentials()) }, signal)
+      client.retries = backupRetries
       const result = await request(client)
       keepsVersions ||= client.hasSeenVersions
       return result
