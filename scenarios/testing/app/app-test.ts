@@ -22,7 +22,12 @@ export interface AppSimulation<A extends App = App> {
     init?: RequestInit & { readonly as?: Parameters<AppSimulation['as']>[0] },
   ): Promise<Response>
   /** Answers the app's `net.connect`. Connections are delayed and split at any byte; faults refuse and break them. */
-  service(this: void, address: `tcp://${string}`, accept: (socket: Socket) => unknown): void
+  service<Address extends `tcp://${string}`>(
+    this: void,
+    // An address of the type `any` is an HTTP origin.
+    address: unknown extends Address ? never : Address,
+    accept: (socket: Socket) => unknown,
+  ): void
   /** Answers the app's HTTP requests to an origin. Faults delay them, fail them, or lose their replies. */
   service(this: void, origin: string, respond: (request: Request) => Response | Promise<Response>): void
   /** The same for a service that the app calls as a function. */

@@ -1,0 +1,8 @@
+// Programs of 0.7.0 that must go on compiling.
+import type { AppSimulation } from '../../scenarios/testing/app/app-test.ts'
+
+declare const service: AppSimulation['service']
+
+service(JSON.parse('"https://pay.example"'), async (request) => Response.json(await request.json()))
+service('https://pay.example', (request) => new Response(request.url))
+service('tcp://127.0.0.1:7501', (socket) => socket.end())
