@@ -13,6 +13,8 @@ const readableLength = 256
 // Browsers run this module too, so it does not use Buffer.
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
+/** Compound keys such as `a/b` are common, and a query may name hundreds. */
+const asciiEscapes = Array.from({ length: 128 }, (_, code) => escapeOf(String.fromCharCode(code)))
 
 /** The path of an entity. @throws {Fault} `name-invalid` */
 export function entityPath({ name }: { readonly name: string }, key: unknown): string {
@@ -39,11 +41,13 @@ export function decodeKey(segment: string): string | undefined {
 
 function encodeKey(key: string): string {
   if (plainName.test(key)) return key
-  const escaped = key.replaceAll(needsEscape, (character) =>
-    toHex(encoder.encode(character)).toUpperCase().replaceAll(/../g, '%$&'),
-  )
+  const escaped = key.replaceAll(needsEscape, (one) => asciiEscapes[one.charCodeAt(0)] ?? escapeOf(one))
   if (escaped !== '' && escaped.length <= readableLength) return escaped
   return compactPrefix + toBase64(encoder.encode(key), 'base64url')
+}
+
+function escapeOf(character: string): string {
+  return toHex(encoder.encode(character)).toUpperCase().replaceAll(/../g, '%$&')
 }
 
 function invalidKey(definition: string, problem: string, isMistake = false): Fault {

@@ -1,11 +1,9 @@
 // Assembles the Fastify server: request checks, error responses, the API and the apps' routes.
 import { fastifyCookie } from '@fastify/cookie'
-import { fastifyHelmet } from '@fastify/helmet'
-import helmet from 'helmet'
 import { fastify } from 'fastify'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { policyDirectives } from '../front-end/front-end.ts'
+import { addSecurityHeaders } from './routes/security-headers.ts'
 import { ActorGateway } from './actor-gateway.ts'
 import { faultReporter } from './fault-report.ts'
 import { addApiRoutes } from './routes/api-routes.ts'
@@ -166,19 +164,7 @@ function addRequestChecks(http: FastifyInstance, { node, guard, authenticator, t
 const monitoringApps: ReadonlySet<string> = new Set(['inspector', 'telemetry'])
 
 async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContext): Promise<void> {
-  const directives = policyDirectives(options.corsOrigins ?? [])
-  const policy = {
-    contentSecurityPolicy: { useDefaults: false, directives },
-    strictTransportSecurity: false,
-    // With `no-referrer`, browsers send `Origin: null` with a page's own forms.
-    referrerPolicy: { policy: 'same-origin' },
-  } as const
-  // The plugin would compile the policy for each request, so it serves only the routes that have options of their own.
-  await http.register(fastifyHelmet, { ...policy, global: false })
-  const setHeaders = helmet(policy)
-  http.addHook('onRequest', ({ routeOptions, raw }, reply, proceed) =>
-    'helmet' in routeOptions.config ? proceed() : setHeaders(raw, reply.raw, () => proceed()),
-  )
+  await addSecurityHeaders(http, options.corsOrigins ?? [])
   for (const { spec, context } of node.apps.running) {
     await http.register(async (scope) => {
       if (!monitoringApps.has(spec.name)) countRoutes(scope, node.runtime.host.operations)

@@ -3,23 +3,29 @@ import { toFault } from '../fault-status.ts'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Operation, OperationMeter } from '../../../../runtime/diagnostics/operations.ts'
 
+/** A property, because an entry in a weak map costs each request several times as much. */
+const counted = Symbol('counted')
+type CountedRequest = FastifyRequest & {
+  [counted]?: { readonly operation: Operation; problem?: string } | null
+}
+
 /** A status below 500 is an answer: anybody can request a page that does not exist. */
 export function countRoutes(scope: FastifyInstance, meter: OperationMeter): void {
-  const open = new WeakMap<FastifyRequest, { readonly operation: Operation; problem?: string }>()
-  const end = (request: FastifyRequest, { statusCode }: FastifyReply): void => {
-    const { operation, problem = `The route has answered ${statusCode}` } = open.get(request) ?? {}
+  scope.decorateRequest(counted, null)
+  const end = (request: CountedRequest, { statusCode }: FastifyReply): void => {
+    const { operation, problem = `The route has answered ${statusCode}` } = request[counted] ?? {}
     operation?.end(statusCode < 500 ? undefined : { code: 'request-failed', message: problem })
   }
-  scope.addHook('onRequest', (request, _reply, proceed) => {
+  scope.addHook('onRequest', (request: CountedRequest, _reply, proceed) => {
     const { url } = request.routeOptions
     if (url !== undefined)
-      open.set(request, { operation: meter.begin(`${request.method} ${url}`, '(route)') })
+      request[counted] = { operation: meter.begin(`${request.method} ${url}`, '(route)') }
     proceed()
   })
-  scope.addHook('onError', (request, _reply, error, proceed) => {
-    const entry = open.get(request)
+  scope.addHook('onError', (request: CountedRequest, _reply, error, proceed) => {
+    const entry = request[counted]
     const { cause, message } = toFault(error)
-    if (entry !== undefined) entry.problem = Error.isError(cause) ? cause.message : message
+    if (entry) entry.problem = Error.isError(cause) ? cause.message : message
     proceed()
   })
   // The time of a download or stream is not the route's latency.
