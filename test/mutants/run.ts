@@ -24,6 +24,7 @@ const kernelTests: readonly string[] = [
 function catcher(folder: string, { tests = kernelTests, testName }: Mutant): string | undefined {
   if (tests.length === 0) return undefined
   const only = testName === undefined ? [] : ['-t', RegExp.escape(testName)]
+  if (tests === kernelTests) only.push('--project', 'unit')
   const args = ['node_modules/vitest/vitest.mjs', 'run', '--bail=1', '--reporter=default', ...only, ...tests]
   const run = spawnSync(process.execPath, args, {
     cwd: folder,
