@@ -118,7 +118,7 @@ export async function startDevice(
     formatLevel: () => source?.formatLevel() ?? formatLevels.graphPropertyMerge,
     stamps,
     queries: engine,
-    stemsQueries: () => behaviour().stemsRussianQueries,
+    behaviour,
   })
   await graph.load()
   const queries = opening.adopt(new QueryThreads(indexFile, graph.index, engine), (threads) =>

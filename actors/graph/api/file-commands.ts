@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { defineCommand, param } from 'troupe'
 import { noPassphraseWarning } from '../keys/warnings.ts'
+import { fileBeside } from '../store/shared-files.ts'
 import { deviceOf, editor, nodeId, serviceOf } from './command-parts.ts'
 import type { AppCommand } from 'troupe'
 import type { ImportOptions } from '../files/import.ts'
@@ -59,16 +60,21 @@ export const fileCommands: readonly AppCommand[] = [
     summary: 'Attach a file to a node.',
     ...editor,
     http: { method: 'POST', path: '/nodes/:id/attachments', status: 201 },
-    parameters: { id: nodeId, file: param.content('the file') },
-    run({ id, file }, context) {
+    parameters: {
+      id: nodeId,
+      file: param.content('the file'),
+      linked: param.flag('a text will link to the file, so store it as a node beside this one'),
+    },
+    run({ id, file, linked }, context) {
       const { graph } = deviceOf(context)
       graph.get(id)
       const stored = graph.storeFile(file.bytes, context.caller.id)
       const name = basename(file.name || 'attachment')
-      const { version } = graph.update(
-        [{ op: 'put', id, attachments: { [name]: stored } }],
-        context.caller.id,
-      )
+      const put =
+        linked && graph.storesPicturesAsNodes
+          ? fileBeside(id, name, stored)
+          : ({ op: 'put', id, attachments: { [name]: stored } } as const)
+      const { version } = graph.update([put], context.caller.id)
       return { name, ...stored, version }
     },
   }),

@@ -1,6 +1,6 @@
 // What the explorer shows around a node: resolved links, backlinks and its neighbourhood.
 import { findLinks, findTags } from '../markup.ts'
-import { borrowersOf, findAttachment } from './moved-attachments.ts'
+import { borrowersOf, findAttachment } from '../store/shared-files.ts'
 import type { Attachment, Conflict, Edge, GraphNode } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 
@@ -34,10 +34,10 @@ export function noteView(graph: Graph, id: string, at?: number): NoteView {
   })
   const resolved = new Set([...Object.keys(node.attachments), ...targets.map(([target]) => target)])
   const borrowed = names.flatMap((name): [string, Attachment][] => {
-    const file = resolved.has(name) ? undefined : findAttachment(graph, name)
+    const file = resolved.has(name) ? undefined : findAttachment(graph.index, name)
     return file === undefined ? [] : [[name, file]]
   })
-  const lent = at === undefined ? borrowersOf(graph, node) : []
+  const lent = at === undefined ? borrowersOf(graph.index, node) : []
   return {
     ...node,
     ...(borrowed.length > 0 && { borrowed }),

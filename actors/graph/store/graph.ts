@@ -19,6 +19,8 @@ import { parseOperations } from './operations.ts'
 import { russianForms } from './russian-forms.ts'
 import { Transaction } from './transaction.ts'
 import type { SearchHit, SearchOptions } from 'troupe/search'
+import { keepBorrowedFiles } from './shared-files.ts'
+import type { Behaviour } from 'troupe'
 import type { Announcement } from '../attachments/arrival-gate.ts'
 import type { AttachmentEntry } from '../attachments/attachments.ts'
 import type { ChunkStore } from '../attachments/chunk-store.ts'
@@ -61,7 +63,7 @@ interface GraphParts {
   readonly formatLevel: () => number
   readonly stamps: readonly string[]
   readonly queries: QueryEngine
-  readonly stemsQueries?: () => boolean
+  readonly behaviour: () => Behaviour
 }
 
 export class Graph extends EventEmitter<{ changed: [] }> {
@@ -70,7 +72,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   readonly attachments: Attachments
   readonly #formatLevel: () => number
   readonly #stamps: readonly string[]
-  readonly #stemsQueries: () => boolean
+  readonly #behaviour: () => Behaviour
   readonly #gate: ArrivalGate
   readonly #log: FeedLog
   readonly #roster: Roster
@@ -83,12 +85,12 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     log: FeedLog,
     roster: Roster,
     index: GraphIndex,
-    { warn, chunks, formatLevel, stamps, queries, stemsQueries = () => false }: GraphParts,
+    { warn, chunks, formatLevel, stamps, queries, behaviour }: GraphParts,
   ) {
     super()
     this.setMaxListeners(0)
     this.index = index
-    this.#stemsQueries = stemsQueries
+    this.#behaviour = behaviour
     this.#log = log
     this.#roster = roster
     this.#warn = warn
@@ -108,6 +110,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
       resume: () => this.applyAfterAttachments(),
       onError: (error) => warn(`Cannot fetch an attachment: ${messageOf(error)}`),
     })
+  }
+
+  /** @internal */
+  get storesPicturesAsNodes(): boolean {
+    return this.#behaviour().storesPicturesAsNodes && this.format === '3'
   }
 
   /** Format 2 is written while a cluster may roll back. @internal */
@@ -154,7 +161,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     return searchNotes(
       this.index,
       words,
-      this.#stemsQueries() ? { ...options, formsOf: russianForms } : options,
+      this.#behaviour().stemsRussianQueries ? { ...options, formsOf: russianForms } : options,
     )
   }
 
@@ -227,6 +234,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     const stamps = this.#formatLevel() < formatLevels.graphPropertyMerge ? undefined : this.#stamps
     using transaction = new Transaction(this.index, this.format, stamps)
     work(transaction)
+    if (this.storesPicturesAsNodes) keepBorrowedFiles(this.index, transaction)
     const [atMs, { format }] = [Date.now(), transaction]
     const updates = transaction.finish(this.#writer, atMs)
     const idOf = (name: string): string | never[] => this.index.documents.get(name)?.id ?? []

@@ -166,6 +166,18 @@ export class Transaction {
     mergeOnce(state, markerOf('undone', identity), mergeNodes(after, state, before))
   }
 
+  /** Whether the node exists after the changes so far. @internal */
+  exists(id: string): boolean {
+    const name = this.#named.has(id) ? this.#named.get(id) : this.#index.documents.named(id)?.name
+    if (name === undefined) return false
+    return this.#drafts.get(name)?.state.exists ?? this.#index.typeOf(id) !== undefined
+  }
+
+  /** The documents that have been read so far, before and after the changes. @internal */
+  drafts(): { readonly before: NodeState; readonly state: NodeState }[] {
+    return [...this.#drafts.values()]
+  }
+
   hasChanged(id: string): boolean {
     return isChanged(this.#draft(this.documentOf(id)))
   }

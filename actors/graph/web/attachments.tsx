@@ -1,7 +1,7 @@
-// Attaches files to a note without replacing any, and shows its pictures.
-import { call } from 'troupe/inspector'
+// Attaches files to a note without replacing any, and shows and removes them.
+import { Button, Row, call, formatBytes } from 'troupe/inspector'
 import { findLinks, fold } from '../markup.ts'
-import { upload } from './parts.tsx'
+import { NoteLink, upload } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
 import type { GraphNode } from '../model.ts'
@@ -11,11 +11,11 @@ export const isPicture = (name: string): boolean => /\.(png|jpe?g|gif|webp)$/i.t
 /** Uploads take turns, so that two files cannot choose the same name. */
 let lastUpload: Promise<unknown> = Promise.resolve()
 
-/** Returns the attachment's name. A second `image.png` becomes `image 2.png`. */
-export function attach(id: string, file: File): Promise<string> {
+/** Returns the attachment's name. A second `image.png` becomes `image 2.png`. @param linked the text will link to it */
+export function attach(id: string, file: File, linked: boolean = false): Promise<string> {
   const send = async (): Promise<string> => {
     const name = await freeName(id, file.name.normalize('NFC').replaceAll(/[[\]#|^]/g, '-'))
-    await call('graph attach', { id, file: { ...(await upload(file)), name } })
+    await call('graph attach', { id, file: { ...(await upload(file)), name }, linked })
     return name
   }
   const sent = lastUpload.then(send, send)
@@ -47,14 +47,45 @@ async function freeName(id: string, wanted: string): Promise<string> {
   return name
 }
 
-/** Removes one attachment, or the whole note. Notes that link to a removed attachment get it in the same update. */
-export async function removeFrom(id: string, name?: string): Promise<{ version: number }> {
-  const { attachments, lent = [] } = await call<NoteView>('graph get', { id })
-  const handOvers = lent
-    .filter(([file]) => file === (name ?? file))
-    .map(([file, other]) => ({ op: 'put', id: other, attachments: { [file]: attachments[file] } }))
-  const removal = name === undefined ? { op: 'delete', id } : { op: 'put', id, attachments: { [name]: null } }
-  return call('graph update', { operations: [...handOvers, removal] })
+/** The note's attachments, and the pictures that its text links to. */
+export function NoteFiles({ note: { id, attachments, targets, lent = [] } }: { note: NoteView }): ReactNode {
+  const detach = (name: string): Promise<unknown> =>
+    call('graph update', { operations: [{ op: 'put', id, attachments: { [name]: null } }] })
+  const borrowers = (name: string): string =>
+    lent.flatMap(([file, other]) => (file === name ? other : [])).join(', ')
+  const pictures = new Set(
+    targets.flatMap(([name, node]) => (isPicture(node) && !Object.hasOwn(attachments, name) ? node : [])),
+  )
+  return (
+    <>
+      {Object.entries(attachments).map(([name, { hash, size }]) => (
+        <Row key={name}>
+          <a href={`/api/v1/attachments/${hash}`} download={name}>
+            {name} ({formatBytes(size)})
+          </a>
+          <Button
+            requires="graph-editor"
+            confirm={`Remove ${name} from this note?${borrowers(name) && ` It is also shown in ${borrowers(name)}.`}`}
+            onClick={() => detach(name)}
+          >
+            Remove
+          </Button>
+        </Row>
+      ))}
+      {[...pictures].map((picture) => (
+        <Row key={picture}>
+          <NoteLink id={picture}>{picture}</NoteLink>
+          <Button
+            requires="graph-editor"
+            confirm={`Remove ${picture} from every note that shows it? The Deleted tab can restore it.`}
+            onClick={() => call('graph delete', { id: picture })}
+          >
+            Remove
+          </Button>
+        </Row>
+      ))}
+    </>
+  )
 }
 
 /** The attached pictures, apart from those that the Markdown `besides` or another note refers to. */

@@ -13,10 +13,9 @@ import {
   Row,
   Stack,
   call,
-  formatBytes,
   navigate,
 } from 'troupe/inspector'
-import { Pictures, attach, removeFrom } from './attachments.tsx'
+import { NoteFiles, Pictures, attach } from './attachments.tsx'
 import { NoteConflicts } from './conflicts.tsx'
 import { NoteEditor } from './editor.tsx'
 import { History } from './history.tsx'
@@ -42,7 +41,8 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
   }, [drafts, id])
   /** The version in which this page deleted the note. */
   const [deletion, setDeletion] = useState<number>()
-  const remove = async (): Promise<void> => setDeletion((await removeFrom(id)).version)
+  const remove = async (): Promise<void> =>
+    setDeletion((await call<{ version: number }>('graph delete', { id })).version)
   const create = async (): Promise<void> => {
     await call('graph create', { id })
     setDraft(drafts.open(await call<NoteView>('graph get', { id })))
@@ -145,20 +145,7 @@ function NoteDetails({
         <Edges title="Links" edges={note.edges} end="to" />
         <Card title="Attachments">
           <Stack>
-            {Object.entries(note.attachments).map(([name, { hash, size }]) => (
-              <Row key={name}>
-                <a href={`/api/v1/attachments/${hash}`} download={name}>
-                  {name} ({formatBytes(size)})
-                </a>
-                <Button
-                  requires="graph-editor"
-                  confirm={`Remove ${name} from this note?`}
-                  onClick={() => removeFrom(id, name)}
-                >
-                  Remove
-                </Button>
-              </Row>
-            ))}
+            <NoteFiles note={note} />
             <Form<{ file: File }>
               submit="Attach"
               requires="graph-editor"

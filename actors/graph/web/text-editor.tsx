@@ -22,7 +22,7 @@ export default function TextEditor({ draft }: { draft: Draft }): ReactNode {
       const place = { at }
       places.add(place)
       try {
-        const name = await draft.whileUploading(attach(draft.state.id, file))
+        const name = await draft.whileUploading(attach(draft.state.id, file, true))
         const insert = `${isPicture(name) ? '!' : ''}[[${name}]]`
         const { text } = draft.state.values
         if (view.dom.isConnected) {

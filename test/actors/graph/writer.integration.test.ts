@@ -79,15 +79,19 @@ test.skipIf(!hasChromium)(
     await bed.close()
 
     await click('Delete')
-    await eventually(async () =>
-      Object.keys((await service.call('graph get', { id: 'Грядка' })).attachments),
-    ).toEqual(['image.png'])
+    await page.getByText('You have deleted this note').waitFor()
+    expect((await service.call('graph get', { id: 'Грядка' })).targets).toEqual([['image.png', 'image.png']])
     await click('Undo')
     await click('Delete')
     await page.getByRole('tab', { name: 'Deleted' }).click()
     await click('Restore')
     await page.getByText('No deleted notes').waitFor()
     expect(await text()).toBe(whole)
+
+    await page.goto(`${url}/#/graph?note=Грядка`)
+    await click('Remove')
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
+    await page.locator('.note-text img').waitFor({ state: 'detached' })
 
     // Release 0.6.0 stored a draft under the ID of its note.
     const { version: base } = await service.call('graph put', { id: 'Old', text: 'one' })
