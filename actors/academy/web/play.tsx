@@ -18,6 +18,7 @@ import {
 import { CodeCard } from './code-card.tsx'
 import { Memory, Reference } from './reference.tsx'
 import { WorldTerminal } from './world-terminal.tsx'
+import { withTranslation } from './world-text.ts'
 import type { ReactNode } from 'react'
 import type { AvatarSummary } from '../world/views.ts'
 
@@ -70,7 +71,7 @@ function Avatars({ avatars }: { avatars: AvatarSummary[] }): ReactNode {
 function Workspace({ avatar }: { avatar: AvatarSummary }): ReactNode {
   const badges = (
     <Row>
-      <Badge tone="neutral">{avatar.location}</Badge>
+      <Badge tone="neutral">{withTranslation(avatar.location, t)}</Badge>
       <Badge tone={avatar.status === 'running' ? 'good' : 'warn'}>
         {avatar.node === null
           ? t(avatar.status)

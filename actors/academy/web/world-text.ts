@@ -24,6 +24,29 @@ export function withTranslation(name: string, text: Translator['text']): string 
   return worldNames.has(name) && text(name) !== name ? `${name} (${text(name)})` : name
 }
 
+/** Rows of the terminal in which every word of the groups is a place or an item. An avatar may have an item's name. */
+const rowsWithNames = [
+  /^(?:Items|Has|You carry|You take|You drop|\S+ gives you): (.*)$/d,
+  /^(?:You go to|You trade|\S+ belongs to \S+ and carries:|\S+ \(\S+\) in|\S+ does not want) (.*)$/d,
+  /^You (?:give|deliver) (\S+) to /d,
+  /^(?:You offer \S+ your|\S+ offers) (\S+) for (?:your )?([^\s.]+)/d,
+  /^\d+ points: (\S+)(?: from (\S+))? for \S+ in (\S+)$/d,
+  /^(?:\S+: )?([A-Z]\w+)$/d,
+]
+
+function withTranslatedNames(row: string, text: Translator['text']): string {
+  const groups =
+    rowsWithNames
+      .map((pattern) => pattern.exec(row))
+      .find(Boolean)
+      ?.indices?.slice(1) ?? []
+  return row.replaceAll(/[^\s.,]+/g, (word: string, at: number) =>
+    groups.some((group) => group !== undefined && group[0] <= at && at < group[1])
+      ? withTranslation(word, text)
+      : word,
+  )
+}
+
 export function translateRow(row: string, { text, message }: Translator): string {
   if (worldTexts.has(row)) return text(row)
   const [, speaker, words = ''] =
@@ -31,7 +54,7 @@ export function translateRow(row: string, { text, message }: Translator): string
   if (speaker !== undefined) return `${message(speaker)} ${worldTexts.has(words) ? text(words) : words}`
   const [, checkbox, lesson = ''] = /^(\[[ x]\]) (.*)$/.exec(row) ?? []
   if (checkbox !== undefined) return `${checkbox} ${text(lesson)}`
-  return row
+  return withTranslatedNames(row, text)
     .split(/( {2,})/)
     .map(message)
     .join('')

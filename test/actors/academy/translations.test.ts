@@ -89,7 +89,19 @@ describe('feedback in Russian', () => {
     ['You tell scout: Password', 'Вы пишете scout: Password'],
     [
       'scout offers gem for your ore. Type "accept scout" or "decline scout".',
-      'scout предлагает gem за ваш ore. Наберите "accept scout" или "decline scout".',
+      'scout предлагает gem (самоцвет) за ваш ore (руда). Наберите "accept scout" или "decline scout".',
+    ],
+    ['Plaza', 'Plaza (Площадь)'],
+    ['mine: Mine', 'mine: Mine (Шахта)'],
+    ['Items: apple, big-apple, sword', 'Предметы: apple (яблоко), big-apple, sword'],
+    ['Avatars: apple', 'Аватары: apple'],
+    ['You go to lake.', 'Вы идёте в lake (озеро).'],
+    ['You carry: gem, ore.', 'У вас: gem (самоцвет), ore (руда).'],
+    ['You give gem to fish.', 'fish получает от вас: gem (самоцвет).'],
+    ['You trade gem for ore.', 'Вы меняете gem (самоцвет) на ore (руда).'],
+    [
+      '5 points: ore from mine for smith in workshop',
+      'ore (руда) из mine (шахта) для smith в workshop (мастерская), очки: 5',
     ],
   ])("translates the terminal's row %s, apart from a player's words", (row, expected) => {
     expect(
