@@ -9,6 +9,7 @@ import { maskOutcome, warnOfUnredacted } from './masking.ts'
 import { quoteName } from './schema.ts'
 import { rankTables } from './table-search.ts'
 import { changedKeyIssues } from '../../pipelines/review/changed-key.ts'
+import type { ReviewOptions } from '../../pipelines/review/review.ts'
 import type { MaskingOptions } from './masking.ts'
 import type {
   Column,
@@ -74,7 +75,7 @@ function reportTimeout(error: unknown, report: CheckReport): CheckReport {
 
 async function runOnSources(
   pipeline: Pipeline,
-  options: DryRunOptions & MaskingOptions & { readonly ignoresCheckpoints?: boolean },
+  options: DryRunOptions & MaskingOptions & Pick<ReviewOptions, 'ignoresCheckpoints' | 'deployed'>,
 ): Promise<{ report: CheckReport; tasks?: readonly DryRunTask[] }> {
   let real
   try {
@@ -144,7 +145,7 @@ export async function checkDefinition(
   const unfit = keyIssues.find(({ severity }) => severity === 'error')
   if (unfit !== undefined) return failure(unfit.message)
   const ignoresCheckpoints = incremental.length > 0 && Object.keys(checkpoints).length > 0
-  const fromStart = { ...options, ignoresCheckpoints }
+  const fromStart = { ...options, ignoresCheckpoints, deployed }
   const whole = draft
     ? await checkDraft(draft, tables, caseCount, fromStart, pipeline)
     : (await runOnSources(pipeline, fromStart)).report

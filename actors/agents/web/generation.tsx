@@ -16,6 +16,7 @@ import {
   useCommand,
 } from 'troupe/inspector'
 import { Dag, ErDiagram, RevisionCard, RowsTable } from '../../pipelines/web/index.ts'
+import { Difference } from './difference.tsx'
 import './agents.css'
 import type { GenerationView } from '../service/generations.ts'
 
@@ -128,17 +129,6 @@ export function GenerationDetails({ id, project }: { id: string; project: string
         </Stack>
       )}
     </Loaded>
-  )
-}
-
-function Difference({ text }: { text: string }) {
-  return (
-    <pre className="agent-difference">
-      {text.split('\n').map((line, index) => {
-        const Tag = line.startsWith('+') ? 'ins' : line.startsWith('-') ? 'del' : 'span'
-        return <Tag key={index}>{line}</Tag>
-      })}
-    </pre>
   )
 }
 

@@ -43,6 +43,7 @@ export interface Environment {
   /** These two rows of the compatibility apply to a strict pipeline anyway. */
   readonly holdsCursorAfterEdits?: boolean | undefined
   readonly pausesExplicitTimeouts?: boolean | undefined
+  readonly warnsOnlyOfLostRows?: boolean | undefined
   resolvePath(path: string): string
   connection(name: string, declared: Pipeline['connections']): Promise<Endpoint>
   hashKey(): Promise<string | undefined>
@@ -106,8 +107,8 @@ export function projectEnvironment(node: Node, project: string): Environment {
 }
 
 function rowsOf(behaviour: Node['behaviour']): Partial<Environment> {
-  const { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts } = behaviour
-  return { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts }
+  const { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts, warnsOnlyOfLostRows } = behaviour
+  return { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts, warnsOnlyOfLostRows }
 }
 
 function environmentOf(

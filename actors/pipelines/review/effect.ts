@@ -128,22 +128,28 @@ export async function storedMatches(
   return { matched, unmatched: stored.rows - matched }
 }
 
-/** Stored rows of days or groups that the result does not have at all cannot be computed again. */
+/**
+ * Stored rows of days or groups that the result does not have at all cannot be computed again.
+ * Returns whether the result is known to have a row for each stored one.
+ */
 export async function warnOfLostRows(
   workspace: Workspace,
   write: Endpoint,
   rows: Table,
   environment: Environment,
-): Promise<void> {
+): Promise<boolean> {
   const columns = rows.columns.filter(({ type }) => familyOf(type) !== 'number')
   const stored = await readTarget(workspace, write, environment, 1)
   const key = columns.filter(({ name }) => stored?.columns.some((column) => column.name === name))
-  if (key.length === 0 || write['scope'] !== undefined) return
+  if (write['scope'] !== undefined) return false
+  // Rows that have only numbers are recognized by all of them.
+  if (key.length === 0) return (await storedMatches(workspace, write, rows, environment)).unmatched === 0
   const { unmatched } = await storedMatches(workspace, write, { ...rows, columns: key }, environment)
   if (unmatched > 0)
     workspace.warn(
       `${unmatched} stored rows will be lost: the new result has no row with their ${nameList(key)}. If their inputs are gone, download the report first`,
     )
+  return unmatched === 0
 }
 
 function columnsOnlyIn(table: Table, other: Table): string {

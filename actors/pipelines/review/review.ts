@@ -1,4 +1,5 @@
 // A dry run for a person who must approve a pipeline: it also checks the queries, and computes the effect on the targets.
+import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
 import { ruleOf } from '../connectors/load-rule.ts'
 import { cursorOf, sourcesOf, taskOrder } from '../definition/graph.ts'
@@ -32,6 +33,8 @@ export interface Masked {
 export interface ReviewOptions extends DryRunOptions {
   /** The next run will start at checkpoints that this review ignores. */
   readonly ignoresCheckpoints?: boolean
+  /** The saved definition that this one revises. */
+  readonly deployed?: Pipeline | undefined
   mask(workspace: Workspace, evaluation: Evaluation): Promise<Masked>
 }
 
@@ -107,6 +110,17 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
       )
   }
 
+  /** Rows that something else has written, or that came from earlier increments, are not computed again. */
+  async function recomputesOwnRows(name: string): Promise<boolean> {
+    const { deployed } = options
+    const write = pipeline.tasks[name]?.write
+    return (
+      environment.warnsOnlyOfLostRows === true &&
+      Object.values(deployed?.tasks ?? {}).some((task) => isDeepStrictEqual(task.write, write)) &&
+      !(await readsIncrements(name))
+    )
+  }
+
   async function reviewSink(name: string, write: Endpoint, rows: Table): Promise<void> {
     const { path, table, mode = 'replace' } = write as Record<string, string | undefined>
     const target = `${path ?? write.connection ?? name}${table === undefined ? '' : `, table ${table}`}`
@@ -133,10 +147,12 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
     )
     if (changes && mode !== 'replace') await warnOfKeptRows(target, write, rows)
     if (changes?.deleted) {
-      warnings.push(`Each run replaces ${target}. The next run deletes its ${changes.deleted} stored rows`)
-      await attempt(`compare the rows of ${target}`, (workspace) =>
+      const position = warnings.length
+      const hasAllRows = await attempt(`compare the rows of ${target}`, (workspace) =>
         warnOfLostRows(workspace, write, rows, environment),
       )
+      const warning = `Each run replaces ${target}. The next run deletes its ${changes.deleted} stored rows`
+      if (hasAllRows !== true || !(await recomputesOwnRows(name))) warnings.splice(position, 0, warning)
     }
     const hasTotals = taskOrder(pipeline, [name]).some(([, { sql = '' }]) => /\bGROUP\s+BY\b/i.test(sql))
     if (mode === 'upsert' && hasTotals)

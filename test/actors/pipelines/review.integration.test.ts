@@ -140,3 +140,21 @@ test.skipIf(postgresBin() === undefined)(
     expect(await runAs('first', february, 4)).toMatchObject({ status: 'succeeded', warnings: [] })
   },
 )
+
+test.for([
+  ['computes them again', 'day,n\nMon,1\nTue,5\n', true, []],
+  ['lacks a day', 'day,n\nTue,5\n', true, [/deletes its 2 stored rows/, /^1 stored rows will be lost/]],
+  ['has not written them', 'day,n\nMon,1\nTue,5\n', false, [/deletes its 2 stored rows/]],
+] as const)('a revision that replaces rows and %s', async ([, text, isDeployed, expected]) => {
+  const { run, put, environment } = project({ 'in.csv': 'day,n\nMon,1\nTue,2\n' })
+  const tasks = { a: { read: { path: 'in.csv' } }, load: { inputs: ['a'], write: { path: 'out.csv' } } }
+  await run({ tasks })
+  put('in.csv', text)
+  const pipeline = { name: 'p', tasks }
+  const { warnings } = await reviewPipeline(pipeline, {
+    environment,
+    deployed: isDeployed ? pipeline : undefined,
+    mask: async () => ({ rows: [] }),
+  })
+  expect(warnings).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
+})
