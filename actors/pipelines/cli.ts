@@ -199,6 +199,7 @@ export const commands: readonly CliCommand[] = [
       task: param.text('task name, or _commit after all tasks'),
       run: param.text('id of the run'),
       time: param.text('its logical time'),
+      accept: param.flag('accept an empty result, or a source with none of its earlier columns'),
       params,
       data,
     },

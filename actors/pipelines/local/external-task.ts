@@ -3,11 +3,12 @@ import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault } from 'troupe'
-import { consumersOf, cursorOf } from '../definition/graph.ts'
+import { Fault, standaloneBehaviour } from 'troupe'
+import { consumersOf, cursorOf, sourcesOf } from '../definition/graph.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
 import { runAttempt, settleSource, timeoutOf } from '../execution/attempt.ts'
 import { formerCheckpoints } from '../execution/checkpoint.ts'
+import { isIncremental, resolveEndpoint } from '../execution/endpoint.ts'
 import { localEnvironment, groupIdOf, taskIdOf } from '../execution/environment.ts'
 import { inWorkspace } from '../execution/inspect.ts'
 import { publishFile } from '../storage/files.ts'
@@ -26,6 +27,8 @@ interface ExternalTask {
   readonly time: string
   readonly params?: Params | undefined
   readonly data?: string | undefined
+  /** Warn instead of failing with `rows-missing`. */
+  readonly accept?: boolean | undefined
 }
 
 interface Committed {
@@ -89,10 +92,25 @@ export async function runExternalTask(
     }
   }
 
+  /** The baselines are part of the checkpoints, which an earlier compatibility stores as they were. */
+  async function comparisonOf({ name, connections, variables }: TaskJob): Promise<Partial<TaskJob>> {
+    if (!standaloneBehaviour().keepsLastGoodResult) return {}
+    let isIncrement = false
+    for (const [, { read }] of pipeline.tasks[name]?.write ? sourcesOf(pipeline, name) : [])
+      if (read && isIncremental(await resolveEndpoint(read, 'read', { environment, connections, variables })))
+        isIncrement = true
+    return { onMissing: request.accept === true ? 'warn' : 'fail', isIncrement, checksJoins: true }
+  }
+
   if (request.task !== commitTask) {
-    const outcome = await runAttempt(await jobOf(request.task), environment, signal, log)
+    const job = await jobOf(request.task)
+    const outcome = await runAttempt({ ...job, ...(await comparisonOf(job)) }, environment, signal, log)
     if (outcome.rejected !== undefined)
       log(`Rejected rows: ${join(stateFolder, 'artifacts', outcome.rejected.key)}`)
+    if (outcome.fault?.code === 'rows-missing')
+      throw new Fault('rows-missing', outcome.fault.message, {
+        hint: 'The last result is kept. Check the source, and run its task again. If the data is right, repeat this command with --accept.',
+      })
     if (outcome.fault !== undefined) throw Fault.from(outcome.fault)
     await writeJson(outcomeFile(request.task), outcome)
     return `${request.task}: ${outcome.output?.rows ?? 0} rows`

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { startNode } from 'troupe'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { runExternalTask } from '../../../../actors/pipelines/local/external-task.ts'
 import { useDefaultsBefore } from '../../../support/defaults.ts'
 import { api, eventually, project } from '../fixtures.ts'
 
@@ -109,4 +110,31 @@ test('a refused run alerts with its cause, reads again in a rerun, and can be ac
   await upload('id\n4\n')
   await start('run')
   await expect(start('rerun', { run: 5, accept: true })).rejects.toThrow('Run 6 has a newer result')
+})
+
+test.for([true, false])('the tasks of an outside scheduler compare their runs: %s', async (compares) => {
+  if (!compares) useDefaultsBefore('keepsLastGoodResult')
+  const tasks = {
+    ...copy(csv, { path: 'out.csv' }).tasks,
+    fresh: { read: { ...csv, cursor: 'id' } },
+    latest: { inputs: ['fresh'], write: table },
+  }
+  const { path, put } = project({ 'in.csv': 'id\n1\n', 'p.json': JSON.stringify({ name: 'p', tasks }) })
+  const lines: string[] = []
+  async function play(run: string, accept = false) {
+    for (const task of [...Object.keys(tasks), '_commit']) {
+      const request = { file: path('p.json'), task, run, time: '2030-01-01', accept }
+      await runExternalTask(request, new AbortController().signal, (line) => lines.push(line))
+    }
+    return readFileSync(path('out.csv'), 'utf8').trim().split(/\s+/)
+  }
+  await play('1')
+  expect(await play('2')).toEqual(['id', '1'])
+  put('in.csv', 'id\n')
+  if (compares) {
+    await expect(play('3')).rejects.toMatchObject({ code: 'rows-missing' })
+    expect(readFileSync(path('out.csv'), 'utf8')).toContain('1')
+  }
+  expect(await play('3', compares)).toEqual(['id'])
+  expect(lines.join().includes('The target had rows')).toBe(compares)
 })
