@@ -5,12 +5,12 @@ import { appSettings, defineActor } from 'troupe'
 import { sendAlert, sendMail } from '../../shared/alerts/send.ts'
 import { parseAlertTargets } from '../../shared/alerts/targets.ts'
 import { actorEnvironment } from '../execution/environment.ts'
-import { resultMail } from './result-mail.ts'
+import { removeOwnRows, resultMail, withOwnRows } from './result-mail.ts'
 import type { Delivery } from './result-mail.ts'
 import type { Self, TaskFailed } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { AlertTarget, SmtpTarget } from '../../shared/alerts/targets.ts'
-import type { PipelinesConfig } from '../execution/environment.ts'
+import type { Environment, PipelinesConfig } from '../execution/environment.ts'
 
 /** Pipeline alerts that wait for one target. Later ones are dropped with a warning; emails with results never are. */
 const waitingAlertsMax = 100
@@ -48,7 +48,8 @@ export const alertActor = defineActor('pipeline-alert', {
     address(self: AlertSelf, recipients: readonly string[]): void {
       self.state.recipients = recipients
     },
-    add(self: AlertSelf, alert: Alert | Delivery): void {
+    async add(self: AlertSelf, given: Alert | Delivery): Promise<void> {
+      const alert = 'results' in given ? ((await withStore(self, given, withOwnRows)) ?? given) : given
       if (!('results' in alert) && self.state.queue.length >= waitingAlertsMax)
         self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
       else if (self.state.queue.push(alert) === 1) self.after(0, 'send', undefined, { durable: true })
@@ -57,9 +58,11 @@ export const alertActor = defineActor('pipeline-alert', {
       const [alert] = self.state.queue
       if (alert === undefined) return
       const target = targetOf(appSettings<PipelinesConfig>(self, 'pipelines').config, self.state)
-      if (target === undefined) self.log.warn(`The target was removed; dropped the alert "${alert.title}"`)
       // This timer retries after a failure or a crash.
       self.after(retryMs, 'send', undefined, { durable: true })
+      if (target === undefined && 'results' in alert && self.state.recipients?.length)
+        return self.log.warn(`pipelines.alerts has no smtp target, so the email "${alert.title}" waits`)
+      if (target === undefined) self.log.warn(`The target was removed; dropped the alert "${alert.title}"`)
       if ('results' in alert) return mailResult(self, target, alert)
       self.task(
         async (signal) => {
@@ -70,9 +73,10 @@ export const alertActor = defineActor('pipeline-alert', {
     },
     async sent(self: AlertSelf): Promise<void> {
       self.resources.mail.isSending = false
-      self.state.queue.shift()
+      const alert = self.state.queue.shift()
       self.after(0, 'send', undefined, { durable: true })
       await self.save()
+      if (alert !== undefined && 'results' in alert) await withStore(self, alert, removeOwnRows)
     },
     failed(self: AlertSelf, { fault }: TaskFailed): void {
       self.resources.mail.isSending = false
@@ -80,6 +84,18 @@ export const alertActor = defineActor('pipeline-alert', {
     },
   },
 })
+
+/** A failure of the store must not stop the email, which can still use the rows of its run. */
+function withStore<T>(
+  self: AlertSelf,
+  delivery: Delivery,
+  action: (delivery: Delivery, environment: Environment) => Promise<T>,
+): Promise<T | undefined> {
+  return action(delivery, actorEnvironment(self, delivery.project)).catch((error: unknown) => {
+    self.log.warn(`Cannot copy or remove the rows of the email "${delivery.title}": ${String(error)}`)
+    return undefined
+  })
+}
 
 function mailResult(self: AlertSelf, target: AlertTarget | undefined, delivery: Delivery): void {
   // A slow transfer cannot be aborted, so a second attempt would repeat the email.

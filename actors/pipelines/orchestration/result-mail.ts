@@ -1,4 +1,4 @@
-// Builds the email with the results of one run.
+// Builds the email with the results of one run, and keeps their rows while it waits.
 import { hash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Fault } from 'troupe'
@@ -24,6 +24,31 @@ export interface Delivery {
   readonly timeZone: string | undefined
   readonly link: string | undefined
   readonly results: readonly Result[]
+}
+
+const folderOf = ({ runId }: Delivery): string => `${runId}-mail/`
+
+function hasTooManyCells(results: readonly Result[]): boolean {
+  return results.reduce((sum, { batch }) => sum + batch.rows * batch.columns.length, 0) > mailedCellsMax
+}
+
+/** Later runs remove the rows of this one, so the email gets a copy. Repeating this is harmless. */
+export async function withOwnRows(delivery: Delivery, environment: Environment): Promise<Delivery> {
+  if (hasTooManyCells(delivery.results)) return delivery
+  const store = await environment.store()
+  return inWorkspace({ environment }, async (workspace) => {
+    const results = []
+    for (const [index, { batch, ...result }] of delivery.results.entries()) {
+      const key = `${folderOf(delivery)}${index}.parquet`
+      await store.put(key, await store.get(batch.key, workspace))
+      results.push({ ...result, batch: { ...batch, key } })
+    }
+    return { ...delivery, results }
+  })
+}
+
+export async function removeOwnRows(delivery: Delivery, environment: Environment): Promise<void> {
+  await (await environment.store()).remove(folderOf(delivery))
 }
 
 export async function resultMail(
@@ -58,8 +83,7 @@ async function filesOf(
   signal: AbortSignal,
 ): Promise<NonNullable<Mail['attachments']> | string> {
   const tooLarge = 'the result is too large'
-  if (results.reduce((sum, { batch }) => sum + batch.rows * batch.columns.length, 0) > mailedCellsMax)
-    return tooLarge
+  if (hasTooManyCells(results)) return tooLarge
   const files = []
   const store = await environment.store()
   for (const { task, batch } of results) {

@@ -1,42 +1,24 @@
 // A result reaches its readers by the page and by email, and nothing else does.
-import { spawn } from 'node:child_process'
+import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { alertActor } from '../../../actors/pipelines/orchestration/alert-actor.ts'
 import { webFolder } from '../../../node/inspector/web-build.ts'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
-import { freePort, pythonBin } from '../../support/programs.ts'
-import { acceptsConnections } from '../../support/readiness.ts'
+import { freePort } from '../../support/programs.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { api, eventually, project } from './fixtures.ts'
-
-const python = pythonBin('aiosmtpd')
-const tasks = {
-  orders: { read: { path: 'orders.csv' } },
-  totals: {
-    inputs: ['orders'],
-    sql: 'SELECT city, sum(amount)::INT AS total FROM orders GROUP BY 1 ORDER BY 1',
-  },
-  load: { inputs: ['totals'], write: { path: 'out.sqlite', table: 'totals', mode: 'replace' } },
-}
-const orders = 'city,amount,secret\nOslo,2,x\nOslo,3,y\nRiga,4,z\n'
-const totals = [
-  { city: 'Oslo', total: 5 },
-  { city: 'Riga', total: 4 },
-]
-
-async function run(service, text = orders) {
-  await service.call('pipeline upload', { file: { name: 'orders.csv', text } })
-  await service.call('pipeline save', {
-    definition: JSON.stringify({ name: 'sales', title: 'Sales by city', tasks }),
-  })
-  await service.call('pipeline run', { name: 'sales', wait: true })
-}
-
-async function tokenOf(service, role) {
-  const user = { name: role.replace(/\W/g, ''), password: crypto.randomUUID() }
-  await service.call('user create', { ...user, role: [role] })
-  return (await service.call('login', user)).token
-}
+import {
+  messageIdOf,
+  python,
+  run,
+  smtpTarget,
+  startMailServer,
+  tasks,
+  tokenOf,
+  totals,
+  workbookOf,
+} from './mailed-report.ts'
 
 test('a reader gets the last good result and nothing else, and other roles gain nothing', async () => {
   await using service = await serveInProcess({ apps: ['pipelines'] })
@@ -71,19 +53,13 @@ test.skipIf(python === undefined)(
   'mails each result once, through a restart, and only to its own list',
   async () => {
     const [port, files] = [await freePort(), project()]
-    const alerts = [
-      { type: 'smtp', url: `smtp://127.0.0.1:${port}`, from: 'a@example.com', to: 'ops@example.com' },
-    ]
+    const alerts = [smtpTarget(port)]
     const options = {
       apps: ['pipelines'],
       data: files.path('data'),
       config: { pipelines: { alerts, url: 'https://example.com' } },
     }
-    using server = spawn(`${python}/python`, ['-u', '-m', 'aiosmtpd', '-n', '-l', `127.0.0.1:${port}`])
-    let output = ''
-    server.stdout.on('data', (chunk) => (output += chunk))
-    const mails = () => output.split('END MESSAGE').slice(0, -1)
-    await expect.poll(() => acceptsConnections(port), eventually).toBe(true)
+    const mails = await startMailServer(port)
     {
       await using service = await serveInProcess(options)
       await run(service)
@@ -101,10 +77,45 @@ test.skipIf(python === undefined)(
       'boss@example.com',
       'boss@example.com',
     ])
-    expect(new Set(results.map((mail) => /^Message-ID: .*/im.exec(mail)?.[0])).size).toBe(2)
+    expect(new Set(results.map(messageIdOf)).size).toBe(2)
     expect(results[0]).toContain('https://example.com/#/reports')
-    files.put('mailed.xlsx', Buffer.from(/^UEsD[\w+/=\s]+/m.exec(results[0]!)![0], 'base64'))
+    files.put('mailed.xlsx', workbookOf(results[0]!))
     expect((await files.read({ path: 'mailed.xlsx' })).rows).toEqual(totals)
+  },
+)
+
+test.skipIf(python === undefined)(
+  'a waiting email outlasts restarts, also one without a mail server',
+  async () => {
+    const [port, files] = [await freePort(), project()]
+    const start = (alerts) =>
+      serveInProcess({
+        apps: ['pipelines'],
+        data: files.path('data'),
+        config: { pipelines: { alerts, artifactRuns: 1 } },
+      })
+    // As the queue's timer does after a minute.
+    const retry = ({ node }) => node.entity(alertActor, 'default.sales.results').ask('send')
+    {
+      await using service = await start([smtpTarget(port)])
+      await run(service)
+      await service.call('pipeline notify', { name: 'sales', to: ['boss@example.com'], results: true })
+      for (const amount of [1, 2, 3]) await run(service, `city,amount\nOslo,${amount}\n`)
+    }
+    {
+      await using service = await start([])
+      await retry(service)
+      await run(service, 'city,amount\nOslo,4\n')
+    }
+    const mails = await startMailServer(port)
+    await using service = await start([smtpTarget(port)])
+    await retry(service)
+    await expect.poll(() => mails().length, eventually).toBe(4)
+    for (const [index, mail] of mails().entries()) {
+      files.put('mailed.xlsx', workbookOf(mail))
+      expect((await files.read({ path: 'mailed.xlsx' })).rows).toEqual([{ city: 'Oslo', total: index + 1 }])
+    }
+    await expect.poll(() => globSync('**/*-mail', { cwd: files.folder }), eventually).toEqual([])
   },
 )
 
