@@ -31,6 +31,8 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   readonly overtimeMs = 36_000_000
   /** What would fail the seed with a newer compatibility. */
   readonly warnings: Problem[] = []
+  /** Known once the nodes have started. */
+  behaviour: ClusterNode['node']['behaviour'] | undefined = undefined
   readonly #app: A
   readonly #crashLoops = new CrashLoops()
   #isRecorded = false
@@ -99,6 +101,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
 
   async begin(arena: Arena): Promise<void> {
     const { simulation } = this.#surroundings
+    this.behaviour = arena.cluster.node('a').node.behaviour
     this.#rates = new QueueRates(arena)
     void watchQueues(arena)
     const state = (await this.#options.setup?.({ ...simulation, node: arena.cluster.node('a').node })) as S

@@ -70,7 +70,8 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   const replay = async (plan: Plan): Promise<Replayed> => {
     using story = new AppStory(app, options, required)
     const read = story.record()
-    return { outcome: await runSimulation(plan, story), recording: read() }
+    const outcome = await runSimulation(plan, story)
+    return { outcome, recording: read(), beginsWithCauses: story.behaviour?.beginsReportWithCauses === true }
   }
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(

@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
+import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const source = readFileSync(import.meta.filename, 'utf8').split('\n')
 const lineOf = (bug: string) =>
@@ -73,7 +74,7 @@ function reportOf(act, options = {}, count = 10): Promise<string> {
 }
 
 function expectFirstCause(report: string, bug: string, text: string): void {
-  const cause = /possible cause: .*/.exec(report)?.[0]
+  const cause = /^(?:Error: )?possible cause: .*/.exec(report)?.[0]
   expect(cause, report).toContain(lineOf(bug))
   expect(cause, report).toContain(text)
   expect(report.split('\n').length).toBeLessThanOrEqual(40)
@@ -126,6 +127,12 @@ test('a request that is repeated without a key', async () => {
 test('a write after an overtaken read', async () => {
   const report = await reportOf((client) => client.call('bump', { key: 'a' }), { only: [] }, 2)
   expectFirstCause(report, 'race', 'is based on read()')
+})
+
+test('an earlier compatibility begins the report with the failure', async () => {
+  useDefaultsBefore('beginsReportWithCauses')
+  const report = await reportOf((client) => client.call('bump', { key: 'a' }), { only: [] }, 2)
+  expect(report).toMatch(/^seed 1 failed:\n[^]*\n {2}page: .*\n {2}possible cause: /)
 })
 
 test("a workflow's transaction after an overtaken read", async () => {

@@ -22,12 +22,13 @@ const [suspicionsShown, hintsShown] = [3, 3]
 export interface Replayed {
   readonly outcome: Outcome
   readonly recording: Recording
+  readonly beginsWithCauses: boolean
 }
 
 /** @param least the failing run with the fewest faults @param replayed the same run, recorded */
 export function failureReport(
   of: { drawn: Plan; least: Outcome; isCutShort: boolean },
-  { outcome, recording }: Replayed,
+  { outcome, recording, beginsWithCauses }: Replayed,
 ): string {
   const { drawn, least } = of
   const file = newFile(drawn)
@@ -44,20 +45,18 @@ export function failureReport(
     outcome.digest === least.digest
       ? []
       : ['  The recorded replay differed from the failed run, so the history may not show the failure.']
-  const summary = [failure, ...doubt, ...indented([...suspicions.flatMap(suspicionLines), ...hints])].join(
-    '\n',
-  )
+  const arranged = (causes: readonly string[], rest: readonly string[]): string[] =>
+    beginsWithCauses ? [...causes, ...rest] : [...rest, ...indented(causes)]
+  const summary = arranged([...suspicions.flatMap(suspicionLines), ...hints], [failure, ...doubt]).join('\n')
   writeFileSync(file, `${[...history.map(eventText), '', summary].join('\n')}\n`)
   const evidence = new Set(suspicions.flatMap((one) => one.evidence))
   writeFileSync(page, historyPage({ summary, nodes: drawn.nodes, history, evidence }))
 
   const shownSuspicions = suspicions.slice(0, suspicionsShown)
-  const causes = [
-    `  page: ${page}`,
-    ...doubt,
-    ...indented([...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]),
-  ]
-  const head = [...shortened(failure, screenLines - timelineLinesLeast - 1 - causes.length), ...causes]
+  const causes = [...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
+  const notes = [`  page: ${page}`, ...doubt]
+  const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
+  const head = arranged(causes, [...shortened(failure, failureLines), ...notes])
   const shown = firstScreenOf(history, {
     suspicions: shownSuspicions,
     concerned,
@@ -71,7 +70,11 @@ export function failureReport(
 }
 
 /** @param replayed a further run, in which the line of the first differing handler is looked up */
-export function unrepeatableReport(one: Outcome, other: Outcome, { recording }: Replayed): string {
+export function unrepeatableReport(
+  one: Outcome,
+  other: Outcome,
+  { recording, beginsWithCauses }: Replayed,
+): string {
   const [first = [], second = []] = [one, other].map(timelineOf)
   const at = first.findIndex((line, index) => line !== second[index])
   const handler = recording.handled.find(({ to, name }) => first[at]?.includes(`${to} ${name}(`))
@@ -81,17 +84,20 @@ export function unrepeatableReport(one: Outcome, other: Outcome, { recording }: 
     writeFileSync(file, `${timeline.join('\n')}\n`)
     return file
   }
-  return [
+  const causes =
+    place === undefined
+      ? []
+      : [`possible cause: ${place}: the handler "${handler?.name}" depends on something outside its state`]
+  const report = [
     `seed ${one.plan.seed} is not repeatable: two runs of it differ`,
     ...(at < 0 ? [] : [`first run:  ${first[at]}`, `second run: ${second[at] ?? 'has ended'}`]),
-    ...(place === undefined
-      ? []
-      : [`possible cause: ${place}: the handler "${handler?.name}" depends on something outside its state`]),
+    ...(beginsWithCauses ? [] : causes),
     ...[...one.flaws, ...other.flaws].slice(0, 2),
     `histories: ${save(first)} and ${save(second)}`,
     'Look for a variable that outlives a run, or an import() or other real work. Create the state of a test in setup.',
     'If an id differs, a library such as nanoid keeps a pool of random bytes: use crypto.randomUUID() instead.',
   ].join('\n  ')
+  return [...(beginsWithCauses ? causes : []), report].join('\n')
 }
 
 /** The actors that the failure names and their receivers, or else those that the check has asked or whose key it names. */
