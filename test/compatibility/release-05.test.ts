@@ -1,6 +1,6 @@
 // Programs of 0.5.0 keep their results below '0.6', and those of 0.6.0 keep theirs with it.
 import { expect, test } from 'vitest'
-import { defineEntity, startNode } from '../../index.ts'
+import { defineActor, defineEntity, startNode } from '../../index.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
 import { temporaryFolder } from '../actors/ledger/support.ts'
 import { gateway } from './release-05-actors.ts'
@@ -84,4 +84,32 @@ test.each([
   const members = (group) => nodes[0].node.cluster.groups.members(group).map(({ path }) => path)
   expect(members('online')).toEqual(online)
   expect(members('news')).toHaveLength(3)
+})
+
+test.each([
+  ['0.5', false],
+  ['0.6', true],
+])('with %s, two refs to one path are one object: %s', async (compatibility, isOne) => {
+  await using node = await startNode({ compatibility, threads: 0 })
+  expect(node.lookup('somebody') === node.lookup('somebody')).toBe(isOne)
+})
+
+test.each([
+  ['0.5', 'changed'],
+  ['0.6', 'stored'],
+])('with %s, a change of an event after its persist leaves the state %s', async (compatibility, text) => {
+  const notes = defineActor('notes', {
+    state: () => ({ last: {} }),
+    events: { noted: (state, note) => void (state.last = note) },
+    on: {
+      async note(self) {
+        const note = { text: 'stored' }
+        await self.persist('noted', note)
+        note.text = 'changed'
+        return self.state.last.text
+      },
+    },
+  })
+  await using node = await startNode({ compatibility, journal: temporaryFolder(), threads: 0 })
+  expect(await (await node.spawn(notes, 'notes')).ask('note')).toBe(text)
 })

@@ -5,6 +5,47 @@ import type { Mutant } from './mutant.ts'
 
 /** A file below test/, and a part of the test's name. */
 const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name: string]>> = {
+  hasShortAgentContext: [
+    'compatibility/release-03.integration.test.ts',
+    "an agent's context and attachments",
+  ],
+  hidesAgentAttachments: [
+    'compatibility/release-03.integration.test.ts',
+    "an agent's context and attachments",
+  ],
+  keepsLogsPrivate: ['compatibility/release-03.integration.test.ts', "the inspector's logs"],
+  hidesBugText: ['compatibility/service-rows.integration.test.ts', "a service hides a bug's text"],
+  hasStopTimeout: ['compatibility/service-rows.integration.test.ts', 'a request waits for the start'],
+  loneNodeShedsRequests: ['compatibility/service-rows.integration.test.ts', 'a lone node may refuse'],
+  activatesTraces: ['compatibility/service-rows.integration.test.ts', 'without a collector'],
+  refusesUnfitKeys: [
+    'compatibility/service-rows.integration.test.ts',
+    'a new key that the stored rows do not fit',
+  ],
+  confinesLaptops: ['compatibility/app-rows.test.ts', 'laptops are confined by default'],
+  sparesFullMachine: ['compatibility/app-rows.test.ts', 'a machine without spare CPU is full'],
+  refusesUntriedRelease: ['compatibility/app-rows.test.ts', 'a release that has served no request'],
+  awaitsCopiesForReadiness: ['node/cluster/mirrors/catch-up/initial-copies.test.ts', '/readyz answers'],
+  holdsPlacement: [
+    'node/cluster/mirrors/catch-up/restart-cost.test.ts',
+    'a restart, a failover and a release visit no more entities',
+  ],
+  buildsIndexesOnline: [
+    'node/features/queries/tickets/releases.integration.test.ts',
+    'old queries stay exact through a build and a rollback, if the index has the initial state',
+  ],
+  limitsQueryStatements: [
+    'node/features/queries/tickets/routine.long.test.ts',
+    'a blocked query fails in time',
+  ],
+  tiesSocketsToResources: [
+    'node/features/rooms/lifetimes.test.ts',
+    'a socket lasts exactly as long as its session',
+  ],
+  storesLoginAttributes: ['node/features/rooms/lifetimes.test.ts', "a room stores a caller's attributes"],
+  hasUniqueRefs: ['compatibility/release-05.test.ts', 'two refs to one path'],
+  keepsStateAsStored: ['compatibility/release-05.test.ts', 'a change of an event after'],
+  generatesReports: ['actors/agents/reports.integration.test.ts', 'each sheet is a table'],
   stepErrorIsRefusal: [
     'compatibility/setting.test.ts',
     'a run on a worker with the case "error" under 0.2 is failed',
