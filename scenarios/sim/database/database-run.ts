@@ -3,7 +3,7 @@ import { refAt } from '../../../runtime/messaging/ref.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
-import { installDeterminismGuard } from '../determinism-guard.ts'
+import { playScripted } from '../scripted-run.ts'
 import { DatabaseConnection, DatabaseServer } from './database-connection.ts'
 import { DatabaseModel } from './database-model.ts'
 import { list } from './list-entity.ts'
@@ -23,30 +23,8 @@ const rounds = 3
 const noticedLagMsMin = 1_000
 
 /** Takes the nodes and the network from the plan, and draws its own faults. */
-export async function runDatabaseSimulation(plan: Plan): Promise<Outcome> {
-  const run = new DatabaseRun(plan)
-  const { cluster, flaws } = run
-  await cluster.load(load)
-  const uninstall = installDeterminismGuard((what) => flaws.push(what))
-  try {
-    await run.play()
-  } catch (error) {
-    flaws.push(error instanceof Error ? String(error.stack) : String(error))
-  } finally {
-    run.end()
-    uninstall()
-  }
-  flaws.push(...cluster.thrown.map((thrown) => `thrown: ${String((thrown as Error | undefined)?.stack)}`))
-  const { turns, digest } = cluster.clock
-  return {
-    plan: { ...plan, mishaps: [] },
-    flaws,
-    judgements: [],
-    log: [],
-    digest: (digest >>> 0).toString(16),
-    simulatedMs: cluster.clock.now(),
-    turns,
-  }
+export function runDatabaseSimulation(plan: Plan): Promise<Outcome> {
+  return playScripted(plan, load, new DatabaseRun(plan))
 }
 
 class DatabaseRun {

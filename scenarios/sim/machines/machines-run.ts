@@ -7,7 +7,7 @@ import { floorVoters, hasFloor } from '../../../runtime/cluster/state/redundancy
 import { holdersOf } from '../../../runtime/cluster/state/replica-set.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
-import { installDeterminismGuard } from '../determinism-guard.ts'
+import { playScripted } from '../scripted-run.ts'
 import { describeCluster, isConverged } from '../health.ts'
 import { list } from './machine-actors.ts'
 import { MachineClients } from './machine-clients.ts'
@@ -27,32 +27,8 @@ const shrinkCallsMax = 6
 const outageMs = 5_000
 
 /** Takes the network from the plan, and draws its own faults. */
-export async function runMachinesSimulation(plan: Plan): Promise<Outcome> {
-  const run = new MachinesRun(plan)
-  const { cluster, flaws } = run
-  await cluster.load(load)
-  const uninstall = installDeterminismGuard((what) => flaws.push(what))
-  try {
-    await run.play()
-  } catch (error) {
-    flaws.push(
-      `${error instanceof Error ? String(error.stack) : String(error)}\n${run.when}: ${describeCluster(cluster)}`,
-    )
-  } finally {
-    run.end()
-    uninstall()
-  }
-  flaws.push(...cluster.thrown.map((thrown) => `thrown: ${String((thrown as Error | undefined)?.stack)}`))
-  const { turns, digest } = cluster.clock
-  return {
-    plan: { ...plan, mishaps: [] },
-    flaws,
-    judgements: [],
-    log: [],
-    digest: (digest >>> 0).toString(16),
-    simulatedMs: cluster.clock.now(),
-    turns,
-  }
+export function runMachinesSimulation(plan: Plan): Promise<Outcome> {
+  return playScripted(plan, load, new MachinesRun(plan))
 }
 
 class MachinesRun {
@@ -76,6 +52,10 @@ class MachinesRun {
 
   get when(): string {
     return `after ${['the start', ...this.#history].join(', ')}`
+  }
+
+  describe(): string {
+    return `${this.when}: ${describeCluster(this.cluster)}`
   }
 
   async play(): Promise<void> {
