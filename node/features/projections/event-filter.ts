@@ -30,7 +30,7 @@ export interface UpcastEvent {
 
 /** All given conditions must match. */
 export interface EventFilter {
-  /** `node` reads this node's journal; `cluster` reads all events, in order per actor. Default: `node`, or with the compatibility `0.6` in an embedded cluster, `cluster`. */
+  /** `node` reads this node's journal; `cluster` reads all events, in order per actor. Default: `cluster` in an embedded cluster, and otherwise `node`. */
   readonly scope?: 'node' | 'cluster' | undefined
   /** A path such as `bank/ada`; `*` matches within a segment, `**` any number of segments. */
   readonly actor?: string | undefined

@@ -92,7 +92,7 @@ test.each([
 
 test.each([
   ['0.5', 8_000],
-  ['0.8', 25_000],
+  ['0.8', 8_500],
 ])('with %s, a node without a quorum ends in time, and moves nothing', async (compatibility, stopMs) => {
   useDefaults(compatibility)
   await using cluster = await openTown()
