@@ -50,7 +50,7 @@ export function mailResults(
   if (results.length === 0 || resultRecipients.length === 0) return
   const { title = name, timeZone } = current?.pipeline ?? {}
   const { runId = '', startedMs: asOfMs = run.logicalMs } = run
-  const link = pageOf(self, state, 'reports')
+  const link = pageOf(self, state, 'pipeline-reports')
   resultQueue(self, state).tell(
     'add',
     { runId, project, name, title, asOfMs, timeZone, link, results },

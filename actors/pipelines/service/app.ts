@@ -101,11 +101,11 @@ export const app: App = defineApp({
       isListed: (held) => held.has('pipeline-viewer'),
     },
     {
-      id: 'reports',
+      id: 'pipeline-reports',
       title: 'Reports',
       role: 'user',
       icon: 'M4 4v16h16M9 16v-5M14 16V7M19 16v-3',
-      isListed: (held) => held.has('pipeline-reader'),
+      isListed: (held) => held.has('pipeline-result-reader'),
     },
     {
       id: 'replicas',

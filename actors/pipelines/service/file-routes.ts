@@ -109,7 +109,7 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
     }),
     async (request, reply) => {
       const { name, task, run, rows, format, decimal } = request.query
-      const role = rows === 'result' ? 'pipeline-reader' : 'pipeline-editor'
+      const role = rows === 'result' ? 'pipeline-result-reader' : 'pipeline-editor'
       const { project, environment, pipeline } = await enter(request, 'pipeline rows', role)
       function openRows(workspace: Workspace): Promise<Table | undefined> {
         if (rows === 'result') return openResult(workspace, environment, pipeline(name), { task, run })

@@ -7,7 +7,7 @@ import type { AppCommand, AppCommandContext, Caller, Node } from 'troupe'
 import type { Environment } from '../execution/environment.ts'
 
 export const roles = {
-  'pipeline-reader': { summary: 'reads the results of pipelines, and nothing else' },
+  'pipeline-result-reader': { summary: 'reads the results of pipelines, and nothing else' },
   'pipeline-viewer': { summary: 'sees pipelines, runs and logs' },
   'pipeline-runner': { summary: 'starts and cancels runs', includes: ['pipeline-viewer'] },
   'pipeline-editor': { summary: 'edits pipelines and reads their data', includes: ['pipeline-runner'] },

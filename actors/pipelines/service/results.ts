@@ -1,4 +1,4 @@
-// All that a `pipeline-reader` can get: the list of a project's results, and their rows.
+// All that a `pipeline-result-reader` can get: the list of a project's results, and their rows.
 import { Fault } from 'troupe'
 import { listPipelines } from '../orchestration/pipeline-client.ts'
 import { openBatch } from '../storage/artifact-store.ts'
@@ -23,7 +23,7 @@ export interface ReportView {
 export const resultsCommand: AppCommand = projectCommand({
   name: 'pipeline results',
   summary: 'List the last successful result of each pipeline.',
-  role: 'pipeline-reader',
+  role: 'pipeline-result-reader',
   http: { method: 'GET', path: '/pipeline-results' },
   async run(_, { node, project, pipeline }) {
     const views: ReportView[] = []

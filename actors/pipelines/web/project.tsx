@@ -33,7 +33,7 @@ export function WithProject({
 }: {
   page: string
   /** Only the projects in which the caller has this role are offered. */
-  needs?: 'viewer' | 'reader'
+  needs?: 'viewer' | 'result-reader'
   view: (props: ProjectProps) => ReactNode
 }): ReactNode {
   const query = useCommand<{ name: string; roles: string[] }[]>('pipeline project list', {})

@@ -25,7 +25,7 @@ test('a reader gets the last good result and nothing else, and other roles gain 
   await run(service)
   await run(service, 'city,amount,secret\n')
   const [reader, viewer] = [
-    await tokenOf(service, 'pipeline-reader@default'),
+    await tokenOf(service, 'pipeline-result-reader@default'),
     await tokenOf(service, 'pipeline-viewer'),
   ]
   const get = (path, token = reader) =>
@@ -78,7 +78,7 @@ test.skipIf(python === undefined)(
       'boss@example.com',
     ])
     expect(new Set(results.map(messageIdOf)).size).toBe(2)
-    expect(results[0]).toContain('https://example.com/#/reports')
+    expect(results[0]).toContain('https://example.com/#/pipeline-reports')
     files.put('mailed.xlsx', workbookOf(results[0]!))
     expect((await files.read({ path: 'mailed.xlsx' })).rows).toEqual(totals)
   },
@@ -135,7 +135,7 @@ test.skipIf(!hasChromium)(
       })
       return context.newPage()
     }
-    const page = await signIn(await tokenOf(service, 'pipeline-reader@default'), 390)
+    const page = await signIn(await tokenOf(service, 'pipeline-result-reader@default'), 390)
     await page.goto(service.url)
     await page.getByText('The last update failed').waitFor()
     await page.getByRole('figure', { name: 'total by city' }).waitFor()

@@ -45,7 +45,7 @@ test.for([
     await run(service)
     await service.call('pipeline notify', { name: 'sales', to: ['boss@example.com'], results: true })
     for (let done = 0; done < runs; done++) await service.call('pipeline run', { name: 'sales', wait: true })
-    const reader = await tokenOf(service, 'pipeline-reader@default')
+    const reader = await tokenOf(service, 'pipeline-result-reader@default')
 
     const { node: owner } = await service.call('info', { actor: 'pipeline-alert/default.sales.results' })
     const victim = nodes.find(({ name }) => name === owner) ?? service

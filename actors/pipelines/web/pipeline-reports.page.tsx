@@ -1,4 +1,4 @@
-// The page of a `pipeline-reader`: the last successful result of each pipeline.
+// The page of a `pipeline-result-reader`: the last successful result of each pipeline.
 import {
   Card,
   Empty,
@@ -24,7 +24,7 @@ const timeOf = (time: string): string =>
   new Date(time).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
 
 export default function ReportsPage(): ReactNode {
-  return <WithProject page="reports" needs="reader" view={Reports} />
+  return <WithProject page="pipeline-reports" needs="result-reader" view={Reports} />
 }
 
 function Reports({ project, picker }: ProjectProps): ReactNode {
