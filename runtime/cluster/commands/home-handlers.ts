@@ -100,10 +100,10 @@ export function assignHome(
 export function releaseHome(tables: StateTables, home: Home, cause: 'released' | 'stopped'): void {
   tables.homes.remove(home)
   const set = tables.replicas.replicas(home.top)
+  const copiesStopped = tables.formatLevel >= formatLevels.copiesOfStoppedActors
   // A copy that began before this run of the root must not count.
-  if (set !== noReplicas && tables.formatLevel >= formatLevels.copiesOfStoppedActors)
-    tables.replicas.put(home.top, { ...set, version: set.version + 1 })
-  tables.replicas.rootStopped(home.top)
+  if (set !== noReplicas && copiesStopped) tables.replicas.put(home.top, { ...set, version: set.version + 1 })
+  tables.replicas.rootStopped(home.top, copiesStopped && !isMirrored(home))
   const { top: rootPath, member, epoch } = home
   tables.emit({ type: 'home-changed', top: rootPath, from: member, to: 0, epoch, cause, home })
 }
@@ -136,7 +136,7 @@ function claimHome(tables: StateTables, member: Member, claim: Claim): ClaimResu
   }
   homes.nextEpoch()
   homes.put(home)
-  tables.replicas.stopped.delete(rootPath)
+  tables.replicas.rootStarted(rootPath)
   tables.emit({
     type: 'home-changed',
     top: rootPath,

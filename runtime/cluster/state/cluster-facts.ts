@@ -60,6 +60,8 @@ export interface ClusterFacts extends ReplicaFacts {
   keptDrains(): Iterable<KeptDrain>
   /** The roots that have a replica set and no home. @internal */
   stoppedRoots(): Iterable<string>
+  /** Whether a stopped root had opted out of replication. @internal */
+  wasUnmirrored(rootPath: string): boolean
   /** The position in the log of `node` at which its copy of a shard equalled that of `other`. @internal */
   baselineOf(shard: number, node: string, other: string): number | undefined
   member(number: number): Member | undefined

@@ -104,6 +104,10 @@ export class ClusterState implements ClusterFacts {
     return this.#tables.replicas.stopped.values()
   }
 
+  wasUnmirrored(rootPath: string): boolean {
+    return this.#tables.replicas.unmirrored.has(rootPath)
+  }
+
   baselineOf(shard: number, node: string, other: string): number | undefined {
     return this.#tables.baselines.positionOf(shard, node, other)
   }

@@ -12,8 +12,11 @@ export function shardsByCopies(facts: ClusterFacts): number[] {
   )
 }
 
+/** A root that has opted out of replication counts only while it has no live copy. */
 export function stoppedRootsByCopies(facts: ClusterFacts): number[] {
-  return countByCopies(facts, stoppedRootsOf(facts))
+  const counts = (key: string): boolean =>
+    !facts.wasUnmirrored(key) || inSyncMembers(facts, facts.replicas(key)).length === 0
+  return countByCopies(facts, stoppedRootsOf(facts).filter(counts))
 }
 
 /** Whether data should have a second copy by now: the cluster has mirrors, and no hold explains a missing one. */

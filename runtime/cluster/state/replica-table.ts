@@ -11,6 +11,8 @@ export class ReplicaTable implements ReplicaFacts {
   readonly journals: Map<string, NodeJournal> = new Map()
   /** Stopped roots that have a set, oldest first. */
   readonly stopped: Set<string> = new Set()
+  /** Those of them that had opted out of replication in their last run. */
+  readonly unmirrored: Set<string> = new Set()
   readonly #sets = new Map<string, ReplicaSet>()
   readonly #members: MemberTable
 
@@ -39,13 +41,20 @@ export class ReplicaTable implements ReplicaFacts {
   }
 
   delete(key: string): void {
-    this.stopped.delete(key)
+    this.rootStarted(key)
     this.#sets.delete(key)
   }
 
+  rootStarted(rootPath: string): void {
+    this.stopped.delete(rootPath)
+    this.unmirrored.delete(rootPath)
+  }
+
   /** The set is kept, because a root that is spawned under the same name continues from the same records. */
-  rootStopped(rootPath: string): void {
-    if (this.#sets.has(rootPath)) this.stopped.add(rootPath)
+  rootStopped(rootPath: string, isUnmirrored: boolean): void {
+    if (!this.#sets.has(rootPath)) return
+    this.stopped.add(rootPath)
+    if (isUnmirrored) this.unmirrored.add(rootPath)
     if (this.stopped.size <= stoppedRootsMax) return
     const [oldest = ''] = this.stopped
     this.delete(oldest)

@@ -71,6 +71,7 @@ interface Snapshot {
   readonly expectedBack: readonly number[]
   readonly heldPlacement: HeldPlacement | undefined
   readonly keptDrains: readonly KeptDrain[]
+  readonly unmirroredRoots: readonly string[]
 }
 
 interface KeyedSet extends ReplicaSet {
@@ -110,6 +111,7 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
     expectedBack: [...tables.expectedBack],
     heldPlacement: tables.heldPlacement,
     keptDrains: [...tables.keptDrains.values()],
+    unmirroredRoots: [...tables.replicas.unmirrored],
   })
 }
 
@@ -167,6 +169,7 @@ function tablesOf(snapshot: Snapshot): StateTables {
   for (const rootPath of snapshot.stoppedRoots) tables.replicas.stopped.add(rootPath)
   for (const journal of snapshot.journals) tables.replicas.journals.set(journal.node, journal)
   for (const baseline of snapshot.baselines) tables.baselines.put(baseline)
+  for (const rootPath of snapshot.unmirroredRoots) tables.replicas.unmirrored.add(rootPath)
   for (const number of snapshot.expectedBack) tables.expectedBack.add(number)
   tables.heldPlacement = snapshot.heldPlacement
   for (const drain of snapshot.keptDrains) tables.keptDrains.set(drain.peer, drain)
@@ -261,6 +264,7 @@ const fields: Fields<Snapshot> = {
   expectedBack: constant([]),
   heldPlacement: constant(undefined),
   keptDrains: constant([]),
+  unmirroredRoots: constant([]),
 }
 
 const logPosition = record<LogPosition>({ node: field.nodeName, position: uint() })
@@ -292,7 +296,11 @@ const keptDrain = record<KeptDrain>({
 })
 
 const schemas = {
-  [formats.current]: record<Snapshot>({ ...fieldsWithSplits, keptDrains: list(keptDrain, keptDrainsMax) }),
+  [formats.current]: record<Snapshot>({
+    ...fieldsWithSplits,
+    keptDrains: list(keptDrain, keptDrainsMax),
+    unmirroredRoots: list(field.top, stoppedRootsMax),
+  }),
   [formats.withoutKeptDrains]: record<Snapshot>(fieldsWithSplits),
   [formats.withoutSplits]: record<Snapshot>(fieldsWithBaselines),
   [formats.withoutBaselines]: record<Snapshot>(fields),

@@ -43,6 +43,7 @@ export function nextCopyOf(facts: ClusterFacts, key: string): NextCopy | undefin
   const live = inSyncMembers(facts, set)
   if (holdersOf(set).length === 0 || missingHolders(facts, set).length > 0) return undefined
   if (live.length > 0 && !live.some(isTrusted)) return undefined
+  if (facts.wasUnmirrored(key)) return copyForDrain(facts, key, live)
   const open = live.filter(isOpen)
   const lasting = set.inSync.filter(
     (node) =>
@@ -55,6 +56,13 @@ export function nextCopyOf(facts: ClusterFacts, key: string): NextCopy | undefin
   if (holder === undefined) return undefined
   const isComplete = first !== undefined && lasting.length >= first.mirrors.length
   return { holder, remove: isComplete ? set.inSync.filter((node) => !lasting.includes(node)) : [] }
+}
+
+/** A root that has opted out of replication is copied only for an operator's drain, which also moves it while it runs. */
+function copyForDrain(facts: ClusterFacts, key: string, live: readonly Member[]): NextCopy | undefined {
+  if (live.some(({ peer }) => facts.keptDrainOf(peer) === undefined)) return undefined
+  const holder = firstHolderOf(facts, key)
+  return holder && { holder, remove: [] }
 }
 
 function nextMirrorOf(
