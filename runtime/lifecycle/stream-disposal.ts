@@ -21,6 +21,9 @@ export interface Flush {
 /** How long a flushed socket stays open for a peer that does not close its side. */
 const lingerMs = 5_000
 
+/** For a socket whose flush has no deadline, because its peer may never read. It is what the default `shutdownMs` leaves. */
+const openEndedFlushMs = 4_500
+
 /** Listeners of a socket that is being closed would take these for the peer's doing. */
 const mutedEvents: ReadonlySet<string | symbol> = new Set(['data', 'readable', 'end', 'timeout', 'error'])
 
@@ -85,8 +88,10 @@ async function endFile(file: Sink, flush: Flush): Promise<void> {
  */
 async function endSocket(socket: Sink, flush: Flush): Promise<void> {
   socket.unpipe().removeAllListeners('readable').resume()
-  if (!(await end(socket, flush)) || socket.readableEnded || socket.destroyed) return void socket.destroy()
   const { timers } = flush
+  const dueMs = flush.dueMs === Infinity ? timers.now() + openEndedFlushMs : flush.dueMs
+  const isFlushed = await end(socket, { ...flush, dueMs })
+  if (!isFlushed || socket.readableEnded || socket.destroyed) return void socket.destroy()
   const alarm = timers.alarm(timers.now() + lingerMs, () => void socket.destroy())
   socket.once('close', () => alarm.cancel()).unref?.()
   // The alarm ends with the runtime.
