@@ -124,7 +124,9 @@ async function schedule<P>(self: CronSelf<P>, job: CronJob<P>): Promise<CronStat
   if (!['once', 'each', 'skip'].includes(job.catchUp ?? 'once'))
     throw cronInvalid('catchUp is not once, each or skip')
   const previous = self.state.job
-  if (previous?.pattern !== job.pattern || previous.timeZone !== job.timeZone) setNext(self, nextMs)
+  const unset = self.node.behaviour.answersUnchangedSchedule ? 'UTC' : undefined
+  if (previous?.pattern !== job.pattern || (previous.timeZone ?? unset) !== (job.timeZone ?? unset))
+    setNext(self, nextMs)
   // If the state had the caller's object, a later change of that object would look stored.
   self.state = { ...self.state, job: self.node.behaviour.answersUnchangedSchedule ? copyData(job) : job }
   await self.save()
@@ -136,7 +138,7 @@ function repeatsRunningJob<P>(self: CronSelf<P>, job: CronJob<P>): boolean {
   const stored = self.state.job
   if (stored === undefined || !running.has(self) || !self.node.behaviour.answersUnchangedSchedule)
     return false
-  const digestOf = ({ pattern, timeZone, payload, catchUp = 'once' }: CronJob<P>): string =>
+  const digestOf = ({ pattern, timeZone = 'UTC', payload, catchUp = 'once' }: CronJob<P>): string =>
     payloadDigest([pattern, timeZone, payload, catchUp])
   try {
     return digestOf(job) === digestOf(stored) && nextCronTime(job, self.now()) !== undefined

@@ -61,6 +61,7 @@ test('failed runs and invalid requests leave the schedule in place', async () =>
 test.for([
   { compatibility: '0.8', before: [], isAtOnce: true },
   { compatibility: '0.7', before: [], isAtOnce: false },
+  { compatibility: '0.8', before: [], change: { timeZone: 'UTC', catchUp: 'once' }, isAtOnce: true },
   { compatibility: '0.8', before: ['cancel'], isAtOnce: false },
   { compatibility: '0.8', before: ['schedule', { pattern: '@daily' }], isAtOnce: false },
   { compatibility: '0.8', before: [], change: { payload: { to: 'b' } }, isAtOnce: false },
@@ -82,5 +83,5 @@ test.for([
   end.resolve()
   await node.advance(100)
   expect([runs, replies.length]).toEqual([1, 3])
-  expect((await ref.ask('status')).job).toEqual({ ...job(), ...change })
+  expect((await ref.ask('status')).job).toEqual({ ...job(), ...(!isAtOnce && change) })
 })

@@ -6,6 +6,7 @@ import { brotliDecompressSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { startNode, workflowResult } from 'troupe'
 import { crawl, part, refunded, sharer, trip } from './released/children.ts'
+import { job, schedule, sweep } from './released/cron.ts'
 import { calls, order } from './released/order.ts'
 
 function unpack(name: string) {
@@ -88,3 +89,22 @@ test('runs with children that 0.7.0 has stored continue', { timeout: 60_000 }, a
   await finish('2031-05-07')
   expect([await resultOf(sharer, '201'), await resultOf(sharer, '203')]).toEqual([undefined, undefined])
 })
+
+test(
+  'an overdue job that 0.7.0 has stored runs, and does not delay its schedule',
+  { timeout: 60_000 },
+  async () => {
+    using folder = unpack('cron')
+    await using node = await startNode({ journal: folder.path, compatibility: '0.8', threads: 0, log: false })
+    using _ = { [Symbol.dispose]: job.end.resolve }
+    const ref = node.entity(sweep, 'all')
+    await expect.poll(() => job.runs, { timeout: 30_000 }).toHaveLength(1)
+    for (const repeated of [schedule, { ...schedule, timeZone: 'UTC' }]) {
+      const status = await ref.ask('schedule', repeated)
+      expect(status).toMatchObject({ job: schedule, runs: 1, nextMs: status.lastMs + 1_000 })
+      expect(job.runs).toEqual([{ scheduledMs: status.nextMs, payload: schedule.payload }])
+    }
+    job.end.resolve()
+    expect((await ref.ask('status')).runs).toBeGreaterThan(1)
+  },
+)

@@ -1,11 +1,11 @@
 // Writes `children.json.br` beside itself. Run it in a project that has release 0.7.0 installed.
-import { globSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { brotliCompressSync } from 'node:zlib'
 import { startNode } from 'troupe'
 import { crawl, part, sharer, trip } from './children.ts'
+import { pack } from './pack.ts'
 
 const journal = mkdtempSync(join(tmpdir(), 'troupe-'))
 const node = await startNode({ journal, threads: 0, log: false })
@@ -20,8 +20,4 @@ for (const age of ['old', 'young']) {
   await sleep(age === 'old' ? 6_000 : 500)
 }
 await node.stop()
-const paths = globSync('**', { cwd: journal }).filter(
-  (path) => !path.startsWith('index') && statSync(join(journal, path)).isFile(),
-)
-const files = Object.fromEntries(paths.map((path) => [path, readFileSync(join(journal, path), 'latin1')]))
-writeFileSync(new URL('children.json.br', import.meta.url), brotliCompressSync(JSON.stringify(files)))
+pack(journal, 'children')
