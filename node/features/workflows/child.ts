@@ -3,8 +3,8 @@ import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { decodeKey } from '../../../runtime/entity-key.ts'
-import { parentMetadata } from './history.ts'
-import { callOf, countsParents, untilParentsAreKnown } from './waiting-parents.ts'
+import { callOf, parentMetadata } from './history.ts'
+import { countsParents, untilParentsAreKnown } from './waiting-parents.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './steps/step-ask.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
@@ -34,8 +34,6 @@ function originOf({ path, history, step }: AttemptFacts): Record<string, string>
   }
 }
 
-/** Parents to which one run reports its end. Further ones stay in memory and keep asking. */
-export const reportedParentsMax = 8
 /** A child that is erased reports nothing, so its parent asks at this interval. */
 const childCheckMs = 3_600_000
 

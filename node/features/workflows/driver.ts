@@ -17,6 +17,7 @@ import {
   workflowDiverged,
 } from './faults.ts'
 import { awaitsFix, hasEnded, isActive, isOpen, wasNeverDelivered } from './history.ts'
+import { hasUnsentReports, nextReportsMs, sendReports } from './parent-reports.ts'
 import { reopened } from './reopen.ts'
 import { Replayer } from './replayer.ts'
 import { RunLog } from './run-log.ts'
@@ -114,13 +115,9 @@ export class RunDriver {
   }
 
   /** The timer and the reports to parents commit with the events, so no crash loses them. */
-  async #commit(delayMs: number): Promise<void> {
-    const { parents = [], result, fault } = this.log.history
-    if (parents.length > 0 && hasEnded(this.log.history)) {
-      for (const parent of parents)
-        this.#self.lookup(parent.path).tell('childEnded', { ...parent, result, fault }, { reliable: true })
-      this.log.record('parentsChanged', [])
-    }
+  async #commit(wantedMs: number): Promise<void> {
+    sendReports(this.#self, this.log)
+    const delayMs = hasUnsentReports(this.log.history) ? nextReportsMs : wantedMs
     if (delayMs === Infinity) this.#self.cancel('advance')
     else this.#self.after(delayMs, 'advance', undefined, { durable: true })
     await this.log.commit()

@@ -118,6 +118,12 @@ export function runActive(path: string): Fault {
   })
 }
 
+export function runUnreported(path: string): Fault {
+  return new Fault('delete-conflict', `Cannot delete "${path}": a parent has not received its result yet`, {
+    hint: 'Try again later.',
+  })
+}
+
 /** Whether what a step or a workflow's function has thrown pauses the run. */
 export function isBugInRun(error: unknown, { badInputFailsRun }: Behaviour): boolean {
   if (!isBug(error)) return false

@@ -145,6 +145,8 @@ export interface HistoryEvents {
   divergenceChanged: FaultRecord | undefined
   pauseChanged: FaultRecord | undefined
   parentsChanged: readonly WaitingParent[]
+  /** Replaces the entry of an earlier attempt. */
+  parentAdded: WaitingParent
   parentJoined: string
   parentLeft: string
   patched: string
@@ -269,12 +271,16 @@ export const historyEvents: Events<History, HistoryEvents> = {
   parentsChanged(history, parents) {
     history.parents = parents
   },
+  parentAdded(history, parent) {
+    history.parents = [...parentsBesides(history, parent), parent]
+  },
   parentJoined(history, call) {
     history.waitingCalls = waitingCallsOf(history).add(call)
   },
   parentLeft(history, call) {
     history.waitingCalls = waitingCallsOf(history)
     history.waitingCalls.delete(call)
+    history.parents &&= history.parents.filter((parent) => callOf(parent) !== call)
   },
   patched(history, name) {
     history.patches ??= new Set()
@@ -314,6 +320,14 @@ export const historyEvents: Events<History, HistoryEvents> = {
     history.fault = fault
     cancelSteps(history, isOpen)
   },
+}
+
+export function callOf({ path, runId, key }: Omit<WaitingParent, 'attempts'>): string {
+  return `${path} ${runId} ${key}`
+}
+
+export function parentsBesides({ parents = [] }: History, parent: WaitingParent): WaitingParent[] {
+  return parents.filter(({ path, key }) => path !== parent.path || key !== parent.key)
 }
 
 export function waitingCallsOf({ waitingCalls, metadata }: History): Set<string> {

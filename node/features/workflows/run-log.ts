@@ -45,15 +45,21 @@ export class RunLog {
       (typeof value === 'number' && value !== 0)
     )
       return value
-    const bytes = this.#codec.encode(
-      { events: [['value', value, 1]] },
-      `record a value of "${this.#self.path}"`,
-    )
+    const bytes = this.#encode(value)
     if (bytes.byteLength > workflowValueBytesMax)
       throw workflowInvalid(`a value takes ${bytes.byteLength} bytes, more than ${workflowValueBytesMax}`)
     // Every recorded value is copied first, so this bounds the size of the batch.
     this.#bytes += bytes.byteLength
     return this.#codec.decode(bytes.slice()).events?.[0]?.[1] as T
+  }
+
+  /** In bytes. */
+  sizeOf(value: unknown): number {
+    return this.#encode(value).byteLength
+  }
+
+  #encode(value: unknown): Uint8Array {
+    return this.#codec.encode({ events: [['value', value, 1]] }, `record a value of "${this.#self.path}"`)
   }
 
   record<K extends keyof HistoryEvents>(name: K, given: HistoryEvents[K]): void {

@@ -4,26 +4,27 @@ import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import { callOf, countsParents, isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
-import { leavingMetadata, reportedParentsMax } from './child.ts'
+import { countsParents, isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
+import { leavingMetadata } from './child.ts'
+import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
 import { uncertainStep } from './compensation.ts'
 import { RunDriver } from './driver.ts'
 import {
   checkWorkflowName,
   runActive,
+  runUnreported,
   workflowEnded,
   workflowFull,
   workflowInvalid,
   workflowStepsMax,
   workflowUnknown,
 } from './faults.ts'
-import { awaitsFix, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
+import { awaitsFix, callOf, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
 import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
-import type { Durable } from '../../../runtime/durable/durable.ts'
 import type { CancelReply, ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { WorkflowCode } from './driver.ts'
@@ -249,11 +250,9 @@ export class WorkflowRun {
   async reportTo(parent: WaitingParent): Promise<boolean> {
     // This parent may have begun to wait before its cluster counted parents.
     await this.join(callOf(parent))
-    const { state } = this.#self
-    const others = state.parents?.filter(({ path, key }) => path !== parent.path || key !== parent.key) ?? []
-    if (!isActive(state) || others.length >= reportedParentsMax) return false
-    await this.advance(() => this.#driver.log.record('parentsChanged', [...others, parent]))
-    return true
+    const admit = admissionOf(this.#self, parent)
+    if (admit !== undefined) await this.advance(() => admit(this.#driver.log))
+    return admit !== undefined
   }
 
   async childEnded(report: ChildReport): Promise<void> {
@@ -277,7 +276,10 @@ export class WorkflowRun {
   async delete(): Promise<void> {
     const self = this.#self
     this.#checkKnown()
-    if (isActive(self.state) || this.#owesReport) throw runActive(self.path)
+    if (isActive(self.state)) throw runActive(self.path)
+    if (owesReports(self) && self.node.behaviour.keepsSharedChildren)
+      await deliverReports(self, this.#driver.log)
+    if (owesReports(self)) throw runUnreported(self.path)
     await self.forget()
     self.state = newHistory(self.state.id)
     this.#driver = new RunDriver(self, this.#code)
@@ -296,7 +298,9 @@ export class WorkflowRun {
   /** The durable timer has fired. */
   async wake(): Promise<void> {
     const hasExpired = this.#self.now() >= this.#driver.expiresMs
-    if (hasExpired && this.#owesReport) this.#self.after(pollMs, 'advance', undefined, { durable: true })
+    if (hasUnsentReports(this.#self.state)) await this.advance()
+    else if (hasExpired && owesReports(this.#self))
+      this.#self.after(pollMs, 'advance', undefined, { durable: true })
     else if (hasExpired) await this.delete()
     else if (this.#self.state.status !== 'new') await this.advance()
   }
@@ -366,12 +370,6 @@ export class WorkflowRun {
       receivers: target?.split(', '),
       fault: stuckFaultOf(Fault.from(state.divergence)),
     })
-  }
-
-  /** Deleting the run would drop its reliable messages. */
-  get #owesReport(): boolean {
-    const durable = localRef(this.#self.ref).runningCell?.extras.durable as Durable | undefined
-    return (durable?.deliveryState.unackedCount ?? 0) > 0
   }
 
   async #change(change: () => unknown): Promise<WorkflowStatus> {

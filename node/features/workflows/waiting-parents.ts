@@ -5,15 +5,11 @@
 // every call leaves when it gives up. Both are idempotent, because an interrupted attempt repeats them.
 // Below the format level for that, only the parents to which the run reports its end are known.
 import { formatLevels } from '../../../runtime/format-level.ts'
-import { isActive, waitingCallsOf } from './history.ts'
+import { callOf, isActive, parentMetadata, waitingCallsOf } from './history.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import type { Host } from '../../../runtime/cell.ts'
-import type { History, WaitingParent } from './history.ts'
+import type { History } from './history.ts'
 import type { RunLog } from './run-log.ts'
-
-export function callOf({ path, runId, key }: Omit<WaitingParent, 'attempts'>): string {
-  return `${path} ${runId} ${key}`
-}
 
 export function countsParents(formatLevel: number): boolean {
   return formatLevel >= formatLevels.workflowWaitingParents
@@ -24,16 +20,18 @@ export function mustJoin(history: History, call: string, formatLevel: number): b
 }
 
 export function isAwaitedByOthers(history: History, call: string, formatLevel: number): boolean {
+  // A user who has started the run never leaves. Runs without `countsByEntity` may be too old to name their parent.
+  if (history.metadata?.[parentMetadata] === undefined && history.countsByEntity === true) return true
   const isOther = (one: string): boolean => one !== call
   if (history.parents?.map(callOf).some(isOther) === true) return true
   return countsParents(formatLevel) && waitingCallsOf(history).values().some(isOther)
 }
 
 export function recordLeaving(log: RunLog, call: string, formatLevel: number): void {
+  if (countsParents(formatLevel) && waitingCallsOf(log.history).has(call)) log.record('parentLeft', call)
   const { parents = [] } = log.history
   const others = parents.filter((parent) => callOf(parent) !== call)
   if (others.length < parents.length) log.record('parentsChanged', others)
-  if (countsParents(formatLevel) && waitingCallsOf(log.history).has(call)) log.record('parentLeft', call)
 }
 
 /** A parent that has not joined makes itself known by polling its child within this time, also after a restart. */

@@ -1,6 +1,6 @@
 // A child run does what its parents asked for: its input, their cancellations, and sharing.
-import { expect, onTestFinished, test } from 'vitest'
-import { defineEntity, defineWorkflow, Fault } from 'troupe'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { defineEntity, defineWorkflow, Fault, workflowResult } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 
 async function family(options = {}) {
@@ -19,6 +19,8 @@ async function family(options = {}) {
   return {
     node,
     undone,
+    shared: node.entity(part, 'shared'),
+    parent,
     start: (id, key = 'shared', input?: unknown) => send(parent(id), 'start', { key, input }),
     cancel: (id) => send(parent(id), 'cancel'),
     fail: (id) => send(parent(id), 'signal', { name: 'fail' }),
@@ -148,4 +150,55 @@ test('a parent that began before parents were counted leaves a child that anothe
   await node.advance(10_000)
   expect(await node.entity(invoice, 'x').ask('status')).toMatchObject({ status: 'cancelled' })
   expect(await node.entity(invoice, 'z').ask('status')).toMatchObject({ status: 'completed', result: 7 })
+})
+
+test.for([
+  ['0.8', 'running'],
+  ['0.7', 'cancelled'],
+])(
+  "with %s, a parent's cancellation leaves a run that a user has started %s",
+  async ([compatibility, status]) => {
+    const { shared, start, cancel, child, statusOf } = await family({ compatibility })
+    await shared.ask('start')
+    await start('one')
+    await cancel('one')
+    expect([(await statusOf('one')).status, await child()]).toEqual(['cancelled', status])
+  },
+)
+
+test('a parent that has met a cancelled child can begin again once that child is deleted', async () => {
+  const { node, shared, parent, start, cancel, statusOf } = await family()
+  await start('one')
+  await cancel('one')
+  await start('late')
+  expect(await statusOf('late')).toMatchObject({ status: 'failed', fault: { code: 'workflow-cancelled' } })
+  await shared.ask('delete')
+  await parent('late').ask('delete')
+  await start('late')
+  await shared.ask('signal', { name: 'go', payload: 7 })
+  await node.advance(10)
+  expect(await statusOf('late')).toMatchObject({ status: 'completed', result: 7 })
+})
+
+test.for([
+  { length: 1, isDeleted: true },
+  { length: 1_000_000, isDeleted: true },
+  { length: 1_000_000, isDeleted: false },
+])('idle parents write nothing, and all get the result: %j', async ({ length, isDeleted }) => {
+  await using node = await startTestNode()
+  const rates = defineWorkflow('rates', (flow) => flow.waitFor('go').then(() => 'x'.repeat(length)))
+  const invoice = defineWorkflow('invoice', async (flow) => (await flow.child(rates, 'today')).length)
+  const parents = Array.from({ length: 20 }, (_, index) => node.entity(invoice, `p${index}`))
+  for (const parent of parents) await parent.ask('start')
+  await node.advance(120_000)
+  using append = vi.spyOn(node.runtime.host.durability.journal, 'append')
+  await node.advance(600_000)
+  expect(append.mock.calls.length).toBe(0)
+  const child = node.entity(rates, 'today')
+  await child.ask('signal', { name: 'go' })
+  await workflowResult(child)
+  if (isDeleted) await child.ask('delete', undefined, { idempotencyKey: 'once' })
+  else await node.advance(5_000)
+  expect(append).toHaveBeenCalled()
+  for (const parent of parents) expect((await parent.ask('status')).result).toBe(length)
 })

@@ -1,0 +1,94 @@
+// Tells the waiting parents of a run's end, so that they can passivate until then.
+//
+// A report is a reliable message with the whole result, and commits together with the removal of its parent from the
+// list. Only a window of reports is unacknowledged at a time, which bounds a commit and the outbox.
+import { localRef } from '../../../runtime/messaging/ref.ts'
+import { hasEnded, isActive, parentsBesides } from './history.ts'
+import { countsParents } from './waiting-parents.ts'
+import { workflowValueBytesMax } from './run-log.ts'
+import type { Durable } from '../../../runtime/durable/durable.ts'
+import type { ChildReport } from './child.ts'
+import type { History, WaitingParent, WorkflowSelf } from './history.ts'
+import type { RunLog } from './run-log.ts'
+
+/** Parents to which one run reports its end. Further ones stay in memory and keep asking. */
+export const reportedParentsMax = 10_000
+/** So many reports fit one commit whatever their size. Earlier compatibilities report to no more parents. */
+const windowLeast = 8
+const windowMost = 1_000
+/** How soon a run that has more reports to send looks for room in the window. */
+export const nextReportsMs = 500
+/** Below the default timeout of the `delete` that waits for it. */
+const deliveryMs = 4_000
+
+/** The change that makes the run report to this parent. Undefined if the parent must keep asking. */
+export function admissionOf(
+  { state, node }: WorkflowSelf,
+  parent: WaitingParent,
+): ((log: RunLog) => void) | undefined {
+  const others = parentsBesides(state, parent)
+  const takesMany = node.behaviour.keepsSharedChildren && countsParents(node.formatLevel)
+  if (!isActive(state) || others.length >= (takesMany ? reportedParentsMax : windowLeast)) return undefined
+  return (log) =>
+    takesMany ? log.record('parentAdded', parent) : log.record('parentsChanged', [...others, parent])
+}
+
+export function hasUnsentReports(history: History): boolean {
+  return hasEnded(history) && (history.parents?.length ?? 0) > 0
+}
+
+/** Deleting the run would drop its reliable messages. */
+export function owesReports(self: WorkflowSelf): boolean {
+  return hasUnsentReports(self.state) || unackedCount(self) > 0
+}
+
+/** Call before a commit. */
+export function sendReports(self: WorkflowSelf, log: RunLog): void {
+  if (!hasUnsentReports(log.history)) return
+  const { parents = [], result, fault } = log.history
+  const count =
+    parents.length <= windowLeast
+      ? parents.length
+      : windowFor(log.sizeOf([result, fault])) - unackedCount(self)
+  if (count <= 0) return
+  for (const parent of parents.slice(0, count))
+    self.lookup(parent.path).tell('childEnded', { ...parent, result, fault }, { reliable: true })
+  log.record('parentsChanged', parents.slice(count))
+}
+
+/**
+ * Repeats the outstanding reports as asks, so that the run can be deleted without waiting for its outbox. A parent
+ * ignores a report that it already has. Unless every parent answers, all reports stay outstanding.
+ */
+export async function deliverReports(self: WorkflowSelf, log: RunLog): Promise<void> {
+  const { parents = [], result, fault } = self.state
+  const unacked = [...(durableOf(self)?.deliveryState.unacked.values() ?? [])].flat()
+  if (unacked.some(({ name }) => name !== 'childEnded')) return
+  const reports = [
+    ...unacked.map(({ payload }) => payload as ChildReport),
+    ...Array.from(parents, (parent) => ({ ...parent, result, fault })),
+  ]
+  const count = windowFor(log.sizeOf([result, fault]))
+  const deliver = (report: ChildReport): Promise<unknown> =>
+    self.lookup(report.path).ask('childEnded', report, { timeoutMs: deliveryMs })
+  for (let at = 0; at < reports.length; at += count) {
+    const outcomes = await Promise.allSettled(reports.slice(at, at + count).map(deliver))
+    if (outcomes.some(({ status }) => status === 'rejected')) return
+  }
+  for (const { to } of unacked) durableOf(self)?.outbox.discard(to)
+  log.record('parentsChanged', [])
+  await log.commit()
+}
+
+function windowFor(reportBytes: number): number {
+  const fitting = Math.floor((windowLeast * workflowValueBytesMax) / reportBytes)
+  return Math.min(windowMost, Math.max(windowLeast, fitting))
+}
+
+function durableOf({ ref }: WorkflowSelf): Durable | undefined {
+  return localRef(ref).runningCell?.extras.durable as Durable | undefined
+}
+
+function unackedCount(self: WorkflowSelf): number {
+  return durableOf(self)?.deliveryState.unackedCount ?? 0
+}
