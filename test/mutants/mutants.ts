@@ -4,6 +4,7 @@ import { baselineMutants, mirrorMutants } from './mirror-mutants.ts'
 import { handoffMutants } from './handoff-mutants.ts'
 import { moveMutants } from './move-mutants.ts'
 import { wireMutants } from './wire-mutants.ts'
+import { workflowMutants } from './workflow-mutants.ts'
 import type { Mutant } from './mutant.ts'
 
 /** The slower, multi-threaded tests. */
@@ -431,4 +432,5 @@ export const mutants: readonly Mutant[] = [
   baselineMutants,
   moveMutants,
   handoffMutants,
+  workflowMutants,
 ].flat()

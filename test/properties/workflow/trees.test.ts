@@ -26,7 +26,16 @@ function generate(pick: <T>(choices: readonly T[]) => T) {
     return made
   }
   for (const key of ['s0', 's1', 's2']) shared.push(plan(key, 1))
-  return { roots: ['r0', 'r1', 'r2', 'r3'].map((key) => plan(key, 2)), plans }
+  const roots = ['r0', 'r1', 'r2', 'r3'].map((key) => plan(key, 2))
+  // Few shared children of random trees live long, so three more roots wait for one until the end.
+  const lasting = { key: 'lasting', children: [], stepMs: 300, ending: 'wait' } as const
+  const keepers = (['wait', 'fail', 'wait'] as const).map((ending, index) => ({
+    key: `keeper${index}`,
+    children: [lasting],
+    stepMs: pick([1, 300, 2_000]),
+    ending,
+  }))
+  return { roots: [...roots, ...keepers], plans: [...plans, lasting, ...keepers], victims: plans }
 }
 
 test.for(seeds)(
@@ -39,7 +48,7 @@ test.for(seeds)(
     world.sleep = (ms) => new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + ms, resolve))
     world.effects.clear()
     world.lateStarts.length = 0
-    const { roots, plans } = generate(pick)
+    const { roots, plans, victims } = generate(pick)
     const ask = (key: string, message: string, payload?: unknown) =>
       venue.through(venue.running[0].node.entity(tree, key).ask(message, payload, { retry: true }))
     const detailsOf = (key: string) =>
@@ -53,7 +62,7 @@ test.for(seeds)(
       const [kind, name, { key }] = [
         pick(['cancel', 'cancel', 'cancel', 'kill', 'stop']),
         pick(names),
-        pick(plans),
+        pick(victims),
       ]
       if (kind === 'cancel') {
         if ((await detailsOf(key)) !== undefined) await ask(key, 'cancel')
@@ -63,8 +72,20 @@ test.for(seeds)(
       await venue.start(name, venue.nodeOptions)
     }
 
+    // After a quiet time, every parent that waits is known to its child, and none waits for a child that has long ended.
+    await venue.advance(30_000)
+    const waits: [parent: string, child: string][] = []
+    for (const { key } of plans)
+      for (const { status, targets = [], startedMs } of (await detailsOf(key))?.steps ?? [])
+        for (const child of status === 'running' ? targets.map((path) => path.slice('tree/'.length)) : []) {
+          const { status: childStatus, endedMs = Infinity } = (await detailsOf(child)) ?? {}
+          if (childStatus === 'running') waits.push([key, child])
+          const lateMs = venue.clock.wall() - Math.max(startedMs, endedMs)
+          expect(lateMs, `${key} waits for ${child}`).toBeLessThan(10_000)
+        }
+
     // Only the roots are cancelled, so a child that still counts a departed parent would never end.
-    for (const root of roots) await ask(root.key, 'cancel')
+    for (const root of roots) await ask(root.key, 'cancel').then(() => venue.advance(3_000))
     const runs = new Map()
     const open = () => [...runs.values()].filter((run) => run !== undefined && run.endedMs === undefined)
     for (let round = 0; round < 40 && (round === 0 || open().length > 0); round++) {
@@ -76,6 +97,11 @@ test.for(seeds)(
     }
     expect(open().map(({ key, status, fault }) => [key, status, fault?.code])).toEqual([])
     expect(world.lateStarts).toEqual([])
+    const failedByOthers = waits.filter(([parent, child]) => {
+      const { status, fault } = runs.get(child)
+      return status === 'cancelled' && runs.get(parent).fault?.message === fault.message
+    })
+    expect(failedByOthers).toEqual([])
 
     const count = (name: string) => world.effects.get(name)?.size ?? 0
     for (const { key, children } of plans) {
