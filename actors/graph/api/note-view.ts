@@ -1,6 +1,6 @@
 // What the explorer shows around a node: resolved links, backlinks and its neighbourhood.
 import { findLinks, findTags } from '../markup.ts'
-import { borrowersOf, findAttachment } from '../store/shared-files.ts'
+import { borrowersOf, findAttachments } from '../store/shared-files.ts'
 import type { Attachment, Conflict, Edge, GraphNode } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 
@@ -33,10 +33,8 @@ export function noteView(graph: Graph, id: string, at?: number): NoteView {
     return found === undefined ? [] : [[target, found.id]]
   })
   const resolved = new Set([...Object.keys(node.attachments), ...targets.map(([target]) => target)])
-  const borrowed = names.flatMap((name): [string, Attachment][] => {
-    const file = resolved.has(name) ? undefined : findAttachment(graph.index, name)
-    return file === undefined ? [] : [[name, file]]
-  })
+  const unresolved = names.filter((name) => !resolved.has(name))
+  const borrowed = [...findAttachments(graph.index, unresolved)]
   const lent = at === undefined ? borrowersOf(graph.index, node) : []
   return {
     ...node,

@@ -16,17 +16,23 @@ export function fileBeside(note: string, name: string, file: Attachment): PutOpe
   return { op: 'put', id, type: 'file', attachments: { [posix.basename(name)]: file }, ifVersion: 0 }
 }
 
-/** The attachment of this name in any note, unless the notes have different files under it. */
-export function findAttachment({ database }: GraphIndex, name: string): Attachment | undefined {
-  if (!/\.\w+$/.test(name)) return undefined
-  const files = database
+/**
+ * The attachment of each name in any note, unless the notes have different files under it. One call reads all nodes, so
+ * ask for all names at once.
+ */
+export function findAttachments({ database }: GraphIndex, names: readonly string[]): Map<string, Attachment> {
+  const wanted = names.filter((name) => /\.\w+$/.test(name))
+  if (wanted.length === 0) return new Map()
+  const found = database
     .column<string>(
-      `SELECT file.value FROM nodes, json_each(nodes.attachments) AS file
-       WHERE nodes.type IS NOT NULL AND nodes.attachments <> '{}' AND file.key = ?`,
-      name,
+      `SELECT json_array(file.key, json(file.value)) FROM nodes, json_each(nodes.attachments) AS file
+       WHERE nodes.type IS NOT NULL AND nodes.attachments <> '{}' AND file.key IN (SELECT value FROM json_each(?))`,
+      JSON.stringify(wanted),
     )
-    .map((json) => JSON.parse(json) as Attachment)
-  return new Set(files.map(({ hash }) => hash)).size === 1 ? files[0] : undefined
+    .map((json) => JSON.parse(json) as [name: string, file: Attachment])
+  const files = new Map(found)
+  for (const [name, { hash }] of found) if (files.get(name)?.hash !== hash) files.delete(name)
+  return files
 }
 
 /** Pairs of an attachment of the note and another note whose link to that name leads nowhere else. */
@@ -35,7 +41,7 @@ export function borrowersOf(
   { id, attachments }: Pick<GraphNode, 'id' | 'attachments'>,
 ): [name: string, id: string][] {
   const { links } = index
-  return Object.keys(attachments).flatMap((name) => {
+  const pairs = Object.keys(attachments).flatMap((name) => {
     const ids = links.sourcesOf(name, borrowersMax).filter((other) => {
       if (other === id || links.resolve(other, name) !== undefined) return false
       const note = index.get(other)
@@ -45,10 +51,10 @@ export function borrowersOf(
         findLinks(note.text).some(({ target }) => target === name)
       )
     })
-    return ids.length > 0 && findAttachment(index, name)
-      ? ids.map((other): [string, string] => [name, other])
-      : []
+    return ids.map((other): [string, string] => [name, other])
   })
+  const files = findAttachments(index, [...new Set(pairs.map(([name]) => name))])
+  return pairs.filter(([name]) => files.has(name))
 }
 
 /** Adds a node for each borrowed attachment that the transaction removes, alone or with its note. */
