@@ -1,6 +1,6 @@
 // Infers relationships between tables, describes them for a model, and suggests connector settings.
 import { redactPii } from 'troupe/pipelines'
-import { isChosen, rankTables } from './table-search.ts'
+import { chosenTables, rankTables } from './table-search.ts'
 import type { SourceTable } from 'troupe/pipelines'
 
 /** Characters of the schema in an agent's prompt. Agents read the other tables with tools. */
@@ -70,10 +70,11 @@ export function schemaText(
   if (isSchemaWhole(tables, lengthMax, hasComments))
     return tables.map((table) => describeTable(table, hasComments)).join('\n')
   const lines: string[] = []
-  const chosen = tables.filter(isChosen).map((table) => describeTable(table, hasComments))
+  const files = chosenTables(tables, request)
+  const chosen = tables.filter((table) => files.has(table)).map((table) => describeTable(table, hasComments))
   const names: string[] = []
   let length = chosen.join('\n').length
-  for (const table of rankTables(tables, request).filter((each) => !isChosen(each))) {
+  for (const table of rankTables(tables, request).filter((each) => !files.has(each))) {
     const line = describeTable(table, hasComments)
     const fits = lines.length === 0 || length + line.length <= lengthMax * 0.75
     const text = fits ? line : quoteName(table.name)

@@ -40,10 +40,19 @@ export function rankTables(tables: readonly SourceTable[], request: string): Sou
   return tables.toSorted((a, b) => score(b) - score(a))
 }
 
-/** A user chooses a file or a sheet for the request, but a table only comes with its database. */
-export const isChosen = ({ read }: SourceTable): boolean => read['table'] === undefined
+const chosenSheetsMost = 8
+
+/**
+ * A user chooses a file for the request, but a table only comes with its database. Of a workbook, which may have hundreds
+ * of sheets, this returns the most relevant ones.
+ */
+export function chosenTables(tables: readonly SourceTable[], request: string): Set<SourceTable> {
+  const files = rankTables(tables, request).filter(({ read }) => read['table'] === undefined)
+  const byFile = Map.groupBy(files, ({ read }) => JSON.stringify({ ...read, sheet: undefined }))
+  return new Set(byFile.values().flatMap((sheets) => sheets.slice(0, chosenSheetsMost)))
+}
 
 /** The words of a request need not match the columns of a chosen file: they may be in another language. */
 export function chosenFirst(tables: readonly SourceTable[], request: string): SourceTable[] {
-  return rankTables(tables, request).toSorted((a, b) => Number(isChosen(b)) - Number(isChosen(a)))
+  return [...new Set([...chosenTables(tables, request), ...rankTables(tables, request)])]
 }

@@ -19,3 +19,10 @@ test('a long schema includes the columns of every chosen file', () => {
   expect(text).toMatch(/plan_sum.*rates_sum.*t0_sum/s)
   expect(text).not.toContain('t149_sum')
 })
+
+test('a workbook with hundreds of sheets keeps the limit', () => {
+  const sheets = Array.from({ length: 300 }, (_, n) => tableOf(`s${n}`, { path: 'b.xlsx', sheet: `s${n}` }))
+  const text = schemaText([...sheets, tableOf('plan', { path: 'plan.csv' })], 'Sum s250', 1000)
+  expect(text).toMatch(/s250_sum.*plan_sum/s)
+  expect(text.length).toBeLessThan(1_100)
+})
