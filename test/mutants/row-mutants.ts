@@ -185,10 +185,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'node/cluster/mirrors/in-sync/second-faults.integration.test.ts',
     'holds a write back while only one journal is up',
   ],
-  distrustsBackups: [
-    'node/cluster/recovery/recovery.long.test.ts',
-    'a backup that is as long as the council last heard',
-  ],
+  distrustsBackups: ['node/cluster/mirrors/absent-data.test.ts', 'a node that isFromBackup'],
   toleratesBriefPartitions: [
     'node/cluster/membership/brief-partition.test.ts',
     'embedded: a keeps its mailboxes through a cut of 3000 ms (drop)',
@@ -262,10 +259,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'node/cluster/mirrors/absent-data.test.ts',
     "a cut without a node's per-node actor",
   ],
-  distrustsRestoredJournals: [
-    'node/cluster/mirrors/absent-data.test.ts',
-    'a restored backup of only a journal',
-  ],
+  distrustsRestoredJournals: ['node/cluster/mirrors/absent-data.test.ts', 'a node that isFromJournalBackup'],
   failsDoctorOnStoppedActors: [
     'node/cluster/mirrors/absent-data.test.ts',
     'a stopped actor without a live copy',

@@ -45,10 +45,15 @@ function main(): void {
   const folder = copyTree()
   let missed = 0
   try {
-    const byTests = new Map(chosen.map((mutant) => [`${mutant.tests?.join()} ${mutant.testName}`, mutant]))
-    const innocent = [...byTests.values()].map((one) => catcher(folder, one)).find((by) => by !== undefined)
-    if (innocent !== undefined) throw new Error(`without any mutant this fails: ${innocent}`)
+    const innocent = new Map<string, string | undefined>()
     for (const mutant of chosen) {
+      const tests = `${mutant.tests?.join()} ${mutant.testName}`
+      if (!innocent.has(tests)) innocent.set(tests, catcher(folder, mutant))
+      if (innocent.get(tests) !== undefined) {
+        missed++
+        console.log(`UNKNOWN  ${mutant.name}  because this fails without it: ${innocent.get(tests)}`)
+        continue
+      }
       const takeOut = plant(folder, mutant)
       const startMs = performance.now()
       const by = catcher(folder, mutant)

@@ -35,14 +35,16 @@ test.each([
 })
 
 test.each([
-  ['0.8', false],
-  ['0.7', true],
-])('with %s, a restored backup of only a journal counts as current: %s', async (compatibility, isCurrent) => {
+  ['0.8', 'isFromJournalBackup', false],
+  ['0.7', 'isFromJournalBackup', true],
+  ['0.7', 'isFromBackup', false],
+  ['0.6', 'isFromBackup', true],
+])('with %s, a node that %s counts as current: %s', async (compatibility, marker, isCurrent) => {
   await using cluster = await Machines.open(compatibility)
   await cluster.all('kill', 'abc')
   const open = Cluster.open.bind(Cluster)
   const spy = vi.spyOn(Cluster, 'open')
-  spy.mockImplementation((deps) => open({ ...deps, isFromJournalBackup: deps.name === 'a' }))
+  spy.mockImplementation((deps) => open({ ...deps, [marker]: deps.name === 'a' }))
   onTestFinished(() => spy.mockRestore())
   await cluster.all('boot', 'ab')
   await cluster.advance(6_000)
