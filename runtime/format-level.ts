@@ -75,6 +75,7 @@ export const formatLevels = {
   ownerChecks: 6,
   atomicIndexRows: 7,
   indexedHandoffs: 7,
+  replicaReads: 9,
 
   // Academy
   academyClassCourses: 4,

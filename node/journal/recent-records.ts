@@ -15,10 +15,10 @@ interface Recent {
 export class RecentRecords {
   readonly #byType = new Map<string, Recent>()
 
-  add(type: string, { id, seq, kind, body, owner }: Append, position: number): void {
+  add(type: string, { id, seq, kind, body }: Append, position: number): void {
     const recent = this.#byType.get(type)
     if (recent === undefined) return
-    const isKept = owner === undefined && body.byteLength <= bodyBytesMost
+    const isKept = body.byteLength <= bodyBytesMost
     recent.records.push({ id, seq, kind, position, body: isKept ? new Uint8Array(body) : null })
     if (isKept) recent.bytes += body.byteLength
     if (recent.records.length <= kept.records && recent.bytes <= kept.bytes) return

@@ -60,7 +60,7 @@ export interface JournalRecord {
 }
 
 export interface RecentRecord extends Pick<JournalRecord, 'position' | 'id' | 'seq' | 'kind'> {
-  /** Null if it is large or a replica's. */
+  /** Null if it is large. */
   readonly body: Uint8Array | null
 }
 

@@ -1,6 +1,7 @@
 // A journal wrapper that acknowledges a record only after the node's mirrors have stored it.
 import { Fault } from '../../../runtime/fault.ts'
 import { PendingAppends } from '../../journal/pending-appends.ts'
+import { UncommittedRecords } from './uncommitted-records.ts'
 import type {
   Append,
   Claim,
@@ -27,6 +28,8 @@ export interface Mirroring {
   keep(append: Append, settle: Done): void
   /** An announced record has failed locally. */
   recall(append: Append): void
+  /** The local journal may have a record that was never sent. */
+  mayDiffer(id: string): void
   /** The actor has stopped writing. */
   released(id: string, epoch: number): void
   /** Claims the actor at an epoch above those of other nodes. */
@@ -38,6 +41,7 @@ export class MirroredJournal implements Journal {
   /** The local journal. */
   readonly own: Journal
   mirroring: Mirroring | undefined = undefined
+  readonly uncommitted: UncommittedRecords = new UncommittedRecords()
   readonly #pending = new PendingAppends()
 
   constructor(own: Journal) {
@@ -70,7 +74,11 @@ export class MirroredJournal implements Journal {
     }
     // The caller may reuse the body after this returns.
     const kept = { ...append, body: append.body.slice() }
-    const settle = this.#pending.add(append.id, done)
+    const ended = append.kind === 'snapshot' ? undefined : this.uncommitted.add(append, this.own.tip)
+    const settle = this.#pending.add(append.id, (fault) => {
+      ended?.()
+      done(fault)
+    })
     let isAnnounced = false
     const answered = (fault: Fault | undefined): void => {
       if (fault === undefined) mirroring.keep(kept, settle)
@@ -79,7 +87,10 @@ export class MirroredJournal implements Journal {
         this.own.release(kept.id, kept.epoch)
         mirroring.recall(kept)
         settle(mayBeReplicated(kept.id, fault))
-      } else settle(fault)
+      } else {
+        if (fault.outcome === 'unknown') mirroring.mayDiffer(kept.id)
+        settle(fault)
+      }
     }
     this.own.append(append, answered, () => {
       isAnnounced = true

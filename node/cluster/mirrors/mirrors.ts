@@ -23,7 +23,7 @@ import { transferRecords } from './transfer-records.ts'
 import { UpdateQueue } from './in-sync/update-queue.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { holdersOf, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf, shardIn, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { HoldMonitor } from './in-sync/hold-monitor.ts'
 import { BaselineRenewal } from './catch-up/baseline-renewal.ts'
@@ -182,7 +182,13 @@ export class Mirrors implements Mirroring {
 
   recall({ id, epoch }: Append): void {
     this.#recalled.set(id, epoch)
+    this.mayDiffer(id)
     for (const replicator of this.pool.shared.values()) replicator.recall(id)
+  }
+
+  mayDiffer(id: string): void {
+    const key = this.ownership.keyOf(id) ?? ''
+    if (shardIn(key) !== undefined) this.baselines.matches.appendFailed(key)
   }
 
   keep(append: Append, settle: Settle): void {

@@ -39,8 +39,9 @@ export class RecordCache {
   }
 
   /** The page reflects every write that was acknowledged before the call. */
-  async through(path: string, read: () => Promise<RecordPage>): Promise<RecordPage> {
+  async through(path: string, fromOwner: () => Promise<RecordPage>): Promise<RecordPage> {
     const following = (this.#following ??= await this.#queries.following())
+    const read = async (): Promise<RecordPage> => (await following.recordsInCopy(path)) ?? (await fromOwner())
     const [type, scope, follower] = [typeOf(path), { paths: [path] }, following.follower()]
     const cached = this.#types.get(type) ?? this.#addType(type, following.followed)
     if (cached.entries.has(path) || !follower.covers(type, scope)) {

@@ -11,7 +11,9 @@ import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Indexer, IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type { NodeQueries, NodeQueriesDeps } from './node-queries.ts'
-import type { ShardQuery, TenureQuery } from './owner-queries.ts'
+import type { TenureQuery } from './owner-queries.ts'
+import type { ShardQuery } from './query-plan.ts'
+import type { CommittedRow } from './replica-reads/committed-rows.ts'
 import type { WritesRequest } from './freshness/owner-follower.ts'
 
 const progressWaitMs = 1_000
@@ -37,27 +39,31 @@ export class LazyQueries implements Indexer {
   serve(cluster: Cluster): void {
     const { peerRpc, shardHandoff } = cluster
     shardHandoff.findUnindexed = async (shards) =>
-      this.#loaded?.indexes?.database.isShared === false
+      this.#loaded?.indexes?.database.policy.indexesOtherShards === true
         ? await findUnindexed(cluster, this.#deps().host.clock, shards)
         : []
-    const methods: Readonly<Record<string, (queries: NodeQueries, request: never) => unknown>> = {
+    const methods: Readonly<
+      Record<string, (queries: NodeQueries, request: never, member: number) => unknown>
+    > = {
       query: (queries, request: ShardQuery) => queries.readOwn(request),
       tenureQuery: (queries, request: TenureQuery) => queries.owners()?.readTenure(request) ?? null,
-      writes: (queries, request: WritesRequest) => queries.owners()?.follower.ownWrites(request) ?? null,
+      writes: (queries, request: WritesRequest, member) =>
+        queries.owners()?.follower.answer(request, member) ?? null,
+      committedRows: (queries, rows: readonly CommittedRow[]) => queries.receive(rows),
       indexShards: ({ indexes }, shards: readonly number[]) =>
         indexes === undefined || indexShards(cluster, indexes, shards),
       walk: ({ walk }, request: ShardWalk) => walk.ownPage(request),
       changedPaths: ({ changes }, request: ChangedPathsRequest) => changes.ownPaths(request),
     }
     for (const [name, method] of Object.entries(methods)) {
-      const serve = async (request: unknown): Promise<unknown> =>
-        await method(this.#loaded ?? (await this.#load()), request as never)
+      const serve = async (request: unknown, member: number): Promise<unknown> =>
+        await method(this.#loaded ?? (await this.#load()), request as never, member)
       peerRpc.extraMethods.set(name, rpcMethod('trusted', anyInput, serve))
     }
   }
 
   /** What a cache of entities needs to learn of writes. */
-  following(): Promise<Pick<NodeQueries, 'followed' | 'follower'>> {
+  following(): Promise<Pick<NodeQueries, 'followed' | 'follower' | 'recordsInCopy'>> {
     return this.#load()
   }
 
@@ -123,7 +129,7 @@ export class LazyQueries implements Indexer {
   }
 
   update(update: IndexUpdate, version: number): void {
-    this.#loaded?.indexes?.update(update, version)
+    this.#loaded?.update(update, version)
   }
 
   async erase(paths: readonly string[]): Promise<void> {
@@ -134,7 +140,7 @@ export class LazyQueries implements Indexer {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await (await this.#loading)?.indexes?.close()
+    await (await this.#loading)?.close()
   }
 
   #load(): Promise<NodeQueries> {

@@ -13,9 +13,14 @@ import { SqliteDatabase } from './sqlite/sqlite-database.ts'
 import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
 import { ClusterQueries } from './backends/cluster-queries.ts'
 import { LoneQueries } from './backends/lone-queries.ts'
-import { ownerSource } from './backends/owner-source.ts'
+import { LocalQueries } from './backends/local-queries.ts'
+import { ReplicaQueries } from './backends/replica-queries.ts'
+import { CommittedRows } from './replica-reads/committed-rows.ts'
+import { CopyGrants } from './replica-reads/copy-grants.ts'
+import { CopyReader } from './replica-reads/copy-reader.ts'
+import { MirroredJournal } from '../../cluster/mirrors/mirrored-journal.ts'
 import { StoreSource } from './backends/store-source.ts'
-import { FollowedTypes } from './freshness/change-follower.ts'
+import { FollowedTypes, typeOf } from './freshness/change-follower.ts'
 import { LoneFollower } from './freshness/lone-follower.ts'
 import { OwnerFollower } from './freshness/owner-follower.ts'
 import { StoreFollower } from './freshness/store-follower.ts'
@@ -24,7 +29,6 @@ import { BuildPace } from './versions/build-pace.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
 import type { BackendContext, QueryBackend } from './backends/query-backend.ts'
 import type { ChangeFollower } from './freshness/change-follower.ts'
-import type { ShardQuery } from './owner-queries.ts'
 import type { QueryAccess, QuerySource } from './queries.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
@@ -32,8 +36,11 @@ import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Matches } from './indexes/index-reader.ts'
-import type { Query, QueryResult } from '../../../runtime/contracts/query.ts'
-import type { QueryPlan } from './query-plan.ts'
+import type { CommittedRow } from './replica-reads/committed-rows.ts'
+import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
+import type { Replica } from './freshness/owner-follower.ts'
+import type { IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
+import type { QueryPlan, ShardQuery } from './query-plan.ts'
 
 export interface NodeQueriesDeps {
   readonly host: Host
@@ -57,7 +64,10 @@ export class NodeQueries {
   readonly #isShared: boolean
   /** A node with its own journal is alone until it has joined a cluster. */
   #backend: QueryBackend
+  readonly #local: LocalQueries
   #owners: OwnerQueries | undefined = undefined
+  #replica: Replica | undefined = undefined
+  #reader: CopyReader | undefined = undefined
 
   constructor(deps: NodeQueriesDeps) {
     const { host, folder } = deps
@@ -82,8 +92,9 @@ export class NodeQueries {
       readLocal: (request, isChecked) => this.#readLocal(request, isChecked),
     }
     this.#context = context
+    this.#local = new LocalQueries(context)
     if (!this.#isShared) {
-      this.#backend = new LoneQueries(context)
+      this.#backend = new LoneQueries(context, this.#local)
       return
     }
     const tail = durability && database?.openTail?.(durability.journal)
@@ -96,20 +107,61 @@ export class NodeQueries {
 
   /** Undefined outside an embedded cluster. */
   owners(): OwnerQueries | undefined {
-    const [cluster, lone] = [this.#deps.cluster(), this.#backend]
-    if (cluster === undefined || !(lone instanceof LoneQueries)) return this.#owners
+    const cluster = this.#deps.cluster()
+    if (cluster === undefined || !(this.#backend instanceof LoneQueries)) return this.#owners
+    const { codec } = this.#context.decoder
     const { clock, durability } = this.#deps.host
-    const journal = durability?.journal
-    const follower = new OwnerFollower(this.followed, { ...this.#context.decoder, clock, cluster, journal })
-    this.#owners = new OwnerQueries({
+    const { journal } = durability ?? {}
+    const [local, { mirrors }] = [this.#local, cluster]
+    const mirrored = journal instanceof MirroredJournal ? journal : undefined
+    if (mirrored !== undefined && mirrors !== undefined) {
+      const signatureOf = (type: string): string => this.#signatureOf(type)
+      const store = (update: IndexUpdate): void => this.indexes?.update(update)
+      this.#replica = {
+        journal: mirrored,
+        signatureOf,
+        grants: new CopyGrants({ cluster, mirrors, journal: mirrored, signatureOf }),
+        rows: new CommittedRows({ clock, cluster, codec, signatureOf, store }),
+      }
+    }
+    const replica = this.#replica
+    const follower = new OwnerFollower(this.followed, {
+      ...this.#context.decoder,
+      clock,
       cluster,
-      follower,
       journal,
-      readLocal: (request) => this.#readLocal(request),
+      replica,
     })
-    lone.close()
-    this.#backend = new ClusterQueries(this.#context, ownerSource(this.#owners))
-    return this.#owners
+    const reader = new CopyReader({ follower, local, journal: mirrored })
+    const readLocal = (request: ShardQuery): Promise<Matches> => this.#readLocal(request)
+    const owners = new OwnerQueries({ cluster, follower, journal, mirrored, local, reader, readLocal })
+    this.#backend = new ReplicaQueries(this.#context, { owners, local, reader })
+    this.#reader = reader
+    this.#owners = owners
+    return owners
+  }
+
+  /** Takes the fields that a local entity has computed for a committed record. */
+  update(update: IndexUpdate, version: number): void {
+    if (this.#deps.types.get(typeOf(update[0]))?.definition.version !== version) return
+    this.indexes?.update(update)
+    if (this.owners() !== undefined) this.#replica?.rows.send(update)
+  }
+
+  /** Takes the rows of another node's commits. */
+  receive(rows: readonly CommittedRow[]): null {
+    if (this.owners() !== undefined) this.#replica?.rows.receive(rows)
+    return null
+  }
+
+  /** See `CopyReader.records`. */
+  recordsInCopy(path: string): Promise<RecordPage | undefined> | undefined {
+    return this.owners() && this.#reader?.records(path)
+  }
+
+  async close(): Promise<void> {
+    this.#replica?.rows.close()
+    await this.indexes?.close()
   }
 
   follower(): ChangeFollower {
@@ -128,6 +180,13 @@ export class NodeQueries {
   #currentBackend(): QueryBackend {
     this.owners()
     return this.#backend
+  }
+
+  /** A type without an index has the same signature in every release, because a `get` replays its records itself. */
+  #signatureOf(type: string): string {
+    const { definition } = this.#deps.types.get(type) ?? {}
+    if (definition?.spec.index === undefined) return ''
+    return `${definition.version} ${this.indexes?.of(definition).release.code}`
   }
 
   #openIndexes(database: IndexDatabase): Indexes | undefined {

@@ -1,20 +1,18 @@
-// Runs a query of an embedded cluster on the nodes that own its entities.
+// Runs a query of an embedded cluster on the nodes that own its entities, except for the shards that this node holds.
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { isConclusive } from './queries.ts'
 import { shardOwners, whileServing } from './shard-owners.ts'
 import { markMissingFields } from './versions/mixed-releases.ts'
+import { OwnRecords } from './replica-reads/own-records.ts'
+import type { MirroredJournal } from '../../cluster/mirrors/mirrored-journal.ts'
+import type { LocalQueries } from './backends/local-queries.ts'
+import type { CopyReader } from './replica-reads/copy-reader.ts'
+import type { ShardLayout } from './freshness/shard-layout.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { OwnerFollower } from './freshness/owner-follower.ts'
 import type { Matches } from './indexes/index-reader.ts'
-import type { QueryPlan } from './query-plan.ts'
-
-/** A query for some shards of a type, numbered within their group. */
-export interface ShardQuery {
-  readonly type: string
-  readonly plan: QueryPlan
-  readonly shards: readonly number[]
-}
+import type { QueryPlan, ShardQuery } from './query-plan.ts'
 
 /** A query for all shards that the caller believes to be settled on the receiver. */
 export interface TenureQuery extends Omit<ShardQuery, 'shards'> {
@@ -31,16 +29,22 @@ export interface OwnerQueriesDeps {
   readonly follower: OwnerFollower
   /** Undefined on a node that stores no records. */
   readonly journal: Journal | undefined
+  readonly mirrored: MirroredJournal | undefined
+  readonly local: LocalQueries
+  readonly reader: CopyReader
+  /** Reads the table, which has only committed records of this node's own shards. */
   readLocal(request: ShardQuery): Promise<Matches>
 }
 
 export class OwnerQueries {
   readonly follower: OwnerFollower
   readonly #deps: OwnerQueriesDeps
+  readonly #own: OwnRecords | undefined
 
   constructor(deps: OwnerQueriesDeps) {
     this.follower = deps.follower
     this.#deps = deps
+    this.#own = deps.mirrored && new OwnRecords(deps.mirrored)
   }
 
   /** @returns `isSettled` if the parts come from the owners that the follower checks */
@@ -49,8 +53,10 @@ export class OwnerQueries {
     const { text: _, ...plan } = given
     const settled = await this.#readSettled(type, plan)
     const parts = markMissingFields(plan, settled ?? (await this.#readAfterCouncil(type, plan, plan.paths)))
-    if (plan.paths === undefined || isConclusive(type, plan, parts))
-      return { parts, isSettled: settled !== undefined }
+    // A part from rows in memory does not tell which types of values a field holds.
+    const isFinal =
+      plan.paths === undefined && !parts.some(({ types, backlog }) => types === undefined && backlog === null)
+    if (isFinal || isConclusive(type, plan, parts)) return { parts, isSettled: settled !== undefined }
     // Only all owners together can tell that a field is unknown, or that no entity can be indexed.
     return {
       parts: markMissingFields(plan, await this.#readAfterCouncil(type, plan, undefined)),
@@ -65,18 +71,50 @@ export class OwnerQueries {
 
   /** @returns null if this node cannot vouch for the shards that the caller expects here */
   async readTenure({ type, plan, tenure }: TenureQuery): Promise<TenureMatches | null> {
-    const { cluster, follower, journal, readLocal } = this.#deps
+    const { cluster, follower, journal, local, readLocal } = this.#deps
     const shards = follower.confirm(tenure)?.shardsOf(type, cluster.member)
     if (shards === undefined || journal === undefined) return null
-    const matches = await readLocal({ type, plan, shards })
+    // A caller that accepts a stale result would rather not wait for a commit.
+    const own = plan.staleMs === 0 ? this.#own : undefined
+    const matches = await (own === undefined
+      ? readLocal({ type, plan, shards: shards.list })
+      : local.find(type, plan, shards))
+    const uncommitted = own?.visible(type, plan.paths) ?? []
+    if (uncommitted.length > 0 && (await own?.committed(uncommitted)) !== true) return null
     return follower.confirm(tenure) === undefined ? null : { ...matches, tip: Math.max(1, journal.tip) }
   }
 
-  async #readSettled(type: string, whole: QueryPlan): Promise<readonly Matches[] | undefined> {
-    const { cluster, follower } = this.#deps
+  async #readSettled(type: string, plan: QueryPlan): Promise<readonly Matches[] | undefined> {
+    const { follower, reader } = this.#deps
     const layout = follower.currentLayout()
-    const owners = layout?.ownersOf(type, whole.paths)
+    const owners = layout?.ownersOf(type, plan.paths)
     if (layout === undefined || owners === undefined) return undefined
+    if (owners.length === 0) return await this.#readNoShards(type, plan)
+    const ask = (some: readonly number[]): Promise<(Matches | null)[]> =>
+      this.#askOwners(layout, some, { type, plan })
+    const copies = plan.staleMs === 0 ? reader.copiesOf(type) : undefined
+    const read = copies?.plan(type, plan.paths)
+    let parts: (Matches | null)[]
+    if (copies === undefined || read?.held.some((member) => member !== follower.member) !== true)
+      parts = await ask(owners)
+    else {
+      const paths = plan.paths?.filter((path) => read.held.includes(layout.ownerOf(path)))
+      const held = reader.findPart(copies, read, paths === undefined ? plan : { ...plan, paths })
+      const reads = [
+        held.then(async (part) => (part === undefined ? await ask(read.held) : [part])),
+        ask(read.others),
+      ]
+      parts = (await Promise.all(reads)).flat()
+    }
+    return parts.every((part) => part !== null) ? parts : undefined
+  }
+
+  #askOwners(
+    layout: ShardLayout,
+    owners: readonly number[],
+    { type, plan: whole }: Omit<ShardQuery, 'shards'>,
+  ): Promise<(Matches | null)[]> {
+    const { cluster, follower } = this.#deps
     const pathsByOwner = whole.paths && Map.groupBy(whole.paths, (path) => layout.ownerOf(path))
     const reads = owners.map(async (member) => {
       const plan = pathsByOwner === undefined ? whole : { ...whole, paths: pathsByOwner.get(member) ?? [] }
@@ -88,8 +126,7 @@ export class OwnerQueries {
       if (part !== null) follower.startAt(layout, member, part.tip)
       return part
     })
-    const parts = reads.length === 0 ? await this.#readNoShards(type, whole) : await Promise.all(reads)
-    return parts.every((part) => part !== null) ? parts : undefined
+    return Promise.all(reads)
   }
 
   async #readAfterCouncil(

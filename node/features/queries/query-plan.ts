@@ -56,8 +56,13 @@ export interface QueryPlan {
   readonly deadlineMs?: number | undefined
   /** The `queryText` under which the asking node caches it. */
   text?: string | undefined
-  /** The index need not cache the result too. */
-  readonly isKeptByCaller?: boolean
+}
+
+/** A query for some shards of a type, numbered within their group. */
+export interface ShardQuery {
+  readonly type: string
+  readonly plan: QueryPlan
+  readonly shards: readonly number[]
 }
 
 const options = [

@@ -52,7 +52,6 @@ export class ResultCache<Result extends Cached> {
   #dependents: Map<string, Set<Entry<Result>>> | undefined = undefined
   readonly #unkeyed = new Set<Entry<Result>>()
   #bytes = 0
-  #writing = 0
   #largeCounts = 0
 
   get isEmpty(): boolean {
@@ -76,7 +75,7 @@ export class ResultCache<Result extends Cached> {
     const reading: Reading = {
       matcher: new PlanMatcher(plan),
       changed: new Set(),
-      isAffected: this.#writing > 0,
+      isAffected: false,
     }
     this.#readings.add(reading)
     try {
@@ -147,17 +146,6 @@ export class ResultCache<Result extends Cached> {
   dropUnkeyed(): void {
     for (const reading of this.#readings) reading.isAffected ||= reading.matcher.plan.paths === undefined
     for (const entry of this.#unkeyed) this.#remove(entry)
-  }
-
-  /** A result that is read during a write to the table is not kept. */
-  async during(write: () => Promise<void>): Promise<void> {
-    this.#writing++
-    for (const reading of this.#readings) reading.isAffected = true
-    try {
-      await write()
-    } finally {
-      this.#writing--
-    }
   }
 
   /** @param versions the row's fields before and after a write; null where it is not in the index */
@@ -262,9 +250,14 @@ function textOf(value: unknown): string {
   return [sortKey(value), ...itemKeys(value)].map((key) => toHex(key)).join()
 }
 
+/** The key of a query's result, from its `queryText`. */
+export function textKey(text: string, shards: string): string {
+  return shards === 'all' ? text : shards + text
+}
+
 /** @param shards identifies the shards that the result covers */
 export function resultKey(plan: QueryPlan, shards: string): string {
-  if (plan.text !== undefined) return plan.text
+  if (plan.text !== undefined) return textKey(plan.text, shards)
   const { conditions, paths, orderBy, descending, limit, after, until, count, groupBy, sum } = plan
   const compared = conditions.map(({ field, operator, keys }) => [
     field,

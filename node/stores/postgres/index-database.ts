@@ -1,4 +1,5 @@
 // Keeps the cluster's indexes in tables of the store.
+import { sharedTablesPolicy } from '../../features/queries/indexes/index-policy.ts'
 import { IndexStatistics } from './index-statistics.ts'
 import { PostgresRecordTail } from './record-tail.ts'
 import { SqlIndexBuilder, unlessLocked } from './online-ddl.ts'
@@ -25,7 +26,7 @@ const currentMost = { records: 1_000, bytes: 131_072 }
 const options = { lane: 'index', retryMs: 0 } as const
 
 export class PostgresIndexDatabase implements IndexDatabase {
-  readonly isShared = true
+  readonly policy: IndexDatabase['policy'] = sharedTablesPolicy
   readonly prefix: string
   readonly columnTypes: IndexDatabase['columnTypes'] = {
     path: 'text collate "C"',

@@ -1,8 +1,10 @@
 // Keeps the baselines with in-sync replicas recent, so that a catch-up after a restart has little to compare.
+// The same comparison matches a copy for the reads of its node, which ask for it with `matchSoon`.
 import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
 import { wantedCopiesOf } from '../ownership.ts'
+import { MatchedCopies } from './matched-copies.ts'
 import type { ComparisonDeps } from './shard-comparison.ts'
 
 /** Baselines are renewed after this many local records, and after this time if there were fewer. */
@@ -12,6 +14,11 @@ export const renewalMs = 60_000
 const pausedRecords = 200
 /** A comparison that failed is repeated after this time. */
 const retryMs = 10_000
+
+interface Pair {
+  readonly key: string
+  readonly peer: number
+}
 
 interface ExtraStream {
   readonly peer: number
@@ -24,22 +31,33 @@ interface ExtraStream {
 export class BaselineRenewal {
   /** Streams that were looked up or transferred. */
   visited = 0
+  readonly matches: MatchedCopies
   readonly #deps: ComparisonDeps
   /** By shard. Comparing it again is useless until it has another owner, and would read ever more of the log. */
   readonly #extraStreams = new Map<string, ExtraStream>()
   #last: { readonly tip: number; readonly atMs: number; readonly hasFailed: boolean }
   #isRunning = false
   #tipAtLastCheck = 0
+  #isMatchWanted = false
+  /** A match that has failed is not tried again before this time. */
+  #matchFromMs = 0
 
   constructor(deps: ComparisonDeps) {
     this.#deps = deps
+    this.matches = new MatchedCopies(deps)
     this.#last = { tip: 1, atMs: deps.clock.now(), hasFailed: false }
   }
 
   /** Call periodically. */
   check(): void {
     if (this.#isDue()) void this.renew()
+    else if (this.#isMatchWanted && this.#deps.clock.now() >= this.#matchFromMs) void this.#match()
     this.#tipAtLastCheck = this.#deps.journal.tip
+  }
+
+  /** Makes the next `check` compare the copies that are not matched. */
+  matchSoon(): void {
+    this.#isMatchWanted = true
   }
 
   /** Never throws: without a new baseline, the previous one still holds. */
@@ -49,18 +67,31 @@ export class BaselineRenewal {
     const all = this.#pairs()
     // A node that has just started has no shards or replicas yet. Its renewal stays due.
     if (all.length === 0) return
-    this.#isRunning = true
     const { tip } = journal
-    let hasFailed = false
+    const hasFailed = !(await this.#compareAll(all))
+    this.#last = { tip, atMs: clock.now(), hasFailed }
+  }
+
+  async #match(): Promise<void> {
+    if (this.#isRunning) return
+    this.#isMatchWanted = false
+    const pairs = this.#pairs().filter(({ key, peer }) => this.matches.extraTypesOf(key, peer)?.size !== 0)
+    if (!(await this.#compareAll(pairs))) this.#matchFromMs = this.#deps.clock.now() + retryMs
+  }
+
+  /** @returns whether all shards were compared */
+  async #compareAll(all: readonly Pair[]): Promise<boolean> {
+    this.#isRunning = true
+    let isDone = true
     for (const [peer, pairs] of Map.groupBy(all, (pair) => pair.peer))
       for (const keys of comparisonGroups(
         this.#deps,
         pairs.map(({ key }) => key),
         peer,
       ))
-        if (!(await this.#compare(keys, peer).catch(() => false))) hasFailed = true
-    this.#last = { tip, atMs: clock.now(), hasFailed }
+        if (!(await this.#compare(keys, peer).catch(() => false))) isDone = false
     this.#isRunning = false
+    return isDone
   }
 
   #isDue(): boolean {
@@ -72,7 +103,7 @@ export class BaselineRenewal {
     return records >= renewalRecords || (records > 0 && passedMs >= renewalMs)
   }
 
-  #pairs(): { readonly key: string; readonly peer: number }[] {
+  #pairs(): Pair[] {
     const facts = this.#deps.facts()
     return this.#deps.ownership.shardKeys().flatMap((key) => {
       const unit = this.#deps.ownership.ofKey(key)
@@ -96,6 +127,7 @@ export class BaselineRenewal {
 
   /** @returns whether all shards were compared */
   async #compare(keys: readonly string[], peer: number): Promise<boolean> {
+    const stamps = keys.map((key) => [key, this.matches.stampOf(key)] as const)
     const comparison = new ShardComparison(this.#deps, {
       keys,
       peer,
@@ -103,6 +135,9 @@ export class BaselineRenewal {
       visited: () => this.visited++,
     })
     await comparison.run()
+    for (const [key, stamp] of stamps)
+      if (!comparison.failures.has(key))
+        this.matches.compared(key, peer, stamp, comparison.extraTypes.get(key) ?? new Set())
     for (const [key, id] of comparison.extraStreams) {
       const isLasting = this.#extraStreams.get(key)?.id === id
       this.#extraStreams.set(key, { peer, id, isLasting, epoch: this.#deps.ownership.ofKey(key)?.epoch })

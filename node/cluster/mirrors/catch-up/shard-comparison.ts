@@ -50,6 +50,8 @@ export class ShardComparison {
    * failover, so the baseline must stay before it.
    */
   readonly extraStreams: Map<string, string> = new Map()
+  /** By shard, the types of all such streams. */
+  readonly extraTypes: Map<string, Set<string>> = new Map()
   readonly #deps: ComparisonDeps
   readonly #request: ComparisonRequest
 
@@ -164,8 +166,11 @@ export class ShardComparison {
   async #ownSeqOf(id: string, peerMark: string): Promise<number> {
     const { journal, ownership } = this.#deps
     const { seq = 0 } = (await journal.head(id)) ?? {}
-    if (seq === 0 && !peerMark.endsWith(endMark)) this.extraStreams.set(ownership.keyOf(id) ?? '', id)
-    return seq
+    if (seq > 0 || peerMark.endsWith(endMark)) return seq
+    const key = ownership.keyOf(id) ?? ''
+    this.extraStreams.set(key, id)
+    this.extraTypes.set(key, (this.extraTypes.get(key) ?? new Set<string>()).add(id.split('/', 1).join()))
+    return 0
   }
 
   #transfer(id: string): Promise<void> {

@@ -54,14 +54,23 @@ export class ClusterQueries implements QueryBackend {
       // The rows of changed entities are looked up once.
       const isRepeatable = access?.paths === undefined
       plan.text = text
-      result = await this.#reads.run(type, plan, (shared, hasWaited) =>
-        this.#readThroughCache(type, shared, { isValidated: isValidated && !hasWaited, isRepeatable }),
-      )
+      result = await this.read(type, plan, { isValidated, isRepeatable })
       return result.parts
     })
     if (text === undefined || result === undefined) return answer
     this.#cacheOf(type).results.keepAnswer(text, result.rows, answer)
     return copyResult(answer)
+  }
+
+  /** @param how `isValidated`: a check for this plan has begun after the query's call */
+  read(
+    type: string,
+    plan: QueryPlan,
+    how = { isValidated: false, isRepeatable: true },
+  ): Promise<ClusterResult> {
+    return this.#reads.run(type, plan, (shared, hasWaited) =>
+      this.#readThroughCache(type, shared, { ...how, isValidated: how.isValidated && !hasWaited }),
+    )
   }
 
   dropCached(type: string): void {

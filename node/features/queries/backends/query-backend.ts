@@ -6,9 +6,8 @@ import type { ChangeFollower, FollowedTypes } from '../freshness/change-follower
 import type { RecordDecoder } from '../freshness/record-writes.ts'
 import type { Matches } from '../indexes/index-reader.ts'
 import type { Indexes } from '../indexes/indexes.ts'
-import type { ShardQuery } from '../owner-queries.ts'
 import type { QueryAccess } from '../queries.ts'
-import type { QueryPlan } from '../query-plan.ts'
+import type { QueryPlan, ShardQuery } from '../query-plan.ts'
 
 export interface QueryBackend {
   readonly follower: ChangeFollower

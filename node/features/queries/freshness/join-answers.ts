@@ -6,29 +6,40 @@ import { queryBytesMax } from '../indexes/index-reader.ts'
 import { queryValuesMax } from '../query-plan.ts'
 import { isPlainObject } from '../query-text.ts'
 import type { IndexFields, QueryResult } from '../../../../runtime/contracts/query.ts'
+import type { ShardSet } from '../shard-set.ts'
 import type { Row, RowMemory } from './row-memory.ts'
 
 /** Call after a check. @returns undefined for any other query, and if memory lacks a part of the answer */
-export function answerJoin(memory: RowMemory, type: string, query: unknown): QueryResult | undefined {
+export function answerJoin(
+  memory: RowMemory,
+  type: string,
+  query: unknown,
+  shards: ShardSet,
+): QueryResult | undefined {
   if (!isPlainObject(query)) return undefined
   let options = 0
   // Memory has no incomplete result, so it is the same with either value of `allowIncomplete`.
   for (const name in query) if (name !== 'allowIncomplete' || typeof query[name] !== 'boolean') options++
   const { keys, where, groupBy } = query
-  if (options === 1 && areStrings(keys)) return withKeys(memory, type, keys)
+  if (options === 1 && areStrings(keys)) return withKeys(memory, type, keys, shards)
   if (options !== 2 || typeof groupBy !== 'string') return undefined
   const values = onlyMember(onlyMember(where, groupBy), 'in')
-  return areStrings(values) ? counted(memory, groupBy, values) : undefined
+  return areStrings(values) ? counted(memory, groupBy, values, shards) : undefined
 }
 
-function withKeys(memory: RowMemory, name: string, keys: readonly string[]): QueryResult | undefined {
+function withKeys(
+  memory: RowMemory,
+  name: string,
+  keys: readonly string[],
+  shards: ShardSet,
+): QueryResult | undefined {
   const found = new Set<Row>()
   let bytes = 0
   for (const key of keys) {
     const row = memory.get(pathOf(name, key))
     if (row === undefined) return undefined
     row.isUsed = true
-    if (row.data !== null) found.add(row)
+    if (row.data !== null && shards.has(row.shard)) found.add(row)
     bytes += row.data?.byteLength ?? 0
   }
   if (bytes > queryBytesMax) return undefined
@@ -38,14 +49,21 @@ function withKeys(memory: RowMemory, name: string, keys: readonly string[]): Que
   return { rows, next: null, isComplete: true }
 }
 
-function counted(memory: RowMemory, field: string, values: readonly string[]): QueryResult | undefined {
+function counted(
+  memory: RowMemory,
+  field: string,
+  values: readonly string[],
+  shards: ShardSet,
+): QueryResult | undefined {
   const grouped = memory.grouped(field)
   if (grouped === undefined || grouped.hasLists) return undefined
   const groups: { value: string; count: number }[] = []
   for (const value of new Set(values)) {
     const group = grouped.groups.get(value)
     if (group?.whole === undefined) return undefined
-    if (group.rows.size > 0) groups.push({ value, count: group.rows.size })
+    let count = group.rows.size
+    if (!shards.isAll) for (const { shard } of group.rows) if (!shards.has(shard)) count--
+    if (count > 0) groups.push({ value, count })
   }
   groups.sort((a, b) => b.count - a.count || (a.value < b.value ? -1 : 1))
   return { rows: [], next: null, groups, isComplete: true }

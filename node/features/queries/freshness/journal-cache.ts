@@ -1,22 +1,27 @@
-// On a node without a cluster: the rows and results of one type, which follow the journal's durable records.
+// The rows and results of one type, which follow the durable records of a node's own journal. In an embedded cluster, those
+// include copies and uncommitted records, so a caller names the shards that it may read, and confirms the read afterwards.
 //
 // Before a query, `catchUp` applies the new records to memory in the same turn. SQLite gets them later, in the background's
 // batches, so a query waits for it only if memory lacks the answer. A write's stamp is its position in the journal.
 //
 // A record does not always show the entity's fields, and a large count needs the previous fields too. Such a write is
 // pending until `settle` has read what is missing. Invariant: nothing is answered from memory, and nothing that the table
-// returns is kept, while a write is pending.
+// returns is kept, while a write to one of its shards is pending.
+import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
 import { withNewRow } from '../new-rows.ts'
 import { isConclusive } from '../queries.ts'
 import { queryRowsMax } from '../query-plan.ts'
 import { ResultCache, resultKey } from '../result-cache.ts'
+import { ShardSet } from '../shard-set.ts'
 import { decodeFields } from '../indexes/row-data.ts'
 import { computeFields, keyOf } from '../indexes/stored-states.ts'
 import { changesPerCheck } from './change-follower.ts'
 import { fieldsOf } from './record-writes.ts'
 import { RowCache } from './row-cache.ts'
+import { StaleResults } from './stale-results.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { RecentRecord } from '../../../../runtime/contracts/journal.ts'
 import type { IndexFields, IndexUpdate } from '../../../../runtime/contracts/query.ts'
 import type { EntityIndex, IndexListener } from '../indexes/entity-index.ts'
@@ -27,13 +32,28 @@ import type { RecordDecoder } from './record-writes.ts'
 
 /** Updates that no query has needed. The journal keeps no more recent records either. */
 const updatesMost = 1_000
+/** Rows are read from all shards. A query of some shards waits only this long for the table's work on the others. */
+const otherShardsMs = 100
+/** After the table was found incomplete, queries of some shards do without rows for this long. */
+const rowsPauseMs = 2_000
 
 export interface JournalCacheDeps extends IndexStore {
   readonly index: EntityIndex
   readonly decoder: RecordDecoder
+  readonly clock: Clock
   readonly rowBytesMax?: number | undefined
   /** @param isAsStored skips the table's catch-up */
-  read(plan: QueryPlan, isAsStored: boolean): Promise<Matches>
+  read(plan: QueryPlan, shards: ShardSet, isAsStored: boolean): Promise<Matches>
+}
+
+interface ShardMatches extends Matches {
+  readonly shards: ShardSet
+}
+
+/** A running read of the table. */
+interface Reading {
+  readonly shards: ShardSet
+  hadPending: boolean
 }
 
 /** An entity's fields; null if it is not in the index, and undefined if they are not known. */
@@ -48,14 +68,15 @@ interface Pending {
 }
 
 export class JournalCache implements IndexListener {
-  readonly results: ResultCache<Matches> = new ResultCache()
+  readonly results: ResultCache<ShardMatches> = new ResultCache()
   readonly rows: RowCache
   readonly #deps: JournalCacheDeps
   /** The fields that actors have computed, which save decoding their records. */
   readonly #updates = new Map<string, IndexUpdate>()
   #pending = new Map<string, Pending>()
-  /** Counts the writes that have been pending, so that a read can tell whether there was one meanwhile. */
-  #pendingCount = 0
+  readonly #readings = new Set<Reading>()
+  readonly #stale: StaleResults
+  #rowsFromMs = 0
   /** The records before this position are applied or pending. */
   #position = 0
   readonly #settle = coalesce(() => this.#readPending())
@@ -63,6 +84,7 @@ export class JournalCache implements IndexListener {
   constructor(deps: JournalCacheDeps) {
     const { index, durability } = deps
     this.#deps = deps
+    this.#stale = new StaleResults(deps.clock, index)
     this.rows = new RowCache({
       definition: index.definition,
       codec: deps.decoder.codec,
@@ -72,7 +94,8 @@ export class JournalCache implements IndexListener {
       bytesMax: deps.rowBytesMax,
       storedStamp: () => index.completeBefore - 1,
       readTable: async (plan, isAsStored) => {
-        const matches = await this.#read(plan, isAsStored)
+        const matches = await this.#read(plan, ShardSet.all, isAsStored)
+        if (matches.backlog !== null) this.#rowsFromMs = deps.clock.now() + rowsPauseMs
         return matches.isProvisional === true ? undefined : matches
       },
     })
@@ -88,6 +111,7 @@ export class JournalCache implements IndexListener {
     const stamp = Math.min(journal.tip, journal.endOf?.(index.definition.name) ?? Infinity) - 1
     this.rows.reset({ stamp, columns: index.columns })
     this.results.clear()
+    this.#stale.clear()
     this.#updates.clear()
     this.#pending = new Map()
   }
@@ -100,8 +124,8 @@ export class JournalCache implements IndexListener {
     this.#updates.set(path, update)
   }
 
-  /** Applies the records that have become durable. @returns whether memory now reflects all of them */
-  catchUp(): boolean {
+  /** Applies the records that have become durable. @returns whether memory now reflects all those of these shards */
+  catchUp(shards: ShardSet = ShardSet.all): boolean {
     const { index, durability } = this.#deps
     const { journal } = durability
     const { name } = index.definition
@@ -112,26 +136,52 @@ export class JournalCache implements IndexListener {
       // A reset has passed over the remaining records.
       for (const record of records ?? []) if (this.rows.memory === memory) this.#takeRecord(record)
     }
-    return this.#pending.size === 0
+    return this.#pending.size === 0 || !this.#pending.keys().some((path) => shards.has(shardOf(path)))
   }
 
-  /** Reflects every write that was acknowledged before the call. @throws {Fault} those of the table */
-  async find(plan: QueryPlan): Promise<Matches> {
-    if (!this.catchUp()) await this.#settle()
-    if (!this.catchUp()) return await this.#deps.read(plan, false)
-    const found = await this.rows.find(plan)
+  /** Reflects every record that was durable before the call, or `staleMs` before it. @throws {Fault} those of the table */
+  find(plan: QueryPlan, shards: ShardSet): Promise<Matches> {
+    if (plan.staleMs === 0) return this.#findCurrent(plan, shards)
+    const { index, durability, read } = this.#deps
+    const { journal } = durability
+    const end = Math.min(journal.tip, journal.endOf?.(index.definition.name) ?? Infinity)
+    // A caller that accepts a stale result would rather not wait for the table's catch-up.
+    return this.#stale.through(resultKey(plan, shards.key), plan, (fresher) =>
+      index.isCompleteAt(end)
+        ? this.#findCurrent({ ...plan, staleMs: 0 }, shards)
+        : read(fresher, shards, false),
+    )
+  }
+
+  async #findCurrent(plan: QueryPlan, shards: ShardSet): Promise<Matches> {
+    if (!this.catchUp(shards)) await this.#settle()
+    if (!this.catchUp(shards)) return await this.#deps.read(plan, shards, false)
+    const found = await this.#findInRows(plan, shards)
     if (found !== undefined) return found
     // A cached result may be older than the call by now, but not older than the writes before it.
-    return await this.results.through(resultKey(plan, 'all'), plan, () => this.#read(plan, false))
+    return await this.results.through(resultKey(plan, shards.key), plan, () =>
+      this.#read(plan, shards, false),
+    )
   }
 
-  async #read(plan: QueryPlan, isAsStored: boolean): Promise<Matches> {
-    const [wasCurrent, pendingCount] = [this.catchUp(), this.#pendingCount]
-    const matches = await this.#deps.read(plan, isAsStored)
-    // The table may be ahead of memory.
-    const isCurrent = this.catchUp() && wasCurrent && pendingCount === this.#pendingCount
-    const mayKeep = isCurrent && isConclusive(this.#deps.index.definition.name, plan, [matches])
-    return mayKeep ? matches : { ...matches, isProvisional: true }
+  #findInRows(plan: QueryPlan, shards: ShardSet): Promise<Matches | undefined> | undefined {
+    if (shards.isAll) return this.rows.find(plan)
+    if (this.#deps.clock.now() < this.#rowsFromMs) return undefined
+    return this.rows.find({ ...plan, timeoutMs: Math.min(plan.timeoutMs, otherShardsMs) }, shards)
+  }
+
+  async #read(plan: QueryPlan, shards: ShardSet, isAsStored: boolean): Promise<ShardMatches> {
+    const reading = { shards, hadPending: !this.catchUp(shards) }
+    this.#readings.add(reading)
+    try {
+      const matches = await this.#deps.read(plan, shards, isAsStored)
+      // The table may be ahead of memory.
+      const isCurrent = this.catchUp(shards) && !reading.hadPending
+      const mayKeep = isCurrent && isConclusive(this.#deps.index.definition.name, plan, [matches])
+      return mayKeep ? { ...matches, shards } : { ...matches, shards, isProvisional: true }
+    } finally {
+      this.#readings.delete(reading)
+    }
   }
 
   #takeRecord(record: RecentRecord): void {
@@ -153,7 +203,7 @@ export class JournalCache implements IndexListener {
   #take(path: string, write: Pending): void {
     const isKnown = write.after !== undefined && (write.before !== undefined || !this.results.hasLargeCounts)
     if (isKnown) return this.#apply(path, write)
-    this.#pendingCount++
+    for (const reading of this.#readings) reading.hadPending ||= reading.shards.has(shardOf(path))
     if (this.#pending.set(path, write).size > changesPerCheck) this.reset()
   }
 
@@ -170,6 +220,7 @@ export class JournalCache implements IndexListener {
     const { data } = row
     if (after === null || data === null) return
     results.dropMatching(id, after, comparedFields(index.definition, after), (found, plan) => {
+      if (!found.shards.has(row.shard)) return found
       // Only the table can tell whether `ne` still fits its field.
       if (before !== null || plan.conditions.some(({ operator }) => operator === '<>')) return undefined
       const extended = withNewRow(found, plan, { id, fields: after, data })

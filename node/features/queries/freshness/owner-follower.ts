@@ -1,7 +1,9 @@
 // Follows the writes of an embedded cluster: asks each owner what its journal has received since the last check.
 //
 // All cursors and caches belong to one shard layout. When the layout changes or a check fails, they are all dropped.
+// A check of an owner whose mirror this node is also confirms the reads from its copy; see `HeldCopies`.
 import { formatLevels } from '../../../../runtime/format-level.ts'
+import { HeldCopies } from '../replica-reads/held-copies.ts'
 import { typeOf } from './change-follower.ts'
 import { writesOf } from './record-writes.ts'
 import { ShardLayout } from './shard-layout.ts'
@@ -9,6 +11,9 @@ import { SharedCheck } from './shared-check.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
+import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
+import type { CommittedRow, CommittedRows } from '../replica-reads/committed-rows.ts'
+import type { CopyAnswer, CopyGrants, CopyRequest } from '../replica-reads/copy-grants.ts'
 import type { ChangeFollower, CheckResult, FollowedTypes, ReadScope } from './change-follower.ts'
 import type { ChangedRecord, RecordDecoder } from './record-writes.ts'
 
@@ -23,16 +28,31 @@ export interface WritesRequest {
   readonly types: readonly string[]
   /** A position of the owner's journal; null to learn where it ends. */
   readonly from: number | null
+  /** From a mirror. */
+  readonly copy?: CopyRequest
 }
 
 export interface OwnerWrites extends CheckResult {
   readonly next: number
+  /** For a mirror. */
+  readonly copy?: CopyAnswer
+  readonly rows?: readonly CommittedRow[]
 }
 
 export interface OwnerFollowerDeps extends RecordDecoder {
   readonly clock: Clock
   readonly cluster: Cluster
   readonly journal: Journal | undefined
+  /** Undefined on a node that stores no records. */
+  readonly replica: Replica | undefined
+}
+
+export interface Replica {
+  readonly journal: MirroredJournal
+  readonly grants: CopyGrants
+  readonly rows: CommittedRows
+  /** Two nodes index a type in the same way if its signatures are equal. */
+  signatureOf(type: string): string
 }
 
 interface View {
@@ -42,6 +62,7 @@ interface View {
   readonly checks: Map<number, SharedCheck>
   /** Saves hashing the keys of a cached query again. */
   readonly owners: WeakMap<ReadScope, readonly number[]>
+  readonly copies: HeldCopies | undefined
 }
 
 export class OwnerFollower implements ChangeFollower {
@@ -54,6 +75,15 @@ export class OwnerFollower implements ChangeFollower {
   constructor(types: FollowedTypes, deps: OwnerFollowerDeps) {
     this.#types = types
     this.#deps = deps
+  }
+
+  get member(): number {
+    return this.#deps.cluster.member
+  }
+
+  /** Undefined like `currentLayout`, and on a node that stores no records. */
+  copies(): HeldCopies | undefined {
+    return this.#currentView()?.copies
   }
 
   /** Undefined while this node has no lease, or while owners may be of a release that cannot vouch for their shards. */
@@ -76,13 +106,15 @@ export class OwnerFollower implements ChangeFollower {
   covers(type: string, scope: ReadScope): boolean {
     const view = this.#currentView()
     this.#types.follow(type)
-    return view !== undefined && ownersIn(view, type, scope)?.every((one) => view.cursors.has(one)) === true
+    return (
+      view !== undefined && this.#checkedIn(view, type, scope)?.every((one) => view.cursors.has(one)) === true
+    )
   }
 
   async check(type: string, scope: ReadScope): Promise<boolean> {
     const { cluster, journal } = this.#deps
     const view = this.#currentView()
-    const owners = view && ownersIn(view, type, scope)
+    const owners = view && this.#checkedIn(view, type, scope)
     if (view === undefined || owners === undefined) return false
     const following = this.#types.follow(type)
     const checks: Promise<void>[] = []
@@ -99,7 +131,30 @@ export class OwnerFollower implements ChangeFollower {
   }
 
   /** Answers a check. @returns null if this node cannot vouch for the shards that the caller expects here */
-  async ownWrites({ tenure, types, from }: WritesRequest): Promise<OwnerWrites | null> {
+  async answer(request: WritesRequest, reader: number): Promise<OwnerWrites | null> {
+    const { replica } = this.#deps
+    if (request.copy === undefined || replica === undefined) return await this.#writesFor(request, reader)
+    const layout = this.confirm(request.tenure)
+    if (layout === undefined) return null
+    // This order makes sure that a record is reported no later than it is confirmed.
+    const copy = replica.grants.answer(layout, reader, request.copy)
+    const writes = await this.#writesFor(request, reader)
+    return writes && { ...writes, copy, rows: replica.rows.takeFor(reader) }
+  }
+
+  /**
+   * The involved owners, and this node too if it may read their shards from its copy. An owner can report a record before
+   * the copy has it, so a result from the copy is dropped only by what the local journal reports.
+   */
+  #checkedIn(view: View, type: string, scope: ReadScope): readonly number[] | undefined {
+    const owners = ownersIn(view, type, scope)
+    const { member } = this
+    return owners?.includes(member) === false && view.copies?.hasCopies(type) === true
+      ? [...owners, member]
+      : owners
+  }
+
+  async #writesFor({ tenure, types, from }: WritesRequest, reader: number): Promise<OwnerWrites | null> {
     const { journal, cluster } = this.#deps
     const { member } = cluster
     const layout = this.confirm(tenure)
@@ -112,8 +167,11 @@ export class OwnerFollower implements ChangeFollower {
     const records = recent.every((some) => some !== undefined)
       ? recent.flat()
       : await scan(journal, from, next)
-    const own = records?.filter(({ id }) => changed.includes(typeOf(id)) && layout.ownerOf(id) === member)
-    return own === undefined ? unlisted : { ...writesOf(own, this.#deps), next }
+    const isReported = ({ id }: ChangedRecord): boolean =>
+      layout.ownerOf(id) === member ||
+      (reader === member && this.#view?.copies?.hasCopies(typeOf(id)) === true)
+    const own = records?.filter((record) => changed.includes(typeOf(record.id)) && isReported(record))
+    return own === undefined ? unlisted : { ...writesOf(own, this.#deps, { keepsAll: true }), next }
   }
 
   #checkOf(view: View, member: number): SharedCheck {
@@ -130,12 +188,22 @@ export class OwnerFollower implements ChangeFollower {
     const { cluster } = this.#deps
     const asked = this.#types.current
     const from = view.cursors.get(member) ?? null
-    const request: WritesRequest = { tenure: view.layout.tenureOf(member), types: [...asked.keys()], from }
-    const call = member === cluster.member ? this.ownWrites(request) : cluster.call(member, 'writes', request)
+    const mirrored = view.copies?.ask(member)
+    const request: WritesRequest = {
+      tenure: view.layout.tenureOf(member),
+      types: [...asked.keys()],
+      from,
+      ...(mirrored && { copy: mirrored.request }),
+    }
+    const call =
+      member === cluster.member ? this.answer(request, member) : cluster.call(member, 'writes', request)
     // The callers then read without their caches, which reports a fault that lasts.
     const reply = (await call.catch(() => null)) as OwnerWrites | null
     if (this.#view !== view) return
-    if (reply === null) return this.#startOver(view.layout)
+    if (reply === null || (mirrored !== undefined && reply.copy === undefined))
+      return this.#startOver(view.layout)
+    if (reply.rows !== undefined) this.#deps.replica?.rows.receive(reply.rows)
+    if (reply.copy !== undefined) mirrored?.take(reply.copy)
     if (from !== null) {
       view.cursors.set(member, reply.next)
       this.#types.report(asked, reply)
@@ -156,7 +224,22 @@ export class OwnerFollower implements ChangeFollower {
   }
 
   #startOver(layout: ShardLayout): void {
-    this.#view = { layout, cursors: new Map(), checks: new Map(), owners: new WeakMap() }
+    const { clock, cluster, replica } = this.#deps
+    const copies: HeldCopies | undefined =
+      replica &&
+      new HeldCopies({
+        clock,
+        cluster,
+        layout,
+        journal: replica.journal,
+        signatureOf: replica.signatureOf,
+        check: (member) => this.#checkOf(view, member).wait(),
+        isCurrent: () => this.#currentView() === view,
+        // What was cached from a copy is no longer followed, and what the owner has sent may be read from the copy now.
+        grantChanged: () => this.#types.resetAll(),
+      })
+    const view: View = { layout, cursors: new Map(), checks: new Map(), owners: new WeakMap(), copies }
+    this.#view = view
     this.#types.resetAll()
   }
 }

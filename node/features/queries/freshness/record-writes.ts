@@ -21,8 +21,15 @@ export interface RecordDecoder {
   definitionOf(type: string): ActorDefinition | undefined
 }
 
-/** @param records in the order of their positions */
-export function writesOf(records: readonly ChangedRecord[], decoder: RecordDecoder): CheckResult {
+/**
+ * @param records in the order of their positions
+ * @param options `keepsAll` reports an entity's earlier records too, because its newest may never be committed
+ */
+export function writesOf(
+  records: readonly ChangedRecord[],
+  decoder: RecordDecoder,
+  { keepsAll = false } = {},
+): CheckResult {
   const writes: EntityWrite[] = []
   const overflowed: string[] = []
   for (const [type, own] of Map.groupBy(records, ({ id }) => typeOf(id))) {
@@ -33,7 +40,7 @@ export function writesOf(records: readonly ChangedRecord[], decoder: RecordDecod
     const newest = new Map<string, ChangedRecord>()
     for (const record of own)
       if (record.seq >= (newest.get(record.id)?.seq ?? 0)) newest.set(record.id, record)
-    for (const record of newest.values()) {
+    for (const record of keepsAll ? own : newest.values()) {
       const key = decodeKey(record.id.slice(type.length + 1))
       if (key !== undefined)
         writes.push({ path: record.id, seq: record.seq, fields: fieldsOf(record, key, decoder) })

@@ -6,12 +6,14 @@
 // Each reported write replaces its entity's row, and has a stamp that is higher than all before. A row in memory always
 // wins over the table's. So the table need only have the writes whose rows memory has forgotten.
 import { comparedFields, searchField } from '../../../../runtime/durable/state/index-fields.ts'
+import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { checkPageBytes } from '../indexes/index-reader.ts'
 import { foundAmong } from '../new-rows.ts'
 import { usedFields } from '../query-plan.ts'
 import { decodeFields, encodeFields } from '../indexes/row-data.ts'
 import { keyOf } from '../indexes/stored-states.ts'
+import { ShardSet } from '../shard-set.ts'
 import { sortKey, valueOfKey } from '../sort-key.ts'
 import { groupValueOf, RowMemory } from './row-memory.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
@@ -89,7 +91,7 @@ export class RowCache implements WriteListener {
   }
 
   /** Call after a check. @returns undefined if only the table can answer @throws {Fault} those of `readTable` */
-  async find(plan: QueryPlan): Promise<Matches | undefined> {
+  async find(plan: QueryPlan, shards: ShardSet = ShardSet.all): Promise<Matches | undefined> {
     const { definition, follower, rowsMost } = this.#deps
     const selection = this.#selectionOf(plan)
     const names = selection === undefined ? [] : namesOf(selection)
@@ -102,7 +104,9 @@ export class RowCache implements WriteListener {
       await follower.check(definition.name, {})
       if (this.#groupsOf(selection).some(isAhead)) return undefined
     }
-    return namesOf(this.#missingOf(selection)).length > 0 ? undefined : this.#matchesOf(selection, plan)
+    return namesOf(this.#missingOf(selection)).length > 0
+      ? undefined
+      : this.#matchesOf(selection, plan, shards)
   }
 
   #selectionOf({ paths, conditions, limit }: QueryPlan): Selection | undefined {
@@ -136,13 +140,14 @@ export class RowCache implements WriteListener {
     return selection.values.flatMap((value) => grouped?.groups.get(value) ?? [])
   }
 
-  #matchesOf(selection: Selection, plan: QueryPlan): Matches | undefined {
+  #matchesOf(selection: Selection, plan: QueryPlan, shards: ShardSet): Matches | undefined {
     const { definition, rowsMost } = this.#deps
     const { memory } = this
-    const rows =
+    const stored =
       selection.field === undefined
         ? selection.paths.flatMap((path) => memory.get(path) ?? [])
         : this.#groupsOf(selection).flatMap((group) => Array.from(group.rows))
+    const rows = shards.isAll ? stored : stored.filter(({ shard }) => shards.has(shard))
     for (const row of rows) row.isUsed = true
     // A table that has no columns yet calls no field unknown. Its first row makes all groups partial.
     const isUnwritten = this.#columns.length === 0 && plan.paths === undefined
@@ -159,7 +164,7 @@ export class RowCache implements WriteListener {
       plan,
     )
     checkPageBytes(definition.name, plan, found.rows)
-    return { ...found, fields: this.#columns, backlog: null }
+    return { ...found, fields: this.#columns, backlog: null, ...(isUnwritten && { hasNoRows: true }) }
   }
 
   async #load(plan: QueryPlan, selection: Selection): Promise<void> {
@@ -213,7 +218,15 @@ export class RowCache implements WriteListener {
   #rowOf(path: string, data: Uint8Array | null, stamp: number): Row {
     const { definition, codec } = this.#deps
     const fields = data && decodeFields(codec, data.slice())
-    return { path, key: keyOf(definition, path) ?? '', fields, data, stamp, isUsed: false }
+    return {
+      path,
+      key: keyOf(definition, path) ?? '',
+      shard: shardOf(path),
+      fields,
+      data,
+      stamp,
+      isUsed: false,
+    }
   }
 
   /** Undefined if the entity may be impossible to index, which a read of the table then reports. */

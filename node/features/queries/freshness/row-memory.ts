@@ -10,6 +10,8 @@ const overheadBytes = { row: 300, group: 250 }
 export interface Row {
   readonly path: string
   readonly key: string
+  /** Numbered within its group. */
+  readonly shard: number
   /** Never handed out. Both are null if the entity is not in the index. */
   readonly fields: IndexFields | null
   readonly data: Uint8Array | null

@@ -5,10 +5,12 @@
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { holdersOf, inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
+import { ShardSet } from '../shard-set.ts'
 import type { ShardGroups } from '../../../../runtime/cluster/placement/shard-of.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 
 const unsettled = 0
+const noShards: readonly number[] = []
 
 interface OwnedShard {
   readonly shard: number
@@ -25,6 +27,7 @@ export class ShardLayout {
   readonly #tenures = new Map<number, string>()
   /** By group: the positions of each member's shards that have records. */
   readonly #positions: Map<number, number[]>[] = []
+  readonly #sets = new Map<readonly number[], ShardSet>()
 
   constructor(facts: ClusterFacts) {
     this.#groups = new Map(facts.shardGroups)
@@ -67,7 +70,17 @@ export class ShardLayout {
   }
 
   /** The member's shards that have records, numbered within the type's group. */
-  shardsOf(type: string, member: number): readonly number[] {
-    return this.#positions[this.#groups.get(type) ?? -1]?.get(member) ?? []
+  shardsOf(type: string, member: number): ShardSet {
+    const positions = this.#positions[this.#groups.get(type) ?? -1]?.get(member) ?? noShards
+    const set = this.#sets.get(positions) ?? new ShardSet(positions)
+    this.#sets.set(positions, set)
+    return set
+  }
+
+  /** The member's shards that have records, of all groups. */
+  storedShardsOf(member: number): number[] {
+    return this.#shards.flatMap(({ shard, owner, hasRecords }) =>
+      owner === member && hasRecords ? shard : [],
+    )
   }
 }

@@ -1,21 +1,18 @@
 // Keeps the table of one entity type's index in step with the journal.
-import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
+import { shardCount } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { countedBacklogMost } from './index-table.ts'
 import { indexFieldsMax } from '../query-sql.ts'
-import { ResultCache } from '../result-cache.ts'
-import { withNewRow } from '../new-rows.ts'
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
-import { decodeFields, encodeFields, withoutFields } from './row-data.ts'
+import { encodeFields, withoutFields } from './row-data.ts'
 import { computeFields, indexingProblem, keyOf, replayedAtOnce } from './stored-states.ts'
 import { TableBuild } from '../versions/table-build.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Change } from './index-database.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
-import type { Found } from '../find-matches.ts'
 import type { EntityWrite } from '../freshness/change-follower.ts'
 import type { DirtyRow, IndexRow, IndexTable } from './index-table.ts'
 import type { ComputedFields, IndexStore } from './stored-states.ts'
@@ -26,7 +23,6 @@ import type { Random } from '../../../../runtime/contracts/random.ts'
 const problemsLogged = 100
 /** Updates that wait for the database. Further ones are replayed from the journal. */
 const updatesMax = 50_000
-const comparedRowsMost = 200
 
 export interface EntityIndexDeps extends IndexStore {
   readonly clock: Clock
@@ -83,8 +79,8 @@ export interface IndexListener {
 export class EntityIndex {
   readonly definition: ActorDefinition
   listener: IndexListener | undefined = undefined
-  /** For the queries that no `listener` caches. Undefined on a shared store. */
-  readonly results: ResultCache<Found & { readonly shards: readonly number[] }> | undefined
+  /** Rises after the background or a catch-up has stored rows. */
+  tableVersion = 0
   readonly #deps: EntityIndexDeps
   readonly #source: TableSource
   readonly #mutex = new Mutex()
@@ -108,7 +104,6 @@ export class EntityIndex {
     this.#source = source
     this.definition = definition
     this.#deps = deps
-    this.results = deps.database.isShared ? undefined : new ResultCache()
   }
 
   /** Whether the table is known to have had every stored entity once. */
@@ -118,7 +113,6 @@ export class EntityIndex {
 
   /** Call after the table has changed in another way than through this class. */
   forgetResults(): void {
-    this.results?.clear()
     this.#isClean = false
     this.listener?.reset()
   }
@@ -161,7 +155,7 @@ export class EntityIndex {
   flush(): Promise<void> {
     return this.#exclusively(async (table) => {
       await this.#flush(table)
-      if (!this.#deps.database.isShared) await this.#savePosition(table)
+      if (this.#deps.database.policy.savesPositionAtOnce) await this.#savePosition(table)
     })
   }
 
@@ -189,7 +183,7 @@ export class EntityIndex {
       )
         return false
       if (isBackground) await this.#savePosition(table)
-      if (isBackground && this.#deps.database.isShared) table.forgetTypes()
+      if (isBackground && !this.#deps.database.policy.trustsMemory) table.forgetTypes()
       if (this.#isClean) return true
       const batch = await this.#build?.take()
       if (batch !== undefined) {
@@ -201,7 +195,7 @@ export class EntityIndex {
       const dirty = await table.dirty(shards, position, replayedAtOnce)
       await this.#replayAll(table, dirty, position)
       if (dirty.length === replayedAtOnce) return false
-      this.#isClean = !this.#deps.database.isShared && (await table.isClean())
+      this.#isClean = this.#deps.database.policy.trustsMemory && (await table.isClean())
       if (this.#isClean || shards.length === shardCount)
         await this.#build?.finish(this.#deps.clock.wall(), this.#source.predecessor())
       return true
@@ -227,10 +221,7 @@ export class EntityIndex {
     return await this.#exclusively(async (table) => {
       const { rows, failures } = await this.#rowsOf(table, computed, 0)
       const stored = await table.rowsOf(ids)
-      await this.#put(
-        table,
-        rows.filter(({ id, seq }) => seq > (stored.get(id)?.seq ?? 0)),
-      )
+      await table.put(rows.filter(({ id, seq }) => seq > (stored.get(id)?.seq ?? 0)))
       return failures.length === 0 && stored.values().every(({ dirty }) => dirty >= 0)
     })
   }
@@ -313,38 +304,6 @@ export class EntityIndex {
     return table
   }
 
-  async #put(
-    table: IndexTable,
-    rows: readonly IndexRow[],
-    options: { replacesItems?: boolean } = {},
-  ): Promise<void> {
-    const { results } = this
-    if (rows.length === 0) return
-    if (results === undefined) return await table.put(rows, options)
-    await results.during(async () => {
-      // Comparing costs a read of each row, which a flood of writes does not repay.
-      if (rows.length > comparedRowsMost) results.clear()
-      if (results.isEmpty) return await table.put(rows, options)
-      // SQLite runs statements in the order of the calls.
-      const [stored] = await Promise.all([table.rowsOf(rows.map(({ id }) => id)), table.put(rows, options)])
-      const compared = [...table.fields.keys()]
-      for (const { id, seq, fields, data } of rows) {
-        const old = stored.get(id)
-        if (seq < (old?.seq ?? 0)) continue
-        // An entity's update may arrive after a query has replayed the same record.
-        const isRepeat = old?.seq === seq && old.dirty === 0 && options.replacesItems !== true
-        if (isRepeat && old.data !== null && data !== null && Buffer.compare(old.data, data) === 0) continue
-        const before = old?.data ? decodeFields(this.#deps.durability.codec, old.data) : null
-        if (before !== null || fields === null || data === null)
-          results.changed(id, [(old?.dirty ?? 0) < 0 ? null : before, fields], compared)
-        else
-          results.dropMatching(id, fields, compared, (found, plan) =>
-            found.shards.includes(shardOf(id)) ? withNewRow(found, plan, { id, fields, data }) : found,
-          )
-      }
-    })
-  }
-
   async #flush(table: IndexTable): Promise<void> {
     const updates = this.#updates
     if (updates.size === 0) return
@@ -355,7 +314,8 @@ export class EntityIndex {
       .map(([id, seq, fields]) => ({ id, seq, fields }))
     // The replay meets the same failures, and reports them.
     const { rows } = await this.#rowsOf(table, entities, 0)
-    await this.#put(table, rows)
+    await table.put(rows)
+    this.tableVersion++
     if (this.#stored.size > updatesMax) this.#stored.clear()
     for (const { id, seq } of rows) this.#stored.set(id, seq)
   }
@@ -363,7 +323,7 @@ export class EntityIndex {
   /** @returns whether all records before the position are marked */
   async #markChanges(table: IndexTable, position: number): Promise<boolean> {
     const { database } = this.#deps
-    if (this.#position < position && (database.isShared || this.#position === 0)) {
+    if (this.#position < position && (!database.policy.trustsMemory || this.#position === 0)) {
       this.#savedPosition = (await table.progress()).position
       this.#position = Math.max(this.#position, this.#savedPosition)
     }
@@ -377,8 +337,7 @@ export class EntityIndex {
     for (const [id, seq] of changes) if (seq >= (this.#stored.get(id) ?? Infinity)) this.#stored.delete(id)
     if (next >= this.#deps.durability.journal.tip) this.#stored.clear()
     this.#position = next
-    // On a shared store, queries would contend for that row.
-    if (!database.isShared && missed.length > 0) await this.#savePosition(table)
+    if (database.policy.savesPositionAtOnce && missed.length > 0) await this.#savePosition(table)
     return next >= position
   }
 
@@ -404,7 +363,8 @@ export class EntityIndex {
     const wanted = new Map(dirty.map((row) => [row.id, row.wanted]))
     const computed = await computeFields(this.#deps, definition, [...wanted.keys()], options)
     const { rows, failures } = await this.#rowsOf(table, computed, asOf)
-    await this.#put(table, rows, options)
+    await table.put(rows, options)
+    if (rows.length > 0) this.tableVersion++
     for (const { id, error } of failures) {
       const problem = indexingProblem(id, error)
       const isDefinitionWrong =

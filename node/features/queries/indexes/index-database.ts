@@ -1,6 +1,7 @@
 // What indexes need from SQLite or PostgreSQL.
 import type { StoredRecord } from '../../../../runtime/durable/state/replay.ts'
 import type { Item } from './index-items.ts'
+import type { IndexPolicy } from './index-policy.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { ChangedRecord } from '../freshness/record-writes.ts'
 
@@ -62,8 +63,7 @@ export interface RecordTail {
 }
 
 export interface IndexDatabase {
-  /** Whether all nodes use the same tables. */
-  readonly isShared: boolean
+  readonly policy: IndexPolicy
   /** Goes before the name of a table. */
   readonly prefix: string
   /** The definitions of a column of paths, which sorts by bytes, and of a column of sort keys. */

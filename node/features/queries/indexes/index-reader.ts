@@ -7,7 +7,6 @@ import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { usedFields } from '../query-plan.ts'
 import { MatchFinder } from '../find-matches.ts'
-import { resultKey } from '../result-cache.ts'
 import { UnstoredWrites } from '../freshness/unstored-writes.ts'
 import type { IndexRelease } from './index-signature.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
@@ -34,11 +33,11 @@ export interface Matches extends Found {
   /** The names of the fields that its index has seen. */
   readonly fields: readonly string[]
   /** By condition, the `typesOf` its field. Empty where a match shows that the condition fits. */
-  readonly types?: readonly (readonly string[])[]
+  readonly types?: readonly (readonly string[])[] | undefined
   /** No entity at all is in its index. */
-  readonly hasNoRows?: boolean
+  readonly hasNoRows?: boolean | undefined
   /** In an embedded cluster, from 0.6.0 on. */
-  readonly release?: IndexRelease
+  readonly release?: IndexRelease | undefined
   /** Null if it is complete. */
   readonly backlog: Backlog | null
 }
@@ -117,13 +116,7 @@ export class IndexReader {
     if (usedFields(plan).some((field) => !table.fields.has(field))) await table.loadFields()
     const fields = [...table.fields.keys()]
     if (!isCaughtUp(backlog) && !plan.allowIncomplete) return { rows: [], total: 0, fields, backlog }
-    const find = async (): Promise<Found & { shards: readonly number[] }> => ({
-      ...(await new MatchFinder(this.#deps, table, plan, shards).find()),
-      shards,
-    })
-    const { shards: _, ...found } = await ((backlog === null && plan.isKeptByCaller !== true
-      ? this.index.results?.through(resultKey(plan, keyOf(shards)), plan, find)
-      : undefined) ?? find())
+    const found = await new MatchFinder(this.#deps, table, plan, shards).find()
     const isEmpty = found.rows.length + found.total + (found.tallies?.length ?? 0) === 0
     const types: string[][] = []
     for (const { field, operator, keys } of plan.conditions) {
@@ -158,7 +151,7 @@ export class IndexReader {
         isDone = await this.#advanceUntil(plan, shards, position, untilMs)
       const backlog = await this.index.backlog(shards, position)
       // Without `markOvertaken`, the table may lack an entity that is not marked.
-      if (!isDone && this.#deps.database.isShared)
+      if (!isDone && this.#deps.database.changesFrom !== undefined)
         return { ...backlog, isListing: backlog.isListing || isCaughtUp(backlog) }
       if (backlog.isListing || (backlog.waiting > 0 && paths === undefined)) return backlog
       if (backlog.waiting > 0) {

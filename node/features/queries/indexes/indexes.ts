@@ -16,10 +16,6 @@ import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
 
 /** Long enough that a busy entity is stored once for many writes. A query does not wait for it. */
 const roundMs = 1_000
-/** Until then, a query that needs the table stores the rows itself. */
-const sharedFlushMs = 100
-/** Between rounds on a shared store while no indexed type changes. */
-const quietRoundMs = 5_000
 /** An unchanged index on a shared store still gets a full round this often, which also shows that its table is in use. */
 const fullRoundMs = 60_000
 const retryMs = 5_000
@@ -57,8 +53,7 @@ export class Indexes {
   constructor(deps: IndexesDeps) {
     this.#deps = deps
     this.#position = this.#passedPosition = deps.durability.journal.tip
-    // The tip of a shared store moves with the writes of all nodes and types.
-    if (!deps.database.isShared)
+    if (deps.database.policy.followsTip)
       this.#unsubscribe = deps.durability.journal.onTip(() => this.#schedule(roundMs))
   }
 
@@ -72,7 +67,7 @@ export class Indexes {
     if (known !== undefined) return known
     const type = new TypeIndex(definition, this.#deps)
     this.#types.set(definition.name, type)
-    if (this.#deps.database.isShared && this.#running === undefined) {
+    if (!this.#deps.database.policy.followsTip && this.#running === undefined) {
       this.#round?.cancel()
       this.#round = undefined
     }
@@ -80,13 +75,14 @@ export class Indexes {
     return type
   }
 
-  update(update: IndexUpdate, version: number): void {
+  update(update: IndexUpdate): void {
     const type = this.#types.get(update[0].slice(0, update[0].indexOf('/')))
-    if (type?.definition.version !== version) return
+    if (type === undefined) return
     for (const index of type.indexes) index.update(update)
     const { database, clock } = this.#deps
-    if (!database.isShared || this.#isClosed) return
-    this.#flush ??= clock.alarm(clock.now() + sharedFlushMs, () => {
+    const { flushMs } = database.policy
+    if (flushMs === undefined || this.#isClosed) return
+    this.#flush ??= clock.alarm(clock.now() + flushMs, () => {
       // What is not stored now is replayed later.
       void this.#flushAll().then(() => (this.#flush = undefined))
     })
@@ -208,8 +204,8 @@ export class Indexes {
     this.#position = journal.tip
     const { size } = this.#types
     const due = await this.#dueIndexes(position)
-    const { isShared } = this.#deps.database
-    let delayMs = isShared ? (due.length > 0 ? roundMs : quietRoundMs) : Infinity
+    const { busyRoundMs, quietRoundMs, retryMsMin } = this.#deps.database.policy
+    let delayMs = due.length > 0 ? busyRoundMs : quietRoundMs
     for (const index of due) {
       try {
         if (this.#isClosed) break
@@ -222,7 +218,7 @@ export class Indexes {
           this.#deps.warn(
             `Cannot update the index of "${index.definition.name}": ${describeThrown(error).message}`,
           )
-        if (delayMs > 0) delayMs = isShared ? retryMs : Math.min(delayMs, retryMs)
+        if (delayMs > 0) delayMs = Math.max(retryMsMin, Math.min(delayMs, retryMs))
       }
     }
     this.#round = this.#running = undefined
@@ -288,12 +284,11 @@ export class Indexes {
 
   /** Owned shards and replicas get a batch in turn, so that a failover finds little to do. @returns when there is more work */
   async #advance(type: TypeIndex, position: number): Promise<number> {
-    const { isShared } = this.#deps.database
+    const { indexesOtherShards } = this.#deps.database.policy
     const own = this.#deps.ownShards(type.definition.name)
     let isDone = true
     for (const index of type.indexes) {
-      // On a shared store, a node leaves other shards to their owners once the table is built.
-      const hasReplicas = own.length < shardCount && !(isShared && index.isBuilt)
+      const hasReplicas = own.length < shardCount && (indexesOtherShards || !index.isBuilt)
       if (!(await this.#advanceReporting(index, own, position))) isDone = false
       if (hasReplicas && !(await index.advance(allShards, position))) isDone = false
     }

@@ -5,7 +5,12 @@ import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 
 /** @throws {Fault} those of the codec */
 export function encodeFields(codec: CommitCodec, id: string, fields: IndexFields): Uint8Array {
-  return new Uint8Array(codec.encode({ events: [['', rowFields(fields), 0]] }, `index "${id}"`))
+  return encodeWithWords(codec, id, rowFields(fields) ?? {})
+}
+
+/** Keeps the words for searches, which a table needs but no query returns. @throws {Fault} those of the codec */
+export function encodeWithWords(codec: CommitCodec, id: string, fields: IndexFields): Uint8Array {
+  return new Uint8Array(codec.encode({ events: [['', fields, 0]] }, `index "${id}"`))
 }
 
 export function decodeFields(codec: CommitCodec, data: Uint8Array): IndexFields {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { closed } from '../../../journal/append-faults.ts'
 import { Fault } from '../../../../runtime/fault.ts'
+import { ownTablesPolicy } from '../indexes/index-policy.ts'
 import { SqliteFile } from './sqlite-file.ts'
 import { SqliteThread } from './sqlite-thread.ts'
 import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
@@ -30,7 +31,7 @@ interface Scan {
 }
 
 export class SqliteDatabase implements IndexDatabase {
-  readonly isShared = false
+  readonly policy: IndexDatabase['policy'] = ownTablesPolicy
   readonly prefix = ''
   readonly columnTypes: IndexDatabase['columnTypes'] = { path: 'text', key: `blob not null default x''` }
   readonly #journal: Journal

@@ -20,7 +20,11 @@ export class ItemRepair {
   }
 
   get isDue(): boolean {
-    return this.#deps.database.isShared && this.#finished !== 'finalRepairTo' && this.#finished !== this.#pass
+    return (
+      this.#deps.database.policy.repairsItems &&
+      this.#finished !== 'finalRepairTo' &&
+      this.#finished !== this.#pass
+    )
   }
 
   get #pass(): 'firstRepairTo' | 'finalRepairTo' {

@@ -9,8 +9,6 @@ import type { BuildPace } from './build-pace.ts'
 import type { DirtyRow, IndexTable } from '../indexes/index-table.ts'
 
 const listedAtOnce = { alone: 2_000, besideQueries: 200 }
-/** A few milliseconds of work for the threads that queries need. PostgreSQL does its part in another process. */
-const computedBesideQueries = { local: 16, shared: 64 }
 /** A smaller table has good plans with the statistics from the middle of its build. */
 const analyzedRowsLeast = 2_000
 
@@ -96,7 +94,7 @@ export class TableBuild {
   ): Promise<void> {
     const { pace, database } = this.#deps
     if (!pace.hasQueries) return await compute(batch)
-    const count = computedBesideQueries[database.isShared ? 'shared' : 'local']
+    const count = database.policy.rowsBesideQueries
     for (let from = 0; from < batch.length; from += count) {
       await pace.turn()
       await compute(batch.slice(from, from + count))

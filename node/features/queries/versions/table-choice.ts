@@ -76,8 +76,8 @@ export async function chooseTable(
 }
 
 /** On a shared store, nodes of the previous release may still query the fields that this release would blank. */
-export function canAnswerMeanwhile({ isShared }: IndexDatabase, { removed }: PreviousTable): boolean {
-  return !isShared || removed.length === 0
+export function canAnswerMeanwhile({ policy }: IndexDatabase, { removed }: PreviousTable): boolean {
+  return !policy.servesOtherReleases || removed.length === 0
 }
 
 async function versionsOf(database: IndexDatabase, type: string): Promise<Version[]> {

@@ -16,9 +16,9 @@ export async function cleanUpTables(
   if (retired !== undefined) return (await removeSome(database, retired.name)) === 'blocked'
   const { builtMs } = await notesOf(database, own)
   if (builtMs === undefined) return true
-  // On a shared store, nodes of several releases may be using their tables.
   const unused = others.filter(
-    ({ usedMs }, index) => nowMs - Math.max(usedMs, builtMs) > keptMs || (index > 0 && !database.isShared),
+    ({ usedMs }, index) =>
+      nowMs - Math.max(usedMs, builtMs) > keptMs || (index > 0 && !database.policy.servesOtherReleases),
   )
   for (const { name } of unused) await replaceSignature(database, name, retiredPrefix)
   return unused.length === 0
@@ -27,8 +27,7 @@ export async function cleanUpTables(
 async function removeSome(database: IndexDatabase, name: string): Promise<'progressed' | 'blocked'> {
   const { prefix } = database
   if (await database.hasTable(name)) {
-    // SQLite overwrites each page of a table that it drops, and runs no lookup meanwhile.
-    if (!database.isShared && (await deleteSome(database, name, 'true'))) return 'progressed'
+    if (database.policy.emptiesBeforeDrop && (await deleteSome(database, name, 'true'))) return 'progressed'
     if (!(await database.dropTable(name))) return 'blocked'
   }
   if (await deleteSome(database, 'query_items', `table_name = '${name}'`)) return 'progressed'

@@ -37,8 +37,8 @@ export class TypeIndex implements WriteListener {
   readonly definition: ActorDefinition
   readonly own: IndexReader
   readonly repair: ItemRepair
+  readonly release: IndexRelease
   readonly #deps: TypeIndexDeps
-  readonly #release: IndexRelease
   #previous: PreviousIndex | undefined = undefined
   /** Another release's table that has rows. */
   #other: IndexTable | undefined = undefined
@@ -47,7 +47,7 @@ export class TypeIndex implements WriteListener {
   constructor(definition: ActorDefinition, deps: TypeIndexDeps) {
     this.definition = definition
     this.#deps = deps
-    this.#release = indexRelease(definition)
+    this.release = indexRelease(definition)
     const index = new EntityIndex(definition, deps, {
       carries: definition.spec.carries ?? [],
       omitted: [],
@@ -91,7 +91,7 @@ export class TypeIndex implements WriteListener {
     const read = (): Promise<Matches> => reader.read(plan, shards, isChecked)
     const waitsForBuild = reader === own && !own.index.isBuilt
     return Object.assign(await (waitsForBuild ? read() : this.#deps.pace.prefer(read)), {
-      release: this.#release,
+      release: this.release,
     })
   }
 
@@ -117,7 +117,7 @@ export class TypeIndex implements WriteListener {
         !(await cleanUpTables(database, { type: this.definition.name, own: table.name, nowMs: clock.wall() }))
       )
         return false
-      if (database.isShared) await table.createIndexes()
+      if (database.policy.createsIndexesLater) await table.createIndexes()
       this.#upkeepDueMs = clock.now() + upkeepEveryMs
       return true
     })
@@ -135,7 +135,9 @@ export class TypeIndex implements WriteListener {
     const { tip } = journal
     await createCatalog(database)
     // An index that is ahead of its journal has seen records that are lost.
-    for (const { name, position } of database.isShared ? [] : await entriesOf(database, definition.name))
+    for (const { name, position } of database.policy.mayOutliveRecords
+      ? await entriesOf(database, definition.name)
+      : [])
       if (position > journal.tip) await replaceSignature(database, name, retiredPrefix)
     const { signature, fields, other, previous } = await chooseTable(this.#deps, definition, {
       buildsOnline: this.#deps.buildsOnline(),

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineApp, defineEntity, defineRead, startNode } from 'troupe'
-import { LoneQueries } from '../../../../../node/features/queries/backends/lone-queries.ts'
+import { LocalQueries } from '../../../../../node/features/queries/backends/local-queries.ts'
 import { RowMemory } from '../../../../../node/features/queries/freshness/row-memory.ts'
 import { runQuery } from '../../../../../node/features/queries/queries.ts'
 import { allShards } from '../../../../../node/features/queries/shard-owners.ts'
@@ -25,7 +25,7 @@ function folder() {
   const path = mkdtempSync(join(tmpdir(), 'troupe-lone-'))
   onTestFinished(() => {
     vi.restoreAllMocks()
-    LoneQueries.rowBytesMax = undefined
+    LocalQueries.rowBytesMax = undefined
     rmSync(path, { recursive: true })
   })
   return path
@@ -36,7 +36,7 @@ async function readTable(node, type: string, query) {
   const queries = await node.queries.following()
   const { clock, durability } = node.runtime.host
   const index = queries.indexes.of(node.definitions.find(type))
-  const read = async (_, plan) => [await index.read({ ...plan, isKeptByCaller: true }, allShards, false)]
+  const read = async (_, plan) => [await index.read(plan, allShards, false)]
   return await runQuery({ clock, codec: durability.codec, read }, type, query)
 }
 
@@ -118,7 +118,7 @@ test.each([
   '%s with %i threads and %s bytes of rows agrees with its table, also after a restart',
   async (type, threads, bytes) => {
     const journal = folder()
-    LoneQueries.rowBytesMax = bytes
+    LocalQueries.rowBytesMax = bytes
     for (const seed of [1, 2]) {
       await using node = await startNode({ journal, threads, load, apps: [app] })
       await play(node, type, { seed })

@@ -1,0 +1,66 @@
+// In an embedded cluster: answers a query from this node's own copy if that holds all involved shards.
+//
+// Any other query, and any read that cannot be confirmed, goes to `ClusterQueries`.
+import { entityPath } from '../../../../runtime/entity-key.ts'
+import { queryValuesMax } from '../query-plan.ts'
+import { ClusterQueries } from './cluster-queries.ts'
+import { ownerSource } from './owner-source.ts'
+import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
+import type { OwnerFollower } from '../freshness/owner-follower.ts'
+import type { OwnerQueries } from '../owner-queries.ts'
+import type { QueryAccess } from '../queries.ts'
+import type { CopyReader } from '../replica-reads/copy-reader.ts'
+import type { LocalQueries } from './local-queries.ts'
+import type { BackendContext, QueryBackend } from './query-backend.ts'
+
+export interface ReplicaQueriesDeps {
+  readonly owners: OwnerQueries
+  readonly local: LocalQueries
+  readonly reader: CopyReader
+}
+
+export class ReplicaQueries implements QueryBackend {
+  readonly follower: OwnerFollower
+  readonly #deps: ReplicaQueriesDeps
+  readonly #cluster: ClusterQueries
+
+  constructor(context: BackendContext, deps: ReplicaQueriesDeps) {
+    this.#deps = deps
+    this.follower = deps.owners.follower
+    this.#cluster = new ClusterQueries(context, ownerSource(deps.owners))
+  }
+
+  async query(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult> {
+    const { local, reader } = this.#deps
+    // A caller that accepts a stale result would rather not wait for a check.
+    const copies = (query?.staleMs ?? 0) === 0 ? reader.copiesOf(type) : undefined
+    const read = copies?.plan(type, access?.paths ?? pathsOf(type, query))
+    if (copies === undefined || read === undefined || read.others.length > 0)
+      return await this.#cluster.query(type, query, access)
+    const { shards } = read.holding
+    const known = access === undefined ? local.recall(type, query, shards) : undefined
+    if (known !== undefined)
+      return (await copies.confirm(read)) ? known : await this.#cluster.query(type, query, access)
+    return await local.run({ type, query, access }, shards, async (plan) => {
+      const part = await reader.findWhole(copies, read, plan)
+      return part === undefined ? (await this.#cluster.read(type, plan)).parts : [part]
+    })
+  }
+
+  dropCached(type: string): void {
+    this.#deps.local.dropCached(type)
+    this.#cluster.dropCached(type)
+  }
+}
+
+/** Undefined stands for all entities, and is also returned for keys that the planner will refuse. */
+function pathsOf(name: string, query: Query): readonly string[] | undefined {
+  const keys: unknown = query?.keys
+  if (!Array.isArray(keys) || keys.length > queryValuesMax) return undefined
+  try {
+    const type = { name }
+    return keys.map((key) => entityPath(type, key))
+  } catch {
+    return undefined
+  }
+}
