@@ -105,8 +105,9 @@ export class Site {
     this.#ports = ports
   }
 
-  open(index: number): Connection {
-    return new Visitor(this.#ports[index % this.#ports.length] ?? 0, this.#users[index] as User)
+  /** @param entryNodes the connections are spread over this many nodes */
+  open(index: number, entryNodes: number = this.#ports.length): Connection {
+    return new Visitor(this.#ports[index % entryNodes] ?? 0, this.#users[index] as User)
   }
 
   operation(row: Row): Operation {

@@ -19,8 +19,12 @@ export async function startConduit(
   return { ...deployment, site: await filled(deployment.ports, options.store, connections) }
 }
 
-export async function startBaseline(servers: Servers, database: string): Promise<Site> {
-  return await filled([await listenApp(servers, 'conduit', { ...env, DATABASE_URL: database })], database)
+export async function startBaseline(servers: Servers, database: string, processes = 1): Promise<Site> {
+  const ports: number[] = []
+  // One at a time, because each creates the tables if they are missing.
+  while (ports.length < processes)
+    ports.push(await listenApp(servers, 'conduit', { ...env, DATABASE_URL: database }))
+  return await filled(ports, database)
 }
 
 async function filled(

@@ -19,7 +19,7 @@ export interface Contender {
   readonly operation: Operation
 }
 
-/** Reports medians with their range, and each system's rate as a multiple of the last one's in the same round. */
+/** Reports medians with their range, and each system's rate and CPU as multiples of the last one's in the same round. */
 export async function compareInRounds(
   row: string,
   connections: number,
@@ -49,12 +49,11 @@ export async function compareInRounds(
         unit,
         own.map((one) => one[name as keyof Sample]),
       )
-    if (own !== baseline)
-      summarize(
-        'ratio',
-        `× ${contenders.at(-1)?.peer}`,
-        own.map(({ rate }, round) => rate / (baseline?.[round]?.rate ?? NaN)),
-      )
+    if (own === baseline) continue
+    const ratios = (name: keyof Sample): number[] =>
+      own.map((one, round) => one[name] / (baseline?.[round]?.[name] ?? NaN))
+    summarize('ratio', `× ${contenders.at(-1)?.peer}`, ratios('rate'))
+    summarize('cpu ratio', `× ${contenders.at(-1)?.peer}`, ratios('cpu'))
   }
 }
 

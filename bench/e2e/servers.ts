@@ -23,8 +23,14 @@ export class Servers implements AsyncDisposable {
     return this.#cleanup.use(resource)
   }
 
-  start(command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): void {
+  start(
+    command: string,
+    args: readonly string[],
+    env: NodeJS.ProcessEnv = {},
+    user?: { uid: number; gid: number },
+  ): void {
     const child = spawn(command, args, {
+      ...user,
       cwd: this.folder,
       env: { ...process.env, ...offlineEnv, ...env },
       stdio: 'ignore',

@@ -40,8 +40,7 @@ export async function startPostgres(
 ): Promise<PostgresServer> {
   if (bin === undefined) throw new Error('PostgreSQL is not installed')
   const folder = mkdtempSync(join(tmpdir(), 'troupe-postgres-'))
-  // PostgreSQL refuses to run as root.
-  const owner = process.getuid?.() === 0 ? { uid: postgresId('-u'), gid: postgresId('-g') } : undefined
+  const owner = postgresOwner()
   if (owner !== undefined) chownSync(folder, owner.uid, owner.gid)
   const run = async (program: string, ...args: string[]): Promise<void> => {
     await promisify(execFile)(join(bin, program), ['-D', folder, ...args], { ...owner, cwd: folder })
@@ -88,6 +87,11 @@ export async function startPostgres(
   await run('initdb', '-A', 'trust', '-U', 'postgres', '-E', 'UTF8', '--no-locale', '--no-sync')
   await start()
   return { url, port, query, crash, start, stop, [Symbol.asyncDispose]: stop }
+}
+
+/** The user to run the server's programs as, because PostgreSQL refuses to run as root. Undefined for any other user. */
+export function postgresOwner(): { uid: number; gid: number } | undefined {
+  return process.getuid?.() === 0 ? { uid: postgresId('-u'), gid: postgresId('-g') } : undefined
 }
 
 function postgresId(flag: string): number {
