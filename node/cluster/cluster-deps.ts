@@ -57,6 +57,8 @@ export interface ClusterDeps {
   readonly entityManager: EntityManager
   /** Process utilization. If omitted, load is not reported. */
   usage?(): NodeUsage
+  /** For tests: the format level of the cluster that this node creates. Default: the newest. */
+  readonly foundingLevel?: number | undefined
   /** Test hook, called at each local step of a node move. */
   failpoint?(step: MoveStep, rootPath: string): void
   /** Handles a join request, possibly from a peer without a certificate. Returns undefined to reject it. */

@@ -10,6 +10,7 @@ npm run sim -- --replay SEED [--only N,…] runs one seed, with only these fault
   --sick           adds slow syncs and links, repeated pauses and saturation, and checks that the other nodes stay fast
   --margin         second faults during recoveries and disks that return old; checks copies and votes
   --machines       power cuts that tear writes, replaced machines, and growing and shrinking with a second fault
+  --reads          queries and gets from every node, with one mirror or two, which must be exact
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
   --compatibility VALUE  of the nodes; default: the newest
@@ -38,6 +39,7 @@ export interface SimRequest {
   readonly hasSickNodes?: boolean
   readonly checksMargin?: boolean
   readonly changesMachines?: boolean
+  readonly hasReads?: boolean
   readonly compatibility?: Compatibility
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
@@ -68,6 +70,7 @@ export function readArguments(args: readonly string[]): Arguments {
     sick: flag,
     margin: flag,
     machines: flag,
+    reads: flag,
     twice: flag,
     first: flag,
     json: flag,
@@ -93,6 +96,7 @@ export function readArguments(args: readonly string[]): Arguments {
       ...(values.sick && { hasSickNodes: true }),
       ...(values.margin && { checksMargin: true }),
       ...(values.machines && { changesMachines: true }),
+      ...(values.reads && { hasReads: true }),
       ...(compatibility && { compatibility }),
       isTwice: values.twice,
       isFirst: values.first,

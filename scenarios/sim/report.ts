@@ -15,6 +15,7 @@ type ReportOptions = Pick<
   | 'hasSickNodes'
   | 'checksMargin'
   | 'changesMachines'
+  | 'hasReads'
   | 'compatibility'
 >
 
@@ -111,6 +112,7 @@ export class Report {
   get #workload(): string {
     if (this.#options.isDatabase) return '--database '
     if (this.#options.changesMachines === true) return '--machines '
+    if (this.#options.hasReads === true) return '--reads '
     if (this.#options.hasTransactions === true) return '--transactions '
     return this.#options.isBusy ? '--busy ' : ''
   }

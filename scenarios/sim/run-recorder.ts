@@ -103,6 +103,8 @@ export class RunRecorder {
 
   /** Starts a new journal history after data loss. */
   forgetJournal(node: string): void {
+    // A damaged or older journal may still have the node's log of erasures, which no single history explains then.
+    this.add(node, { type: 'journal', journal: node, event: { type: 'followed', id: '$erasures' } })
     this.#journals.delete(node)
     this.#lostJournals.set(node, (this.#lostJournals.get(node) ?? 0) + 1)
   }

@@ -13,6 +13,7 @@ import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
 import { newestCompatibility } from '../../runtime/compatibility.ts'
 import { runMachinesSimulation } from './machines/machines-run.ts'
+import { planForReads, ReadWorkload } from './reads/read-workload.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan, PlanOptions } from './plan.ts'
 import type { SimRequest } from './arguments.ts'
@@ -29,6 +30,7 @@ export interface SeedOptions extends Partial<
     | 'hasSickNodes'
     | 'checksMargin'
     | 'changesMachines'
+    | 'hasReads'
     | 'compatibility'
     | 'isTwice'
     | 'isFirst'
@@ -72,7 +74,11 @@ function planOf(seed: number, options: SeedOptions): Plan {
   return { ...faultsOf(seed, options), compatibility: options.compatibility ?? newestCompatibility }
 }
 
-function faultsOf(seed: number, { wishes: overrides, only, hasSickNodes, checksMargin }: SeedOptions): Plan {
+function faultsOf(
+  seed: number,
+  { wishes: overrides, only, hasSickNodes, checksMargin, hasReads }: SeedOptions,
+): Plan {
+  if (hasReads === true) return selectFaults(planForReads(seed, overrides), only)
   if (checksMargin === true) return selectFaults(withSecondFaults(generatePlan(seed, overrides)), only)
   const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
   return selectFaults(hasSickNodes === true ? withSickNodes(plan) : withPowerCut(plan), only)
@@ -98,10 +104,11 @@ async function run(plan: Plan, options: SeedOptions): Promise<Outcome> {
 
 function runWorkload(
   plan: Plan,
-  { isBusy, isDatabase, hasTransactions, changesMachines }: SeedOptions,
+  { isBusy, isDatabase, hasTransactions, changesMachines, hasReads }: SeedOptions,
 ): Promise<Outcome> {
   if (isDatabase === true) return runDatabaseSimulation(plan)
   if (changesMachines === true) return runMachinesSimulation(plan)
+  if (hasReads === true) return runSimulation(plan, new ReadWorkload(plan))
   if (hasTransactions === true) return runSimulation(plan, new TransactionWorkload())
   // Only one seed in four has slow stops, because races need the quick handoffs of the others.
   const hasSlowStops = Number(plan.seed) % 4 === 3

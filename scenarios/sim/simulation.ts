@@ -108,8 +108,10 @@ class Simulation implements Arena {
         this.recorder.follow(label, runtime, (path) => epochOf(process, path))
         this.recorder.followLives(label, runtime)
       },
-      recorded: (node, journal) =>
-        this.recorder.inFrontOf(node, this.#margin?.followDisk(node, journal) ?? journal),
+      recorded: (node, own) => {
+        const journal = story.recorded?.(node, own) ?? own
+        return this.recorder.inFrontOf(node, this.#margin?.followDisk(node, journal) ?? journal)
+      },
     })
     this.recorder = new RunRecorder(() => this.cluster.clock.now())
     this.#ownership = new OwnershipChecker(this.cluster, (what) => this.flaw(what))

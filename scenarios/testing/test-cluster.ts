@@ -105,6 +105,8 @@ export interface ClusterNodeOptions {
   readonly threads?: number
   /** The node counts as started once this resolves, even if its apps are still starting. @internal */
   readonly startBlocked?: Promise<void> | undefined
+  /** The format level of the cluster that this node creates. Default: the newest. @internal */
+  readonly foundingLevel?: number
   /** Called at each step of a node move that this node executes. */
   readonly failpoint?: ClusterDeps['failpoint']
 }
@@ -388,6 +390,7 @@ export class TestCluster implements AsyncDisposable {
       labels: options.labels ?? [],
       mirrors: options.mirrors,
       leaseMs: options.leaseMs,
+      foundingLevel: options.foundingLevel,
       journalProblem: () => storage.checkWrites(),
       syncTimes: storage.syncTimes,
       mesh: options.mesh,

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { copyTree, plant } from './planting.ts'
 import { checkInnocent, medianSeeds, sampleOf, tableOf } from './sim-search.ts'
-import { likelySeeds, simMutants, machineMutants, marginMutants } from './sim-mutants.ts'
+import { likelySeeds, simMutants, machineMutants, marginMutants, readMutants } from './sim-mutants.ts'
 import type { FailedRun, Search } from './sim-search.ts'
 import type { Mutant } from './mutant.ts'
 
@@ -25,6 +25,7 @@ Exit codes: 0 all were caught, 1 one was not, or a seed fails without any.`
 
 function modeOf(mutant: Mutant): string[] | undefined {
   if (marginMutants.includes(mutant)) return ['--margin']
+  if (readMutants.includes(mutant)) return ['--reads']
   return machineMutants.includes(mutant) ? ['--machines'] : undefined
 }
 

@@ -260,6 +260,46 @@ export const machineMutants: readonly Mutant[] = [
   },
 ].map((mutant) => Object.assign(mutant, { tests: [] }))
 
+/** These need the simulator's `--reads`. */
+export const readMutants: readonly Mutant[] = [
+  {
+    name: 'a mirror shows a record that is not committed',
+    file: 'node/features/queries/replica-reads/held-copies.ts',
+    find: 'waiting = waiting.filter((member) => this.#unconfirmed(read, member, tip).length > 0)',
+    plant: 'waiting = []',
+  },
+  {
+    name: 'an owner shows its record before the mirrors have it',
+    file: 'node/features/queries/replica-reads/own-records.ts',
+    find: 'if (from >= this.#journal.tip || paths?.includes(id) === false) continue',
+    plant: 'if (from >= 0) continue',
+  },
+  {
+    name: 'a mirror trusts its grant without a check',
+    file: 'node/features/queries/replica-reads/held-copies.ts',
+    find: 'let waiting = held.filter((member) => member !== cluster.member)',
+    plant: 'let waiting: number[] = []',
+  },
+  {
+    name: 'a read from a copy outlasts its grant',
+    file: 'node/features/queries/replica-reads/held-copies.ts',
+    find: '        this.#holdings.clear()\n        this.#deps.grantChanged()',
+    plant: "        if (answer.grant?.id !== '') this.#holdings.clear()",
+  },
+  {
+    name: 'a node without a lease reads its own shards',
+    file: 'node/features/queries/freshness/owner-follower.ts',
+    find: '!cluster.mayAct || ',
+    plant: '',
+  },
+  {
+    name: "a result from a copy is not dropped by the copy's later records",
+    file: 'node/features/queries/freshness/owner-follower.ts',
+    find: 'reader === member && ',
+    plant: 'false && ',
+  },
+].map((mutant) => Object.assign(mutant, { tests: [] }))
+
 export const simMutants: readonly Mutant[] = [
   ...council,
   ...standing,
@@ -269,6 +309,7 @@ export const simMutants: readonly Mutant[] = [
   ...journals,
   ...marginMutants,
   ...machineMutants,
+  ...readMutants,
   ...mutants.filter(({ name }) => shared.has(name)),
 ]
 

@@ -53,6 +53,7 @@ export interface MemberLifecycleDeps extends Pick<
   | 'name'
   | 'kind'
   | 'labels'
+  | 'foundingLevel'
   | 'transport'
   | 'definitions'
   | 'runtime'
@@ -404,7 +405,8 @@ export class MemberLifecycle {
       async version() {
         // An empty replica may only be behind.
         if (councilClient.facts.lastMember === 0) await councilClient.council.read()
-        return declaredVersion(councilClient.facts)
+        const isFounding = councilClient.facts.lastMember === 0
+        return (isFounding ? deps.foundingLevel : undefined) ?? declaredVersion(councilClient.facts)
       },
     })
   }

@@ -3,6 +3,7 @@ import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
 import type { ClusterNode, ClusterNodeOptions, TestCluster } from '../../testing/test-cluster.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { Substitutes } from '../determinism-guard.ts'
+import type { Journal } from '../../../runtime/contracts/journal.ts'
 import type { Plan } from '../plan.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { RunRecorder } from '../run-recorder.ts'
@@ -46,6 +47,8 @@ export interface Story {
   nodeOptions?(isUpgraded: boolean): ClusterNodeOptions
   /** Called before any node starts. Without it, nondeterministic calls are refused. @internal */
   substitutes?(arena: Arena): Substitutes
+  /** Called with the journal of each process. @internal */
+  recorded?(node: string, journal: Journal): Journal
   /** Called on each node start and restart. */
   prepare?(node: ClusterNode): void
   /** Runs before fault injection. */

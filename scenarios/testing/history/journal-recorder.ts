@@ -8,6 +8,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  RecentRecord,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
 import type { Fault } from '../../../runtime/fault.ts'
@@ -102,6 +103,14 @@ export class JournalRecorder implements Journal {
 
   feed(from: number, options: FeedOptions): Promise<FeedPage> {
     return this.#journal.feed(from, options)
+  }
+
+  endOf(type: string): number {
+    return this.#journal.endOf?.(type) ?? Infinity
+  }
+
+  recent(type: string, from: number): readonly RecentRecord[] | undefined {
+    return this.#journal.recent?.(type, from)
   }
 
   onTip(listener: () => void): () => void {

@@ -1,0 +1,105 @@
+// Three simulated nodes with the entities of the simulator's reads.
+import { onTestFinished, vi } from 'vitest'
+import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
+import { shardOf } from '../../../../../runtime/cluster/placement/shard-of.ts'
+import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
+import { refAt } from '../../../../../runtime/messaging/ref.ts'
+import { diskHook } from '../../../../../scenarios/sim/disk-faults.ts'
+import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
+
+const moduleOf = (release: number): string =>
+  new URL(`../../../../../scenarios/sim/reads/shelves-${release}.ts`, import.meta.url).href
+const types = ['shelf', 'rack']
+export const keys = Array.from({ length: 9 }, (_, number) => `r-${number}`)
+
+export class ShelfCluster extends TestCluster {
+  #options = {}
+
+  /** Each entity has the item `first`, and each node has read until it may use its copies. */
+  static async open(options = {}, releaseOf = (_name: string): number => 1): Promise<ShelfCluster> {
+    const cluster = new ShelfCluster({ journal: 'disk' })
+    onTestFinished(() => (vi.restoreAllMocks(), cluster[Symbol.asyncDispose]()))
+    cluster.#options = { mirrors: 2, ...options }
+    for (const name of ['a', 'b', 'c']) await cluster.startNode(name, releaseOf(name))
+    await cluster.advance(3_000)
+    const adding = types.flatMap((type) =>
+      keys.map((key) => cluster.add(cluster.node('a'), `${type}/${key}`, 'first')),
+    )
+    await cluster.through(Promise.all(adding))
+    await cluster.warmUp()
+    return cluster
+  }
+
+  async startNode(name: string, release = 1) {
+    const started = await this.start(name, { ...this.#options, load: [moduleOf(release)] })
+    for (const type of types) started.node.entities(started.node.definitions.find(type))
+    return started
+  }
+
+  async warmUp(): Promise<void> {
+    for (let round = 0; round < 6; round++) {
+      const reads = this.running.flatMap(({ node }) => types.map((type) => node.queries.query(type, {})))
+      await this.through(Promise.all(reads))
+      await this.advance(500)
+    }
+  }
+
+  /** Writes to another entity of the path's shard. */
+  async useShardOf(path: string): Promise<void> {
+    let number = 0
+    while (shardOf(`rack/other-${number}`) !== shardOf(path)) number++
+    await this.through(this.add(this.running[0], `rack/other-${number}`, 'other'))
+    await this.warmUp()
+  }
+
+  add({ node }, path: string, item: string): Promise<unknown> {
+    return refAt(node.runtime.host, path).ask('add', item, { timeoutMs: 60_000 })
+  }
+
+  /** The items of an entity by a `get`, by its key and by a condition. */
+  itemsOn({ node }, path: string): Promise<string>[] {
+    const [type, key] = path.split('/')
+    const state = liveHubOf(node).stateOf({ definition: node.definitions.find(type), key, path }, [])
+    const found = [{ keys: [key] }, { where: { row: 'r' } }].map(async (query) => {
+      const { rows } = await node.queries.query(type, { ...query, timeoutMs: 60_000 })
+      return rows.find((row) => row.key === key)?.fields.items ?? ''
+    })
+    return [state.then((one) => one?.items.join() ?? ''), ...found]
+  }
+
+  /** The different results of those reads on some nodes. */
+  async shown(path: string, nodes = this.running): Promise<string[]> {
+    return [...new Set(await this.through(Promise.all(nodes.flatMap((one) => this.itemsOn(one, path)))))]
+  }
+
+  /** An entity's owner first, and then the other nodes. */
+  nodesOf(path: string) {
+    const { owner } = this.running[0].cluster.facts.shardOf(path)
+    return this.running.toSorted(
+      (a, b) => Number(b.cluster.member === owner) - Number(a.cluster.member === owner),
+    )
+  }
+
+  inSyncOf({ cluster: { facts } }, path: string): readonly string[] {
+    return facts.replicas(shardKey(facts.shardOf(path).shard)).inSync
+  }
+
+  /** Delays the syncs of a node's journal. @returns a function that ends the fault */
+  slowSyncs({ name, clock }, ms: number): () => void {
+    const [disk, slow] = [this.diskOf(name), diskHook('disk-slow', clock, ms)]
+    disk.hook = (operation) =>
+      operation.op === 'sync' && operation.path.includes('journal') ? slow(operation) : undefined
+    return () => void (disk.hook = undefined)
+  }
+
+  /** The calls other than checks that a node makes while it reads all entities. */
+  async remoteReadsOf(reader): Promise<string[]> {
+    using calls = vi.spyOn(reader.cluster, 'call')
+    for (const type of types) for (const key of keys) await this.shown(`${type}/${key}`, [reader])
+    return calls.mock.calls.flatMap(([member, method, input]) =>
+      method === 'tenureQuery' || method === 'query' || JSON.stringify(input).includes('"records"')
+        ? reader.cluster.facts.member(member).name
+        : [],
+    )
+  }
+}
