@@ -1,5 +1,5 @@
 // Attaches files to a note without replacing any, and shows and removes them.
-import { Button, Row, call, formatBytes } from 'troupe/inspector'
+import { Button, Row, call, formatBytes, useCommand } from 'troupe/inspector'
 import { findLinks, fold } from '../markup.ts'
 import { NoteLink, upload } from './parts.tsx'
 import type { ReactNode } from 'react'
@@ -48,14 +48,13 @@ async function freeName(id: string, wanted: string): Promise<string> {
 }
 
 /** The note's attachments, and the pictures that its text links to. */
-export function NoteFiles({ note: { id, attachments, targets, lent = [] } }: { note: NoteView }): ReactNode {
+export function NoteFiles({ note }: { note: NoteView }): ReactNode {
+  const { id, attachments, lent = [] } = note
   const detach = (name: string): Promise<unknown> =>
     call('graph update', { operations: [{ op: 'put', id, attachments: { [name]: null } }] })
   const borrowers = (name: string): string =>
     lent.flatMap(([file, other]) => (file === name ? other : [])).join(', ')
-  const pictures = new Set(
-    targets.flatMap(([name, node]) => (isPicture(node) && !Object.hasOwn(attachments, name) ? node : [])),
-  )
+  const pictures = new Set(linkedPictures(note).map(([, node]) => node))
   return (
     <>
       {Object.entries(attachments).map(([name, { hash, size }]) => (
@@ -88,23 +87,40 @@ export function NoteFiles({ note: { id, attachments, targets, lent = [] } }: { n
   )
 }
 
-/** The attached pictures, apart from those that the Markdown `besides` or another note refers to. */
+/** The note's pictures, apart from those that the Markdown `besides` or another note refers to. */
 export function Pictures({
   note,
   besides = '',
 }: {
-  note: GraphNode & Pick<NoteView, 'lent'>
+  note: GraphNode & Partial<Pick<NoteView, 'lent' | 'targets'>>
   besides?: string
 }): ReactNode {
   const shown = new Set(findLinks(besides).map(({ target }) => target))
   for (const [name] of note.lent ?? []) shown.add(name)
   const pictures = Object.entries(note.attachments).filter(([name]) => isPicture(name) && !shown.has(name))
-  if (pictures.length === 0) return undefined
+  const nodes = linkedPictures(note).filter(([name]) => !shown.has(name))
+  if (pictures.length + nodes.length === 0) return undefined
   return (
     <div className="note-pictures">
       {pictures.map(([name, { hash }]) => (
         <img key={name} src={`/api/v1/attachments/${hash}`} alt={name} title={name} />
       ))}
+      {nodes.map(([name, id]) => (
+        <EmbeddedImage key={name} id={id} />
+      ))}
     </div>
   )
+}
+
+export function EmbeddedImage({ id }: { id: string }): ReactNode {
+  const [file] = Object.values(useCommand<NoteView>('graph get', { id }).data?.attachments ?? {})
+  return file && <img src={`/api/v1/attachments/${file.hash}`} alt={id} />
+}
+
+/** The nodes of the pictures that the text links to. */
+function linkedPictures({
+  targets,
+  attachments,
+}: GraphNode & Partial<Pick<NoteView, 'targets'>>): [name: string, id: string][] {
+  return (targets ?? []).filter(([name, id]) => isPicture(id) && !Object.hasOwn(attachments, name))
 }

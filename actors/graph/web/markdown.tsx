@@ -1,7 +1,7 @@
 // Renders a note with its links, embeds, tasks, footnotes and maths.
 import footnotes from 'marked-footnote'
 import { useEffect, useRef } from 'react'
-import { call, toast, useCommand, useSession, useUrlState } from 'troupe/inspector'
+import { call, toast, useSession, useUrlState } from 'troupe/inspector'
 import { renderTokens } from '../../shared/web/markdown.tsx'
 import {
   findAnchor,
@@ -16,7 +16,7 @@ import { renderFormula } from './formula.ts'
 import { maths } from '../maths.ts'
 import { replaceConflicts } from '../merge/conflict-markers.ts'
 import { NoteLink, useLive } from './parts.tsx'
-import { isPicture } from './attachments.tsx'
+import { EmbeddedImage, isPicture } from './attachments.tsx'
 import type { Token, Tokens } from 'marked'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
@@ -212,9 +212,4 @@ function EmbeddedNote({ id, link }: { id: string; link: WikiLink }): ReactNode {
       {note && <Markdown note={note} embedding={link} />}
     </span>
   )
-}
-
-function EmbeddedImage({ id }: { id: string }): ReactNode {
-  const [file] = Object.values(useCommand<NoteView>('graph get', { id }).data?.attachments ?? {})
-  return file && <img src={`/api/v1/attachments/${file.hash}`} alt={id} />
 }

@@ -50,6 +50,7 @@ test.skipIf(!hasChromium)(
     await eventually(() => text()).toMatch(
       /^Планы\n\n!\[\[image \w+\.png]]!\[\[image\.png]]!\[\[image 2\.png]]$/,
     )
+    await eventually(() => page.locator('.note-pictures img').count()).toBe(3)
     const whole = `Наши ${await text()}\n\nКрыжовник`
 
     const second = await context.newPage()
