@@ -2,6 +2,7 @@
 import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Indexes } from './indexes/indexes.ts'
+import { RowBudget } from './freshness/row-budget.ts'
 import type { BodyCodec } from '../../journal/commit-codec.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -86,6 +87,7 @@ export class NodeQueries {
       host,
       decoder: { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition },
       followed: this.followed,
+      budget: new RowBudget(),
       indexes: this.indexes,
       definitionOf: (type) => this.#definitionOf(type),
       run: (...query) => this.#run(...query),

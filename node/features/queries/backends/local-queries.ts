@@ -92,7 +92,7 @@ export class LocalQueries {
   }
 
   #open(type: string): CachedType | undefined {
-    const { host, indexes, decoder, readLocal } = this.#context
+    const { host, indexes, decoder, budget, readLocal } = this.#context
     const [definition, { durability, clock }] = [decoder.definitionOf(type), host]
     if (definition?.spec.index === undefined || indexes === undefined) return undefined
     const { own, release } = indexes.of(definition)
@@ -109,7 +109,7 @@ export class LocalQueries {
     }
     const { rowBytesMax } = LocalQueries
     const { database } = indexes
-    const cache = new JournalCache({ index, decoder, durability, database, clock, read, rowBytesMax })
+    const cache = new JournalCache({ index, decoder, durability, database, clock, read, rowBytesMax, budget })
     const cached = { index, cache, release }
     this.#types.set(type, cached)
     return cached

@@ -8,6 +8,7 @@ import type { Matches } from '../indexes/index-reader.ts'
 import type { Indexes } from '../indexes/indexes.ts'
 import type { QueryAccess } from '../queries.ts'
 import type { QueryPlan, ShardQuery } from '../query-plan.ts'
+import type { RowBudget } from '../freshness/row-budget.ts'
 
 export interface QueryBackend {
   readonly follower: ChangeFollower
@@ -22,6 +23,7 @@ export interface BackendContext {
   readonly host: Host
   readonly decoder: RecordDecoder
   readonly followed: FollowedTypes
+  readonly budget: RowBudget
   /** Undefined on a node that stores no records. */
   readonly indexes: Indexes | undefined
   /** @throws {Fault} `index-unknown` */

@@ -27,11 +27,12 @@ export class StoreSource implements ClusterSource {
   }
 
   open(type: string): void {
-    const { definitionOf, decoder, followed, indexes } = this.#context
+    const { definitionOf, decoder, followed, indexes, budget } = this.#context
     const definition = definitionOf(type)
     const rows = new RowCache({
       definition,
       follower: this.follower,
+      budget,
       codec: decoder.codec,
       rowsMost: listedMatchesMost,
       // An event does not show the new fields.

@@ -29,6 +29,7 @@ import type { Matches } from '../indexes/index-reader.ts'
 import type { IndexStore } from '../indexes/stored-states.ts'
 import type { QueryPlan } from '../query-plan.ts'
 import type { RecordDecoder } from './record-writes.ts'
+import type { RowBudget } from './row-budget.ts'
 
 /** Updates that no query has needed. The journal keeps no more recent records either. */
 const updatesMost = 1_000
@@ -42,6 +43,7 @@ export interface JournalCacheDeps extends IndexStore {
   readonly decoder: RecordDecoder
   readonly clock: Clock
   readonly rowBytesMax?: number | undefined
+  readonly budget?: RowBudget | undefined
   /** @param isAsStored skips the table's catch-up */
   read(plan: QueryPlan, shards: ShardSet, isAsStored: boolean): Promise<Matches>
 }
@@ -92,6 +94,7 @@ export class JournalCache implements IndexListener {
       rowsMost: queryRowsMax,
       reportsFields: true,
       bytesMax: deps.rowBytesMax,
+      budget: deps.budget,
       storedStamp: () => index.completeBefore - 1,
       readTable: async (plan, isAsStored) => {
         const matches = await this.#read(plan, ShardSet.all, isAsStored)

@@ -23,6 +23,7 @@ import type { Matches } from '../indexes/index-reader.ts'
 import type { QueryPlan } from '../query-plan.ts'
 import type { ChangeFollower, EntityWrite, WriteListener } from './change-follower.ts'
 import type { Group, GroupValue, Row } from './row-memory.ts'
+import type { RowBudget } from './row-budget.ts'
 
 const tooLargeNamesMost = 5_000
 
@@ -35,6 +36,7 @@ export interface RowCacheDeps {
   /** Whether nearly every write is reported with its fields. Each other write makes all groups partial. */
   readonly reportsFields: boolean
   readonly bytesMax?: number | undefined
+  readonly budget?: RowBudget | undefined
   /** The stamp up to which the table is known to have all writes. */
   storedStamp?(): number
   /**
@@ -63,7 +65,7 @@ export class RowCache implements WriteListener {
 
   constructor(deps: RowCacheDeps) {
     this.#deps = deps
-    this.memory = new RowMemory(0, deps.bytesMax)
+    this.memory = this.#newMemory()
   }
 
   /** @returns the row, unless its fields are unknown or only the table can tell whether they can be indexed */
@@ -77,14 +79,14 @@ export class RowCache implements WriteListener {
     }
     const row = this.#rowOf(path, data, stamp)
     this.memory.put(row)
-    this.memory.evict()
+    this.#evict()
     return row
   }
 
   /** @param from on a node that writes the table: the stamp of the last write so far, and the table's columns */
   reset(from?: { readonly stamp: number; readonly columns: readonly string[] }): void {
     this.#lastStamp = from?.stamp ?? this.#lastStamp
-    this.memory = new RowMemory(this.#lastStamp, this.#deps.bytesMax)
+    this.memory = this.#newMemory()
     this.#columns = from?.columns ?? []
     this.#hasLoaded = from !== undefined
     this.#tooLarge.clear()
@@ -107,6 +109,18 @@ export class RowCache implements WriteListener {
     return namesOf(this.#missingOf(selection)).length > 0
       ? undefined
       : this.#matchesOf(selection, plan, shards)
+  }
+
+  #newMemory(): RowMemory {
+    const { definition, bytesMax, budget } = this.#deps
+    const memory = new RowMemory(this.#lastStamp, bytesMax)
+    budget?.memories.set(definition.name, memory)
+    return memory
+  }
+
+  #evict(): void {
+    this.memory.evict()
+    this.#deps.budget?.enforce()
   }
 
   #selectionOf({ paths, conditions, limit }: QueryPlan): Selection | undefined {
@@ -207,7 +221,7 @@ export class RowCache implements WriteListener {
     const precedesReportedWrites = this.#deps.follower.afterRead?.() ?? ((): boolean => true)
     if (selection.field !== undefined)
       memory.markWhole(selection.field, selection.values, { precedesReportedWrites })
-    memory.evict()
+    this.#evict()
   }
 
   #markTooLarge(selection: Selection): void {

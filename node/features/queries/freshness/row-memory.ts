@@ -57,6 +57,10 @@ export class RowMemory {
     this.#bytesMax = bytesMax
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   get(path: string): Row | undefined {
     return this.#rows.get(path)
   }
@@ -95,14 +99,14 @@ export class RowMemory {
   }
 
   /** Finding a map's first entry passes over its deleted ones, so one call frees a twentieth of the memory. */
-  evict(): void {
-    if (this.#bytes <= this.#bytesMax) return
+  evict(bytesMax: number = this.#bytesMax): void {
+    if (this.#bytes <= bytesMax) return
     for (const group of this.#wholeGroups) {
-      if (this.#wholeGroups.size * overheadBytes.group <= this.#bytesMax / 4) break
+      if (this.#wholeGroups.size * overheadBytes.group <= bytesMax / 4) break
       this.#markPartial(group)
     }
     for (const row of this.#rows.values()) {
-      if (this.#bytes <= 0.95 * this.#bytesMax) break
+      if (this.#bytes <= 0.95 * bytesMax) break
       if (row.isUsed) {
         row.isUsed = false
         this.#rows.delete(row.path)
@@ -175,6 +179,12 @@ export function groupValueOf(value: unknown = null): GroupValue | undefined {
   return value === null ? null : undefined
 }
 
-function bytesOf({ path, data }: Row): number {
-  return overheadBytes.row + path.length + 3 * (data?.byteLength ?? 0)
+/** Small objects take several times as much memory as their encoding. */
+function bytesOf({ path, fields, data }: Row): number {
+  const factor = fields !== null && Object.values(fields).some(hasObjects) ? 7 : 3
+  return overheadBytes.row + path.length + factor * (data?.byteLength ?? 0)
+}
+
+function hasObjects(value: unknown): boolean {
+  return Array.isArray(value) ? value.some(hasObjects) : typeof value === 'object' && value !== null
 }

@@ -9,6 +9,7 @@ import { planQuery } from '../../../../../node/features/queries/query-plan.ts'
 import { encodeFields } from '../../../../../node/features/queries/indexes/row-data.ts'
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
 import { card } from './cards-app.ts'
+import { RowBudget } from '../../../../../node/features/queries/freshness/row-budget.ts'
 
 const codec = new BodyCodec(() => expect.unreachable())
 
@@ -107,4 +108,24 @@ test('evicts unused rows one by one, and with them the completeness of their gro
     true,
   ])
   expect(memory.forgottenStamp).toBe(2)
+})
+
+test('the rows of all types share one budget, and a new type gets its share', () => {
+  const budget = new RowBudget(1_000_000)
+  for (let type = 0; type < 20; type++) {
+    const memory = new RowMemory(0)
+    budget.memories.set(`t${type}`, memory)
+    for (let key = 0; key < 300; key++) {
+      memory.put({
+        path: `t${type}/${key}`,
+        key: `${key}`,
+        fields: {},
+        data: new Uint8Array(1_000),
+        stamp: 1,
+      })
+      budget.enforce()
+    }
+    expect(budget.memories.values().reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThanOrEqual(1_000_000)
+    expect(memory.bytes).toBeGreaterThan(900_000 / (type + 1))
+  }
 })
