@@ -51,9 +51,9 @@ interface ChildCall {
   readonly workflow: Pick<Definition, 'name'>
   readonly key: string
   /** As it was at the call. */
-  readonly input: unknown
+  input: unknown
   /** The function's own object, which it may have changed since. */
-  readonly given: unknown
+  given: unknown
 }
 
 /** Starting and cancelling a run are idempotent, so each is repeated for as long as the child cannot be reached. */
@@ -67,6 +67,7 @@ export function childStep(call: ChildCall, options?: object): Omit<StepRequest, 
     name,
     target,
     run,
+    completed: () => void (call.input = call.given = undefined),
     options: { ...options, retry: { attemptsMax: 1 } },
   }
 }

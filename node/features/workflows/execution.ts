@@ -143,6 +143,7 @@ export class Execution {
     const isAbandoned =
       hasReturned && hasCompensation(request) && request.isChild !== true && !this.unstarted.includes(request)
     this.#pending.delete(request)
+    if (fault === undefined) request.completed?.()
     this.delivered++
     if (fault === undefined && (step.digest ?? request.digest) !== request.digest)
       this.#changedAsks.push(step)

@@ -23,6 +23,8 @@ export interface StepRequest extends Pick<
   readonly run?: (context: StepContext, facts: AttemptFacts) => unknown
   /** Takes the place of `options.compensate`. */
   readonly undo?: (context: StepContext, step: StepRecord) => unknown
+  /** Releases what only `run` needed. */
+  readonly completed?: () => void
   readonly options: StepOptions
   /** The end of a `sleepUntil`, as Unix time. */
   readonly untilMs?: number
