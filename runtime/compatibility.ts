@@ -218,6 +218,8 @@ const table = {
   beginsReportWithCauses: { since: '0.8' },
   /** Requests start in slices of 2 ms instead of 10, so writes wait less, and busy actors get more of the thread. */
   shortensRequestSlices: { since: '0.8' },
+  /** A mirror reads its copy under a lease of 200 ms, so dropping a live replica waits that long. */
+  leasesCopies: { since: '0.8' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

@@ -249,6 +249,11 @@ export class Cluster {
     return this.#lifecycle.mayAct
   }
 
+  /** Whether this node has asked to end its membership, or is about to. @internal */
+  get isLeaving(): boolean {
+    return this.#lifecycle.isLeaving
+  }
+
   /** Whether this node can serve, and if not, why. */
   get health(): NodeHealth {
     return this.#lifecycle.health

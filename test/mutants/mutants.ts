@@ -1,5 +1,6 @@
 // Kernel and thread mutants, and the combined list.
 import { durableMutants } from './durable-mutants.ts'
+import { copyReadMutants } from './read-mutants.ts'
 import { baselineMutants, mirrorMutants } from './mirror-mutants.ts'
 import { handoffMutants } from './handoff-mutants.ts'
 import { moveMutants } from './move-mutants.ts'
@@ -430,6 +431,7 @@ export const mutants: readonly Mutant[] = [
   durableMutants,
   mirrorMutants,
   baselineMutants,
+  copyReadMutants,
   moveMutants,
   handoffMutants,
   workflowMutants,

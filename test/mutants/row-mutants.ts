@@ -300,6 +300,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
   beginsReportWithCauses: ['scenarios/sim/reports.integration.test.ts', 'a write after an overtaken read'],
   generatesFullDefinitions: ['actors/agents/loop.integration.test.ts', 'repairs a query from its real error'],
   shortensRequestSlices: ['node/server/http/limits/request-slices.test.ts', 'a burst starts in slices'],
+  leasesCopies: ['node/features/queries/replica-reads/read-leases.integration.test.ts', 'ten reads by key'],
 }
 
 const rows = Object.keys(behaviourOf({ compatibility: () => newestCompatibility })) as (keyof Behaviour)[]

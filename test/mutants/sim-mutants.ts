@@ -265,38 +265,26 @@ export const readMutants: readonly Mutant[] = [
   {
     name: 'a mirror shows a record that is not committed',
     file: 'node/features/queries/replica-reads/held-copies.ts',
-    find: 'waiting = waiting.filter((member) => this.#unconfirmed(read, member, tip).length > 0)',
+    find: 'waiting = waiting.filter((member) => this.#unconfirmed(read, member, end).length > 0)',
     plant: 'waiting = []',
   },
   {
     name: 'an owner shows its record before the mirrors have it',
     file: 'node/features/queries/replica-reads/own-records.ts',
-    find: 'if (from >= this.#journal.tip || paths?.includes(id) === false) continue',
+    find: 'if (from >= end || paths?.includes(id) === false) continue',
     plant: 'if (from >= 0) continue',
   },
   {
-    name: 'a mirror trusts its grant without a check',
+    name: 'a read lease confirms the records that arrive during it',
     file: 'node/features/queries/replica-reads/held-copies.ts',
-    find: 'let waiting = held.filter((member) => member !== cluster.member)',
-    plant: 'let waiting: number[] = []',
-  },
-  {
-    name: 'a read from a copy outlasts its grant',
-    file: 'node/features/queries/replica-reads/held-copies.ts',
-    find: '        this.#holdings.clear()\n        this.#deps.grantChanged()',
-    plant: "        if (answer.grant?.id !== '') this.#holdings.clear()",
-  },
-  {
-    name: 'a node without a lease reads its own shards',
-    file: 'node/features/queries/freshness/owner-follower.ts',
-    find: '!cluster.mayAct || ',
+    find: '!owner.hasArrivals(type, paths, end) && ',
     plant: '',
   },
   {
-    name: "a result from a copy is not dropped by the copy's later records",
-    file: 'node/features/queries/freshness/owner-follower.ts',
-    find: 'reader === member && ',
-    plant: 'false && ',
+    name: 'a result that shows a new record counts as older than that record',
+    file: 'node/features/queries/freshness/journal-cache.ts',
+    find: 'end: this.#deps.durability.journal.tip',
+    plant: 'end: 0',
   },
 ].map((mutant) => Object.assign(mutant, { tests: [] }))
 

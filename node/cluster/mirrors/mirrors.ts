@@ -242,6 +242,7 @@ export class Mirrors implements Mirroring {
 
   /** Called while a change is applied. */
   changed(change: ClusterChange): void {
+    this.sets.leases.changed(change)
     if (change.type !== 'load-changed') this.copies.stateChanged()
     if (change.type === 'replicas-changed') this.#stopped.review(change.key)
     if (change.type === 'home-changed') {

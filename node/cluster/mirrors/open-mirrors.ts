@@ -12,6 +12,8 @@ import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
 import { recordVersions } from './failover/record-versions.ts'
 import { removeDivergedCopies, saveDivergedCopy } from './failover/diverged-copies.ts'
 import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { clusterCompatibility } from '../../../runtime/cluster/state/compatibility-setting.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
 import { listStreams, parseListing } from './catch-up/stream-listing.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
@@ -75,6 +77,9 @@ export function openMirrors(
     holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
     waitsForMirrorRemoval: () => behaviourOf(runtime.host).waitsForMirrorRemoval,
     keepsCopiesAfterCrash: () => behaviourOf(runtime.host).keepsCopiesAfterTornWrite,
+    hasReadLeases: () =>
+      councilClient.facts.formatLevel >= formatLevels.replicaReads &&
+      behaviourOf({ compatibility: () => clusterCompatibility(councilClient.facts) }).leasesCopies,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.
@@ -99,7 +104,10 @@ export function openMirrors(
   })
   councilClient.directory.watch(
     (change) => mirrors.changed(change),
-    () => mirrors.renewed(),
+    () => {
+      mirrors.sets.leases.changed()
+      mirrors.renewed()
+    },
   )
   context.onClosed(async () => mirrors.close())
   journal.mirroring = mirrors

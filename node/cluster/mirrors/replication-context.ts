@@ -22,6 +22,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   keepsCopiesAfterCrash?(): boolean
   /** Whether a longer lease delays the replacement of a lagging mirror. */
   waitsForMirrorRemoval?(): boolean
+  /** Whether the cluster's stored compatibility, which is the same on all nodes, has read leases. */
+  hasReadLeases?(): boolean
   /** The number of the council's voters. */
   voters?(): number
   /** Resolves after the command is applied locally. */

@@ -122,7 +122,7 @@ export class NodeQueries {
       this.#replica = {
         journal: mirrored,
         signatureOf,
-        grants: new CopyGrants({ cluster, mirrors, journal: mirrored, signatureOf }),
+        grants: new CopyGrants({ clock, cluster, mirrors, journal: mirrored, signatureOf }),
         rows: new CommittedRows({ clock, cluster, codec, signatureOf, store }),
       }
     }
@@ -145,9 +145,10 @@ export class NodeQueries {
 
   /** Takes the fields that a local entity has computed for a committed record. */
   update(update: IndexUpdate, version: number): void {
-    if (this.#deps.types.get(typeOf(update[0]))?.definition.version !== version) return
-    this.indexes?.update(update)
-    if (this.owners() !== undefined) this.#replica?.rows.send(update)
+    this.indexes?.update(update, version)
+    if (this.owners() === undefined) return
+    if (this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
+      this.#replica?.rows.send(update)
   }
 
   /** Takes the rows of another node's commits. */

@@ -79,7 +79,7 @@ export class OwnerQueries {
     const matches = await (own === undefined
       ? readLocal({ type, plan, shards: shards.list })
       : local.find(type, plan, shards))
-    const uncommitted = own?.visible(type, plan.paths) ?? []
+    const uncommitted = matches.isFromTable === true ? [] : (own?.visible(type, plan.paths) ?? [])
     if (uncommitted.length > 0 && (await own?.committed(uncommitted)) !== true) return null
     return follower.confirm(tenure) === undefined ? null : { ...matches, tip: Math.max(1, journal.tip) }
   }

@@ -96,6 +96,10 @@ export class ResultCache<Result extends Cached> {
     return this.#entries.get(key)?.matcher.plan
   }
 
+  resultOf(key: string): Result | undefined {
+    return this.#entries.get(key)?.result
+  }
+
   answerTo(key: string): QueryResult | undefined {
     return this.#use(key)?.answer
   }

@@ -64,7 +64,7 @@ export class BaselineRenewal {
   async renew(): Promise<void> {
     const { clock, journal } = this.#deps
     if (this.#isRunning) return
-    const all = this.#pairs()
+    const all = this.#pairs().filter((pair) => !this.#hasLastingExtra(pair))
     // A node that has just started has no shards or replicas yet. Its renewal stays due.
     if (all.length === 0) return
     const { tip } = journal
@@ -75,7 +75,10 @@ export class BaselineRenewal {
   async #match(): Promise<void> {
     if (this.#isRunning) return
     this.#isMatchWanted = false
-    const pairs = this.#pairs().filter(({ key, peer }) => this.matches.extraTypesOf(key, peer)?.size !== 0)
+    const pairs = this.#pairs().filter((pair) => {
+      const extraTypes = this.matches.extraTypesOf(pair.key, pair.peer)
+      return extraTypes === undefined || (extraTypes.size > 0 && !this.#hasLastingExtra(pair))
+    })
     if (!(await this.#compareAll(pairs))) this.#matchFromMs = this.#deps.clock.now() + retryMs
   }
 
@@ -108,15 +111,22 @@ export class BaselineRenewal {
     return this.#deps.ownership.shardKeys().flatMap((key) => {
       const unit = this.#deps.ownership.ofKey(key)
       if (unit === undefined) return []
-      const extra = this.#extraStreams.get(key)
       // A first baseline compares everything, which is not worth it for an owner that only stands in.
       const isSettled = facts.heldPlacement === undefined && unit.target === unit.member
       return wantedCopiesOf(facts, unit)
         .filter((peer) => peer !== unit.member && this.#areInSync(key, peer))
         .filter((peer) => isSettled || baselineWith(this.#deps, key, peer) !== undefined)
-        .filter((peer) => !(extra?.isLasting === true && extra.peer === peer && extra.epoch === unit.epoch))
         .map((peer) => ({ key, peer }))
     })
+  }
+
+  #hasLastingExtra({ key, peer }: Pair): boolean {
+    const extra = this.#extraStreams.get(key)
+    return (
+      extra?.isLasting === true &&
+      extra.peer === peer &&
+      extra.epoch === this.#deps.ownership.ofKey(key)?.epoch
+    )
   }
 
   #areInSync(key: string, peer: number): boolean {

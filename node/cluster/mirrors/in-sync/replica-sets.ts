@@ -4,6 +4,7 @@
 import { CatchUpRunner, isActive } from '../catch-up/catch-up.ts'
 import { isOpen } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault, wantedCopiesOf } from '../ownership.ts'
+import { ReadLeases } from './read-leases.ts'
 import { replicasToDrop } from './replica-policy.ts'
 import {
   holdersOf,
@@ -52,12 +53,16 @@ interface Transition {
 
 export class ReplicaSets {
   readonly runner: CatchUpRunner
+  readonly leases: ReadLeases
   readonly #deps: ReplicaSetsDeps
   readonly #transitions = new Map<string, Transition>()
   readonly #dirty = new Set<string>()
+  /** The shards that have an alarm for the end of a read lease. */
+  readonly #awaitingLeases = new Set<string>()
 
   constructor(deps: ReplicaSetsDeps) {
     this.#deps = deps
+    this.leases = new ReadLeases(deps)
     this.runner = new CatchUpRunner({ ...deps, phaseChanged: ({ key }) => this.review(key) })
   }
 
@@ -106,7 +111,8 @@ export class ReplicaSets {
     if (members.size === 0 && hasFloor(facts)) for (const mirror of this.mirrorsOf(unit)) members.add(mirror)
     // A shard can be too large to wait for. Its mirrors still store each new record with the actor's history.
     const awaitsCopy = shardIn(key) === undefined && inSync.length <= mirrors.length
-    return { members: [...members], isBlocked: hasAbsent || awaitsCopy, hasAbsent }
+    const awaitsLease = this.#awaitsLease(key, this.leases.droppedUntilMs(key, set.inSync))
+    return { members: [...members], isBlocked: hasAbsent || awaitsCopy || awaitsLease, hasAbsent }
   }
 
   /** Called for a write that waits for a holder that is down. Until then, that holder has every record and stays. */
@@ -176,6 +182,19 @@ export class ReplicaSets {
     return hasFloor(facts) || canHaveMirror(self)
   }
 
+  /** If the time is still to come, reviews the shard and the waiting writes then. */
+  #awaitsLease(key: string, untilMs: number): boolean {
+    const { clock } = this.#deps
+    if (untilMs === 0 || untilMs <= clock.now()) return false
+    if (this.#awaitingLeases.has(key)) return true
+    this.#awaitingLeases.add(key)
+    clock.alarm(untilMs, () => {
+      this.#awaitingLeases.delete(key)
+      if (!this.#deps.isClosed()) this.review(key)
+    })
+    return true
+  }
+
   #isInSplit(key: string, member: number): boolean {
     const facts = this.#deps.facts()
     return splitMembers(facts, facts.replicas(key)).some(({ number }) => number === member)
@@ -205,6 +224,7 @@ export class ReplicaSets {
       this.#planCatchUps(unit, transition)
       if (this.#proposeUpdate(unit, transition)) return
     } else for (const catchUp of transition.catchUps.splice(0)) catchUp.phase = 'ended'
+    this.leases.keepAll(key)
     transition.isBlocked = false
     for (const { resume } of transition.resets.splice(0)) resume()
     if (transition.catchUps.length === 0) this.#transitions.delete(key)
@@ -242,6 +262,8 @@ export class ReplicaSets {
     const dropsOthers =
       (isBlocked && unverified.length + lost.length > 0) || this.#endsSplit(unit, transition)
     if (add.length + remove.length === 0 && !dropsOthers) return false
+    if (shardIn(key) !== undefined && this.#awaitsLease(key, this.leases.prepareDrop(unit, remove)))
+      return true
     transition.adding = add
     void updates.submit({ key, epoch, version, add, remove }).then(() => {
       transition.adding = undefined

@@ -22,6 +22,12 @@ interface CachedType {
   readonly release: IndexRelease
 }
 
+export interface Recalled {
+  readonly result: QueryResult
+  /** No record from this position on has had an effect on the result. Undefined if any may have. */
+  readonly end: number | undefined
+}
+
 export class LocalQueries {
   /** Lowered by tests, so that rows are evicted. */
   static rowBytesMax: number | undefined = undefined
@@ -41,15 +47,17 @@ export class LocalQueries {
   }
 
   /** The result, if memory has it without planning the query. Access rules apply to rows, so there must be none. */
-  recall(type: string, query: Query, shards: ShardSet): QueryResult | undefined {
+  recall(type: string, query: Query, shards: ShardSet): Recalled | undefined {
     const cache = this.cacheOf(type)
     if (cache?.catchUp(shards) !== true) return undefined
     const mayJoin = this.#context.host.formatLevel() >= formatLevels.richQueries
     const joined = mayJoin ? answerJoin(cache.rows.memory, type, query, shards) : undefined
-    if (joined !== undefined) return joined
+    if (joined !== undefined) return { result: joined, end: undefined }
     const text = queryText(query)
-    const known = text === undefined ? undefined : cache.results.answerTo(textKey(text, shards.key))
-    return known && copyResult(known)
+    if (text === undefined) return undefined
+    const key = textKey(text, shards.key)
+    const known = cache.results.answerTo(key)
+    return known && { result: copyResult(known), end: cache.endOf(key) }
   }
 
   /** Plans a query, and keeps its result for `recall` if `read` returns a part that memory has cached. */
@@ -73,13 +81,12 @@ export class LocalQueries {
   /** Reflects every record that was durable before the call, committed or not. */
   async find(type: string, plan: QueryPlan, shards: ShardSet): Promise<Matches> {
     const cache = this.cacheOf(type)
-    if (cache === undefined) return await this.#context.readLocal({ type, plan, shards: shards.list })
-    const { rows, total, tallies, counted, fields, types, hasNoRows, backlog } = await cache.find(
-      plan,
-      shards,
-    )
+    if (cache === undefined)
+      return { ...(await this.#context.readLocal({ type, plan, shards: shards.list })), isFromTable: true }
+    const { rows, total, tallies, counted, fields, types, hasNoRows, isFromTable, backlog } =
+      await cache.find(plan, shards)
     const release = this.#types.get(type)?.release
-    return { rows, total, tallies, counted, fields, types, hasNoRows, backlog, release }
+    return { rows, total, tallies, counted, fields, types, hasNoRows, isFromTable, backlog, release }
   }
 
   /** Like `find`, but the callers of equal queries share a read. */

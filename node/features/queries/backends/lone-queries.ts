@@ -22,7 +22,7 @@ export class LoneQueries implements QueryBackend {
     const { indexes, definitionOf } = this.#context
     const local = this.#local
     const known = access === undefined ? local.recall(type, query, ShardSet.all) : undefined
-    if (known !== undefined) return known
+    if (known !== undefined) return known.result
     // An unknown type is reported before a mistake in its query.
     const mayBeUnknown = access === undefined && indexes !== undefined && local.cacheOf(type) === undefined
     if (mayBeUnknown && queryText(query) !== undefined) definitionOf(type)

@@ -34,13 +34,19 @@ export class ReplicaQueries implements QueryBackend {
     const { local, reader } = this.#deps
     // A caller that accepts a stale result would rather not wait for a check.
     const copies = (query?.staleMs ?? 0) === 0 ? reader.copiesOf(type) : undefined
+    // This saves finding the owners of the query's keys.
+    const all = access === undefined ? copies?.confirmedShards(type) : undefined
+    const confirmed = all && local.recall(type, query, all)
+    if (confirmed !== undefined) return confirmed.result
     const read = copies?.plan(type, access?.paths ?? pathsOf(type, query))
     if (copies === undefined || read === undefined || read.others.length > 0)
       return await this.#cluster.query(type, query, access)
     const { shards } = read.holding
-    const known = access === undefined ? local.recall(type, query, shards) : undefined
-    if (known !== undefined)
-      return (await copies.confirm(read)) ? known : await this.#cluster.query(type, query, access)
+    const known = access === undefined && all === undefined ? local.recall(type, query, shards) : undefined
+    // A result that no late record has changed need not wait for its commit.
+    const isUsable = known !== undefined && (known.end !== undefined || !read.isOverdue)
+    if (isUsable && (await copies.confirm(read, known.end))) return known.result
+    if (known !== undefined || read.isOverdue) return await this.#cluster.query(type, query, access)
     return await local.run({ type, query, access }, shards, async (plan) => {
       const part = await reader.findWhole(copies, read, plan)
       return part === undefined ? (await this.#cluster.read(type, plan)).parts : [part]

@@ -50,6 +50,8 @@ export interface JournalCacheDeps extends IndexStore {
 
 interface ShardMatches extends Matches {
   readonly shards: ShardSet
+  /** No record from this position on has had an effect on it. */
+  readonly end: number
 }
 
 /** A running read of the table. */
@@ -79,6 +81,8 @@ export class JournalCache implements IndexListener {
   readonly #readings = new Set<Reading>()
   readonly #stale: StaleResults
   #rowsFromMs = 0
+  /** After the last records of one entity that were applied together. A later one may have undone an earlier one. */
+  #mergedEnd = 0
   /** The records before this position are applied or pending. */
   #position = 0
   readonly #settle = coalesce(() => this.#readPending())
@@ -142,6 +146,12 @@ export class JournalCache implements IndexListener {
     return this.#pending.size === 0 || !this.#pending.keys().some((path) => shards.has(shardOf(path)))
   }
 
+  /** The position from which no record has had an effect on a cached result. */
+  endOf(key: string): number | undefined {
+    const end = this.results.resultOf(key)?.end
+    return end === undefined ? undefined : Math.max(end, this.#mergedEnd)
+  }
+
   /** Reflects every record that was durable before the call, or `staleMs` before it. @throws {Fault} those of the table */
   find(plan: QueryPlan, shards: ShardSet): Promise<Matches> {
     if (plan.staleMs === 0) return this.#findCurrent(plan, shards)
@@ -158,13 +168,16 @@ export class JournalCache implements IndexListener {
 
   async #findCurrent(plan: QueryPlan, shards: ShardSet): Promise<Matches> {
     if (!this.catchUp(shards)) await this.#settle()
-    if (!this.catchUp(shards)) return await this.#deps.read(plan, shards, false)
+    if (!this.catchUp(shards)) return { ...(await this.#deps.read(plan, shards, false)), isFromTable: true }
     const found = await this.#findInRows(plan, shards)
     if (found !== undefined) return found
     // A cached result may be older than the call by now, but not older than the writes before it.
-    return await this.results.through(resultKey(plan, shards.key), plan, () =>
-      this.#read(plan, shards, false),
-    )
+    let isFromTable = false
+    const matches = await this.results.through(resultKey(plan, shards.key), plan, () => {
+      isFromTable = true
+      return this.#read(plan, shards, false)
+    })
+    return isFromTable ? { ...matches, isFromTable } : matches
   }
 
   #findInRows(plan: QueryPlan, shards: ShardSet): Promise<Matches | undefined> | undefined {
@@ -181,7 +194,8 @@ export class JournalCache implements IndexListener {
       // The table may be ahead of memory.
       const isCurrent = this.catchUp(shards) && !reading.hadPending
       const mayKeep = isCurrent && isConclusive(this.#deps.index.definition.name, plan, [matches])
-      return mayKeep ? { ...matches, shards } : { ...matches, shards, isProvisional: true }
+      const found = { ...matches, shards, end: this.#deps.durability.journal.tip }
+      return mayKeep ? found : { ...found, isProvisional: true }
     } finally {
       this.#readings.delete(reading)
     }
@@ -210,7 +224,8 @@ export class JournalCache implements IndexListener {
     if (this.#pending.set(path, write).size > changesPerCheck) this.reset()
   }
 
-  #apply(id: string, { last, before, after }: Pending): void {
+  #apply(id: string, { firstSeq, last, before, after }: Pending): void {
+    if (firstSeq !== last.seq) this.#mergedEnd = Math.max(this.#mergedEnd, last.position + 1)
     const { results, rows } = this
     const { index } = this.#deps
     this.#pending.delete(id)
@@ -227,7 +242,7 @@ export class JournalCache implements IndexListener {
       // Only the table can tell whether `ne` still fits its field.
       if (before !== null || plan.conditions.some(({ operator }) => operator === '<>')) return undefined
       const extended = withNewRow(found, plan, { id, fields: after, data })
-      return extended === found ? found : { ...extended, types: [], hasNoRows: false }
+      return extended === found ? found : { ...extended, types: [], hasNoRows: false, end: this.#position }
     })
   }
 

@@ -119,10 +119,11 @@ export class OwnerFollower implements ChangeFollower {
     const following = this.#types.follow(type)
     const checks: Promise<void>[] = []
     for (const member of owners) {
+      // Under a lease, each acknowledged write is in the copy, and the owner has reported those that it has confirmed.
       const isUnchanged =
-        member === cluster.member &&
-        journal !== undefined &&
-        !hasWrites(journal, type, view.cursors.get(member) ?? 0)
+        member === cluster.member
+          ? journal !== undefined && !hasWrites(journal, type, view.cursors.get(member) ?? 0)
+          : view.copies?.isLeased(member, { type, paths: scope.paths }) === true
       if (!isUnchanged) checks.push(this.#checkOf(view, member).wait(scope.staleMs))
     }
     // These never reject.

@@ -27,6 +27,8 @@ export class ShardLayout {
   readonly #tenures = new Map<number, string>()
   /** By group: the positions of each member's shards that have records. */
   readonly #positions: Map<number, number[]>[] = []
+  /** The groups that have a shard without records. */
+  readonly #groupsWithGaps = new Set<number>()
   readonly #sets = new Map<readonly number[], ShardSet>()
 
   constructor(facts: ClusterFacts) {
@@ -44,6 +46,7 @@ export class ShardLayout {
         const byMember = (this.#positions[Math.floor(shard / shardCount)] ??= new Map<number, number[]>())
         if (!byMember.has(member)) byMember.set(member, [])
         if (hasRecords) byMember.get(member)?.push(shard % shardCount)
+        else this.#groupsWithGaps.add(Math.floor(shard / shardCount))
       }
     }
     this.digest = [...this.#tenures.values()].join()
@@ -75,6 +78,12 @@ export class ShardLayout {
     const set = this.#sets.get(positions) ?? new ShardSet(positions)
     this.#sets.set(positions, set)
     return set
+  }
+
+  /** Whether the shards of some or all entities of a type have records. */
+  haveRecords(type: string, paths: readonly string[] | undefined): boolean {
+    if (!this.#groupsWithGaps.has(this.#groups.get(type) ?? 0)) return true
+    return paths?.every((path) => this.#shards[shardOf(path, this.#groups)]?.hasRecords === true) === true
   }
 
   /** The member's shards that have records, of all groups. */

@@ -38,6 +38,8 @@ export interface Matches extends Found {
   readonly hasNoRows?: boolean | undefined
   /** In an embedded cluster, from 0.6.0 on. */
   readonly release?: IndexRelease | undefined
+  /** The rows in memory had no part in it, so it shows no uncommitted record of the node's own shards. */
+  readonly isFromTable?: boolean | undefined
   /** Null if it is complete. */
   readonly backlog: Backlog | null
 }

@@ -75,9 +75,10 @@ export class Indexes {
     return type
   }
 
-  update(update: IndexUpdate): void {
+  /** @param version of the definition that has computed the fields, unless that is known to be the index's own */
+  update(update: IndexUpdate, version?: number): void {
     const type = this.#types.get(update[0].slice(0, update[0].indexOf('/')))
-    if (type === undefined) return
+    if (type === undefined || (version !== undefined && type.definition.version !== version)) return
     for (const index of type.indexes) index.update(update)
     const { database, clock } = this.#deps
     const { flushMs } = database.policy

@@ -13,7 +13,7 @@ import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 
 /** Well below the time after which a replica's index replays a record. */
-const batchMs = 100
+const batchMs = 400
 /** A replica that takes no rows gets no further ones beyond this. */
 const waitingBytesMost = 524_288
 const rowOverheadBytes = 100

@@ -3,6 +3,8 @@ import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { groupOf } from '../../../../runtime/cluster/placement/shard-of.ts'
+import { readLeaseMs } from '../../../cluster/mirrors/in-sync/read-leases.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { Mirrors } from '../../../cluster/mirrors/mirrors.ts'
@@ -33,9 +35,12 @@ export interface CopyAnswer {
   readonly grant: CopyGrant | null
   /** For each type of the request, its uncommitted records; null if they are too many. All others are committed. */
   readonly uncommitted: readonly (readonly RecordName[] | null)[]
+  /** Whether the reader has a read lease on the grant's shards that have records. */
+  readonly isLeased: boolean
 }
 
 export interface CopyGrantsDeps {
+  readonly clock: Clock
   readonly cluster: Cluster
   readonly mirrors: Mirrors
   readonly journal: MirroredJournal
@@ -44,6 +49,7 @@ export interface CopyGrantsDeps {
 
 interface Computed {
   readonly grant: CopyGrant
+  readonly keys: ReadonlySet<string>
   /** Whether a comparison could add types to the grant. */
   readonly lacksMatches: boolean
 }
@@ -59,14 +65,23 @@ export class CopyGrants {
 
   /** @param layout one in which this node has vouched for its shards */
   answer(layout: ShardLayout, reader: number, { grantId, types }: CopyRequest): CopyAnswer {
-    const { grant, lacksMatches } = this.#grantTo(layout, reader)
+    const { grant, keys, lacksMatches } = this.#grantTo(layout, reader)
     if (lacksMatches) this.#deps.mirrors.baselines.matchSoon()
     const uncommitted = types.map((type) => {
       const records = this.#deps.journal.uncommitted.of(type)
       if (records.size > listedRecordsMost || grant.signatures.length === 0) return null
       return Array.from(records, ({ id, seq }): RecordName => [id, seq % numberingSpan])
     })
-    return { grant: grant.id === grantId ? null : grant, uncommitted }
+    return { grant: grant.id === grantId ? null : grant, uncommitted, isLeased: this.#lease(reader, keys) }
+  }
+
+  #lease(reader: number, keys: ReadonlySet<string>): boolean {
+    const { clock, cluster, mirrors } = this.#deps
+    const member = cluster.facts.member(reader)
+    // A successor may show records that this node never had, so no read lease outlasts this node's own lease.
+    const ownUntilMs = cluster.monitorDriver?.failureMonitor.lease.untilMs ?? 0
+    if (keys.size === 0 || member?.status !== 'up' || ownUntilMs - clock.now() < readLeaseMs) return false
+    return mirrors.sets.leases.grant(member.name, keys)
   }
 
   #grantTo(layout: ShardLayout, reader: number): Computed {
@@ -84,7 +99,7 @@ export class CopyGrants {
     const { matches } = mirrors.baselines
     const shardsByGroup = Map.groupBy(layout.storedShardsOf(cluster.member), groupOf)
     const signatures: [string, string][] = []
-    const stamps: string[] = []
+    const granted: string[] = []
     let lacksMatches = false
     for (const [group, types] of Map.groupBy(cluster.facts.shardGroups, ([, number]) => number)) {
       const keys = shardsByGroup.get(group)?.map(shardKey) ?? []
@@ -94,9 +109,10 @@ export class CopyGrants {
       lacksMatches ||= !isMatched || extraTypes.size > 0
       if (!isMatched) continue
       for (const [type] of types) if (!extraTypes.has(type)) signatures.push([type, signatureOf(type)])
-      stamps.push(...keys.map((key) => matches.stampOf(key)))
+      granted.push(...keys)
     }
+    const stamps = granted.map((key) => matches.stampOf(key))
     const id = signatures.length === 0 ? '' : digestOf(JSON.stringify([signatures, stamps]))
-    return { grant: { id, signatures }, lacksMatches }
+    return { grant: { id, signatures }, keys: new Set(granted), lacksMatches }
   }
 }

@@ -37,6 +37,7 @@ export class CopyReader {
   async findPart(copies: HeldCopies, read: LocalRead, plan: QueryPlan): Promise<Matches | undefined> {
     const { local } = this.#deps
     const { type, holding } = read
+    if (read.isOverdue) return undefined
     // The record of an event does not show the new fields, but the owner's answer to a check has them.
     if (local.cacheOf(type)?.catchUp(holding.shards) === false) await copies.refresh(read)
     const brief = { ...plan, staleMs: 0, timeoutMs: Math.min(plan.timeoutMs, catchUpMsMost) }
@@ -57,7 +58,7 @@ export class CopyReader {
     const copies = follower.copies()
     const read = copies?.plan(typeOf(path), [path])
     if (journal === undefined || copies === undefined || read === undefined) return undefined
-    if (read.others.length > 0 || read.held.includes(follower.member)) return undefined
+    if (read.isOverdue || read.others.length > 0 || read.held.includes(follower.member)) return undefined
     const pages = await readCommitted(journal.own, undefined, [{ path, from: 'snapshot' }]).catch(() => [])
     const page = pages?.[0]
     // A copy may lack the owner's snapshots, and the owner may have deleted the records of a further page.

@@ -6,10 +6,12 @@
 // 1. The grant is unchanged. The node was then in sync from before the read until after it, so the read lacks nothing.
 // 2. No record that the read may have seen is uncommitted.
 //
+// A read lease stands in for the first. A read then needs a check only if records have arrived since the last one.
+//
 // One instance belongs to one shard layout. docs/internals/queries.md explains the protocol.
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { within } from '../../../../runtime/scheduling/timeout.ts'
 import { ShardSet } from '../shard-set.ts'
 import { MirroredOwner } from './mirrored-owner.ts'
 import { OwnRecords } from './own-records.ts'
@@ -48,14 +50,19 @@ export interface Holding {
   readonly owners: ReadonlySet<number>
 }
 
-/** A read of some or all entities of a type. */
-export interface LocalRead {
+/** Some or all entities of a type. */
+interface Scope {
   readonly type: string
   readonly paths: readonly string[] | undefined
+}
+
+export interface LocalRead extends Scope {
   readonly holding: Holding
   /** The involved owners whose shards this node can read itself, and those that it must ask. */
   readonly held: readonly number[]
   readonly others: readonly number[]
+  /** Whether a commit is late, so that a new read would wait for it in vain. */
+  readonly isOverdue: boolean
 }
 
 export class HeldCopies {
@@ -76,22 +83,21 @@ export class HeldCopies {
     return this.#holdingOf(type).owners.size > 1
   }
 
-  /** Call before a read. @returns undefined if an involved shard is not settled, or a commit is overdue */
+  /** Call before a read. @returns undefined if an involved shard is not settled */
   plan(type: string, paths: readonly string[] | undefined): LocalRead | undefined {
     const owners = this.#deps.layout.ownersOf(type, paths)
     if (owners === undefined) return undefined
     const holding = this.#holdingOf(type)
-    const read = { type, paths, holding, held: [] as number[], others: [] as number[] }
-    let isOverdue = false
+    const read = { type, paths, holding, held: [] as number[], others: [] as number[], isOverdue: false }
     for (const member of owners) {
       const isHeld = holding.owners.has(member)
       const isLate = isHeld && this.#isOverdue(read, member)
       if (!isHeld || isLate) this.#askSoon(member)
-      isOverdue ||= isLate
+      read.isOverdue ||= isLate
       if (isHeld) read.held.push(member)
       else read.others.push(member)
     }
-    return isOverdue ? undefined : read
+    return read
   }
 
   /** Checks the owners of a read, whose answers bring the rows of their commits. */
@@ -100,32 +106,58 @@ export class HeldCopies {
     for (const checked of held.filter((member) => member !== cluster.member).map(check)) await checked
   }
 
-  /** Call when the read has ended. @returns whether its result is exact, and may be shown */
-  async confirm(read: LocalRead): Promise<boolean> {
-    const { clock, cluster, journal, check, isCurrent } = this.#deps
+  /** Whether this node's copy of an owner's entities is known to be exactly the committed state now, without a check. */
+  isLeased(member: number, scope: Scope, end: number = this.#deps.journal.tip): boolean {
+    const { cluster, layout } = this.#deps
+    const { type, paths } = scope
+    const owner = this.#owners.get(member)
+    if (owner?.hasLease !== true || !this.#holdingOf(type).owners.has(member)) return false
+    // A shard without records has no replica set yet, so nothing makes its first write wait for this node.
+    if (cluster.isLeaving || !layout.haveRecords(type, paths)) return false
+    return !owner.hasArrivals(type, paths, end) && this.#unconfirmed(scope, member, end).length === 0
+  }
+
+  /** The type's shards, if this node has all of them, and a read in this turn would need no confirmation. */
+  confirmedShards(type: string): ShardSet | undefined {
+    const { cluster, layout } = this.#deps
+    const scope = { type, paths: undefined }
+    const isConfirmed = layout
+      .ownersOf(type, undefined)
+      ?.every((member) =>
+        member === cluster.member
+          ? this.#own.visible(type, undefined).length === 0
+          : this.isLeased(member, scope),
+      )
+    return isConfirmed === true ? this.#holdingOf(type).shards : undefined
+  }
+
+  /**
+   * Call when the read has ended.
+   * @param end no record from this position on has had an effect on its result
+   * @returns whether the result is exact, and may be shown
+   */
+  async confirm(read: LocalRead, end: number = this.#deps.journal.tip): Promise<boolean> {
+    const { clock, cluster, check, isCurrent } = this.#deps
     const { type, paths, held, holding } = read
-    const { tip } = journal
-    const own = held.includes(cluster.member) ? this.#own.visible(type, paths) : []
+    const own = held.includes(cluster.member) ? this.#own.visible(type, paths, end) : []
     const committing = own.length === 0 ? undefined : this.#own.committed(own)
-    let waiting = held.filter((member) => member !== cluster.member)
+    if (this.#holdings.get(type) !== holding) return false
+    let waiting = held.filter((member) => member !== cluster.member && !this.isLeased(member, read, end))
     for (let checks = 1, untilMs = 0; waiting.length > 0; checks++) {
       for (const checked of waiting.map(check)) await checked
       if (!isCurrent() || this.#holdings.get(type) !== holding) return false
-      waiting = waiting.filter((member) => this.#unconfirmed(read, member, tip).length > 0)
+      waiting = waiting.filter((member) => this.#unconfirmed(read, member, end).length > 0)
       if (waiting.length === 0) break
       if (checks === 1) untilMs = clock.now() + commitWaitMs
       else if (checks < checksMin || clock.now() < untilMs) await pause(clock, recheckMs)
       else {
         for (const member of waiting)
-          for (const record of this.#unconfirmed(read, member, tip)) record.isOverdue = true
+          for (const record of this.#unconfirmed(read, member, end)) record.isOverdue = true
         return false
       }
     }
-    if (committing !== undefined) {
-      const outcome = await within(clock, { ms: commitWaitMs }, committing)
-      if (outcome === expired) this.#own.markOverdue(own)
-      if (outcome !== true) return false
-    }
+    if (committing !== undefined && (await within(clock, { ms: commitWaitMs }, committing)) !== true)
+      return false
     return isCurrent()
   }
 
@@ -133,7 +165,6 @@ export class HeldCopies {
   ask(member: number): { readonly request: CopyRequest; take(answer: CopyAnswer): void } | undefined {
     const owner = this.#owners.get(member)
     if (owner === undefined) return undefined
-    owner.askedMs = this.#deps.clock.now()
     const { request, take } = owner.ask(this.#types)
     return {
       request,
@@ -159,30 +190,33 @@ export class HeldCopies {
     return holding
   }
 
-  /** The owner's records that a read may have seen, if it ended at that tip. */
-  #unconfirmed({ type, paths }: LocalRead, member: number, tip: number): Unconfirmed[] {
+  /** The owner's records that a read may have seen, if it has seen none from `end` on. */
+  #unconfirmed({ type, paths }: Scope, member: number, end: number): Unconfirmed[] {
     const records = this.#owners.get(member)?.unconfirmedOf(type)
     if (records === undefined) return [{ path: undefined, from: 0, isOverdue: false }]
     const found: Unconfirmed[] = []
     for (const record of records.values())
-      if (record.from < tip && (record.path === undefined || paths?.includes(record.path) !== false))
+      if (record.from < end && (record.path === undefined || paths?.includes(record.path) !== false))
         found.push(record)
     return found
   }
 
   #isOverdue(read: LocalRead, member: number): boolean {
-    if (member === this.#deps.cluster.member) return this.#own.hasOverdue(read.type, read.paths)
+    const { clock, cluster } = this.#deps
+    if (member === cluster.member) return this.#own.ageMs(read.type, read.paths, clock) >= commitWaitMs
     const hasRecords = (this.#owners.get(member)?.unconfirmedOf(read.type)?.size ?? 0) > 0
     return hasRecords && this.#unconfirmed(read, member, Infinity).some(({ isOverdue }) => isOverdue)
   }
 
   /** A read from the owners need not make a check, so nothing else may bring a grant or a confirmation. */
   #askSoon(member: number): void {
-    const { clock, cluster, journal, check } = this.#deps
+    const { clock, cluster, journal, layout, check } = this.#deps
     const { facts } = cluster
     if (facts.formatLevel < formatLevels.replicaReads) return
     if (facts.member(member)?.mirrors.includes(cluster.member) !== true) return
-    const owner = this.#owners.get(member) ?? new MirroredOwner(journal)
+    const owner =
+      this.#owners.get(member) ??
+      new MirroredOwner({ clock, journal, owns: (path) => layout.ownerOf(path) === member })
     if (owner.askedMs !== undefined && clock.now() - owner.askedMs < grantRetryMs) return
     this.#owners.set(member, owner)
     owner.askedMs = clock.now()

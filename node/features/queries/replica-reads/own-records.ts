@@ -1,23 +1,30 @@
 // An owner's memory follows its own disk, so a read of it may see records that the mirrors do not have yet.
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { UncommittedRecord } from '../../../cluster/mirrors/uncommitted-records.ts'
 
 export class OwnRecords {
   readonly #journal: MirroredJournal
-  readonly #overdue = new WeakSet<UncommittedRecord>()
+  /** When a read first met each record. */
+  readonly #seenMs = new WeakMap<UncommittedRecord, number>()
 
   constructor(journal: MirroredJournal) {
     this.#journal = journal
   }
 
-  /** The uncommitted records of some or all entities that a read may have seen by now. */
-  visible(type: string, paths: readonly string[] | undefined): UncommittedRecord[] {
+  /** The uncommitted records of some or all entities that a read may have seen, if it has seen none from `end` on. */
+  visible(
+    type: string,
+    paths: readonly string[] | undefined,
+    end: number = this.#journal.tip,
+  ): UncommittedRecord[] {
     const found: UncommittedRecord[] = []
     for (const record of this.#journal.uncommitted.of(type)) {
       const { id, seq, from } = record
-      if (from >= this.#journal.tip || paths?.includes(id) === false) continue
+      if (from >= end || paths?.includes(id) === false) continue
       const recent = this.#journal.recent(type, from)
-      if (recent?.some((one) => one.id === id && one.seq === seq) !== false) found.push(record)
+      if (recent?.some((one) => one.id === id && one.seq === seq && one.position < end) !== false)
+        found.push(record)
     }
     return found
   }
@@ -27,13 +34,14 @@ export class OwnRecords {
     return this.#journal.settled(records.map(({ id }) => id))
   }
 
-  markOverdue(records: readonly UncommittedRecord[]): void {
-    for (const record of records) this.#overdue.add(record)
-  }
-
-  hasOverdue(type: string, paths: readonly string[] | undefined): boolean {
-    for (const record of this.#journal.uncommitted.of(type))
-      if (this.#overdue.has(record) && paths?.includes(record.id) !== false) return true
-    return false
+  /** How long reads have known of the oldest uncommitted record of some or all entities. */
+  ageMs(type: string, paths: readonly string[] | undefined, clock: Clock): number {
+    let ageMs = 0
+    for (const record of this.#journal.uncommitted.of(type)) {
+      const seenMs = this.#seenMs.get(record)
+      if (seenMs === undefined) this.#seenMs.set(record, clock.now())
+      else if (paths?.includes(record.id) !== false) ageMs = Math.max(ageMs, clock.now() - seenMs)
+    }
+    return ageMs
   }
 }

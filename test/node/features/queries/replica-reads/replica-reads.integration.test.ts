@@ -1,6 +1,7 @@
 // A node of an embedded cluster reads from its own copies, and only when that is exact.
 import { expect, test, vi } from 'vitest'
 import { clusterFinalize } from '../../../../../node/commands/built-in/cluster/releases/cluster-finalize.ts'
+import { readLeaseMs } from '../../../../../node/cluster/mirrors/in-sync/read-leases.ts'
 import { SqliteFile } from '../../../../../node/features/queries/sqlite/sqlite-file.ts'
 import { numberingSpan } from '../../../../../runtime/contracts/journal.ts'
 import { keys, ShelfCluster } from './shelf-cluster.ts'
@@ -65,6 +66,24 @@ test.each(paths)('no node shows a write to "%s" while one mirror lacks it', asyn
   expect(await cluster.shown(path)).toEqual(['first,second'])
 })
 
+test('a cached result does not wait for a slow commit that leaves it unchanged', async () => {
+  const cluster = await ShelfCluster.open()
+  const [owner, mirror, slow] = cluster.nodesOf('shelf/r-0')
+  const readAll = () =>
+    Promise.all(
+      [owner, mirror].map(({ node }) => node.queries.query('shelf', { where: { size: { gt: 5 } } })),
+    )
+  const before = await cluster.through(readAll())
+  const heal = cluster.slowSyncs(slow, 700)
+  const adding = cluster.add(owner, 'shelf/r-0', 'second')
+  for (const waitMs of [20, 300]) {
+    await cluster.advance(waitMs)
+    expect(await cluster.through(readAll(), 10)).toEqual(before)
+  }
+  await cluster.through(adding)
+  heal()
+})
+
 test('a read of other keys does not wait for a slow commit', async () => {
   const cluster = await ShelfCluster.open()
   const [owner, mirror, slow] = cluster.nodesOf('shelf/r-0')
@@ -79,12 +98,11 @@ test('a read of other keys does not wait for a slow commit', async () => {
 
 test.each([1, 2])('with %i mirrors, a result that lacked a write in flight is not kept', async (mirrors) => {
   const cluster = await ShelfCluster.open({ mirrors })
-  const [owner, ...others] = cluster.nodesOf('shelf/r-0')
-  const mirror = others.find(({ name }) => cluster.inSyncOf(owner, 'shelf/r-0').includes(name))
+  const [owner, mirror] = cluster.holdersOf('shelf/r-0')
   await cluster.shown('shelf/r-0')
-  const heal = cluster.slowSyncs(mirror, 300)
+  const heal = cluster.slowSyncs(mirror, 700)
   const adding = cluster.add(owner, 'shelf/r-0', 'second')
-  await cluster.advance(20)
+  await cluster.advance(readLeaseMs + 20)
   // The owner reports the record, and the copy does not have it yet.
   expect(await cluster.shown('shelf/r-0', [mirror])).toEqual(['first'])
   await cluster.through(adding)
@@ -96,22 +114,26 @@ test.each(paths)(
   'a mirror that was dropped does not answer for "%s" from its copy or its caches',
   async (path) => {
     const cluster = await ShelfCluster.open({ mirrors: 1 })
-    const [owner, ...others] = cluster.nodesOf(path)
-    const dropped = others.find(({ name }) => cluster.inSyncOf(owner, path).includes(name))
+    const [owner, dropped] = cluster.holdersOf(path)
     await cluster.shown(path)
     const { server } = dropped.cluster.mirrors
     const deaf = vi.spyOn(server, 'handle').mockImplementation(async () => undefined)
     await cluster.through(cluster.add(owner, path, 'second'))
     expect(cluster.inSyncOf(owner, path)).not.toContain(dropped.name)
     expect(await cluster.shown(path, [dropped])).toEqual(['first,second'])
+    // Meanwhile the owner has matched the copy of its new mirror.
+    await cluster.warmUp()
+    await cluster.through(cluster.add(owner, path, 'third'))
+    expect(await cluster.shown(path, [dropped])).toEqual(['first,second,third'])
     deaf.mockRestore()
   },
 )
 
 test('the cache of get follows a node from its copy to the owner and back', async () => {
-  const cluster = await ShelfCluster.open()
+  // Without leases, each read makes a check.
+  const cluster = await ShelfCluster.open({ compatibility: '0.7', mirrors: 1 })
   const path = 'shelf/r-0'
-  const [owner, mirror] = cluster.nodesOf(path)
+  const [owner, mirror] = cluster.holdersOf(path)
   const { baselines } = owner.cluster.mirrors
   await cluster.shown(path)
   // The mirror caches a state that the owner has already reported as outdated, and then loses its grant.
@@ -129,7 +151,7 @@ test('the cache of get follows a node from its copy to the owner and back', asyn
   unmatched.mockRestore()
   await cluster.through(cluster.add(owner, path, 'third'))
   await cluster.warmUp()
-  expect(await cluster.remoteReadsOf(mirror)).toEqual([])
+  expect(await cluster.remoteReadsOf(mirror)).not.toContain(owner.name)
   expect(await cluster.shown(path)).toEqual(['first,second,third'])
 })
 
@@ -143,16 +165,17 @@ test.each(['shelf/r-0', 'shelf/r-new'])(
       [0, 2, 1],
     ]) {
       const cluster = await ShelfCluster.open()
-      if (path.endsWith('new')) await cluster.useShardOf(path)
       const before = await cluster.shown(path)
       const nodes = order.map((place) => cluster.nodesOf(path)[place])
       await strandRecord(cluster, path, nodes)
       await cluster.advance(5_000)
       if (cluster.nodesOf(path)[0] !== nodes[2]) continue
       stranded++
-      // A write drops the dead owner from the set, and leaves the stranded record alone.
-      await cluster.useShardOf(path)
-      for (let round = 0; round < 12; round++) {
+      expect(await cluster.shown(path)).toEqual(before)
+      // Nodes read from their copies again once every replica is back.
+      await cluster.startNode(nodes[0].name)
+      await cluster.until(() => cluster.running.every((one) => one.cluster.mayAct))
+      for (let round = 0; round < 24; round++) {
         expect(await cluster.shown(path)).toEqual(before)
         await cluster.advance(250)
       }
@@ -194,6 +217,11 @@ test('a node whose release indexes differently asks the owners', async () => {
     const { rows } = await cluster.through(node.queries.query('rack', { keys }))
     expect(rows.map(({ fields }) => 'first' in fields)).toEqual(expected)
   }
+  // The older nodes have not stored the rows that the newer one has sent.
+  cluster.kill('c')
+  await cluster.advance(5_000)
+  const { rows } = await cluster.through(cluster.node('a').node.queries.query('rack', { keys }))
+  expect(rows.map(({ fields }) => 'first' in fields)).toEqual(keys.map(() => false))
 })
 
 test('a node without its lease does not read its own shards', async () => {

@@ -1,7 +1,6 @@
 // Three simulated nodes with the entities of the simulator's reads.
 import { onTestFinished, vi } from 'vitest'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
-import { shardOf } from '../../../../../runtime/cluster/placement/shard-of.ts'
 import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
 import { refAt } from '../../../../../runtime/messaging/ref.ts'
 import { diskHook } from '../../../../../scenarios/sim/disk-faults.ts'
@@ -11,21 +10,22 @@ const moduleOf = (release: number): string =>
   new URL(`../../../../../scenarios/sim/reads/shelves-${release}.ts`, import.meta.url).href
 const types = ['shelf', 'rack']
 export const keys = Array.from({ length: 9 }, (_, number) => `r-${number}`)
+const allPaths = types.flatMap((type) => keys.map((key) => `${type}/${key}`))
 
 export class ShelfCluster extends TestCluster {
   #options = {}
 
   /** Each entity has the item `first`, and each node has read until it may use its copies. */
-  static async open(options = {}, releaseOf = (_name: string): number => 1): Promise<ShelfCluster> {
+  static async open(
+    { paths = allPaths, ...options } = {},
+    releaseOf = (_name: string): number => 1,
+  ): Promise<ShelfCluster> {
     const cluster = new ShelfCluster({ journal: 'disk' })
     onTestFinished(() => (vi.restoreAllMocks(), cluster[Symbol.asyncDispose]()))
     cluster.#options = { mirrors: 2, ...options }
     for (const name of ['a', 'b', 'c']) await cluster.startNode(name, releaseOf(name))
     await cluster.advance(3_000)
-    const adding = types.flatMap((type) =>
-      keys.map((key) => cluster.add(cluster.node('a'), `${type}/${key}`, 'first')),
-    )
-    await cluster.through(Promise.all(adding))
+    await cluster.through(Promise.all(paths.map((path) => cluster.add(cluster.node('a'), path, 'first'))))
     await cluster.warmUp()
     return cluster
   }
@@ -44,22 +44,19 @@ export class ShelfCluster extends TestCluster {
     }
   }
 
-  /** Writes to another entity of the path's shard. */
-  async useShardOf(path: string): Promise<void> {
-    let number = 0
-    while (shardOf(`rack/other-${number}`) !== shardOf(path)) number++
-    await this.through(this.add(this.running[0], `rack/other-${number}`, 'other'))
-    await this.warmUp()
-  }
-
   add({ node }, path: string, item: string): Promise<unknown> {
     return refAt(node.runtime.host, path).ask('add', item, { timeoutMs: 60_000 })
+  }
+
+  stateOn({ node }, path: string) {
+    const [type, key] = path.split('/')
+    return liveHubOf(node).stateOf({ definition: node.definitions.find(type), key, path }, [])
   }
 
   /** The items of an entity by a `get`, by its key and by a condition. */
   itemsOn({ node }, path: string): Promise<string>[] {
     const [type, key] = path.split('/')
-    const state = liveHubOf(node).stateOf({ definition: node.definitions.find(type), key, path }, [])
+    const state = this.stateOn({ node }, path)
     const found = [{ keys: [key] }, { where: { row: 'r' } }].map(async (query) => {
       const { rows } = await node.queries.query(type, { ...query, timeoutMs: 60_000 })
       return rows.find((row) => row.key === key)?.fields.items ?? ''
@@ -80,6 +77,12 @@ export class ShelfCluster extends TestCluster {
     )
   }
 
+  /** An entity's owner first, and then its other in-sync replicas. */
+  holdersOf(path: string) {
+    const nodes = this.nodesOf(path)
+    return nodes.filter(({ name }) => this.inSyncOf(nodes[0], path).includes(name))
+  }
+
   inSyncOf({ cluster: { facts } }, path: string): readonly string[] {
     return facts.replicas(shardKey(facts.shardOf(path).shard)).inSync
   }
@@ -95,7 +98,7 @@ export class ShelfCluster extends TestCluster {
   /** The calls other than checks that a node makes while it reads all entities. */
   async remoteReadsOf(reader): Promise<string[]> {
     using calls = vi.spyOn(reader.cluster, 'call')
-    for (const type of types) for (const key of keys) await this.shown(`${type}/${key}`, [reader])
+    for (const path of allPaths) await this.shown(path, [reader])
     return calls.mock.calls.flatMap(([member, method, input]) =>
       method === 'tenureQuery' || method === 'query' || JSON.stringify(input).includes('"records"')
         ? reader.cluster.facts.member(member).name

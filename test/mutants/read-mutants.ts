@@ -1,0 +1,112 @@
+// Bugs in the reads from a node's own copy that need a rare order of events. The simulator's `--reads` has the others.
+import type { Mutant } from './mutant.ts'
+
+const copies = 'test/node/features/queries/replica-reads/replica-reads.integration.test.ts'
+const leases = 'test/node/features/queries/replica-reads/read-leases.integration.test.ts'
+
+export const copyReadMutants: readonly Mutant[] = [
+  {
+    name: 'a node outside a replica set gets a grant',
+    file: 'node/features/queries/replica-reads/copy-grants.ts',
+    find: 'if (!keys.every((key) => mirrors.sets.has(key, reader))) continue',
+    plant: '',
+    tests: [copies],
+    testName: 'was dropped',
+  },
+  {
+    name: 'the cache of get survives a change of grant',
+    file: 'node/features/queries/freshness/owner-follower.ts',
+    find: 'grantChanged: () => this.#types.resetAll()',
+    plant: 'grantChanged: () => undefined',
+    tests: [copies],
+    testName: 'the cache of get follows',
+  },
+  {
+    name: 'a copy is granted before it is matched',
+    file: 'node/features/queries/replica-reads/copy-grants.ts',
+    find: 'if (!isMatched) continue',
+    plant: 'if (!isMatched) lacksMatches = true',
+    tests: [copies],
+    testName: 'only a mirror has',
+  },
+  {
+    name: 'an entity that only the copy has is granted',
+    file: 'node/features/queries/replica-reads/copy-grants.ts',
+    find: 'if (!extraTypes.has(type)) signatures',
+    plant: 'signatures',
+    tests: [copies],
+    testName: 'only a mirror has',
+  },
+  {
+    name: 'a copy is read although its release indexes differently',
+    file: 'node/features/queries/replica-reads/held-copies.ts',
+    find: 'owner.signatureOf(type) === signatureOf(type)',
+    plant: 'owner.signatureOf(type) !== undefined',
+    tests: [copies],
+    testName: 'indexes differently',
+  },
+  {
+    name: 'a replica stores the rows of another release',
+    file: 'node/features/queries/replica-reads/committed-rows.ts',
+    find: 'if (signature === signatureOf(typeOf(path)))',
+    plant: "if (signature !== '')",
+    tests: [copies],
+    testName: 'indexes differently',
+  },
+  {
+    name: "a row keeps the owner's offset",
+    file: 'node/features/queries/replica-reads/committed-rows.ts',
+    find: 'seq % numberingSpan',
+    plant: 'seq',
+    tests: [copies],
+    testName: 'have an offset',
+  },
+  {
+    name: 'a node without a lease reads its own shards',
+    file: 'node/features/queries/freshness/owner-follower.ts',
+    find: '!cluster.mayAct || ',
+    plant: '',
+    tests: [copies],
+    testName: 'without its lease',
+  },
+  {
+    name: 'an owner drops a replica during its read lease',
+    file: 'node/cluster/mirrors/in-sync/replica-sets.ts',
+    find: 'this.leases.prepareDrop(unit, remove)',
+    plant: '0',
+    tests: [leases],
+    testName: 'a new owner waits',
+  },
+  {
+    name: 'a write ignores the read lease of a dropped node',
+    file: 'node/cluster/mirrors/in-sync/replica-sets.ts',
+    find: 'this.leases.droppedUntilMs(key, set.inSync)',
+    plant: '0',
+    tests: [leases],
+    testName: 'the council has taken',
+  },
+  {
+    name: 'a read lease covers a shard without records',
+    file: 'node/features/queries/replica-reads/held-copies.ts',
+    find: ' || !layout.haveRecords(type, paths)',
+    plant: '',
+    tests: [leases],
+    testName: 'without records',
+  },
+  {
+    name: 'a read lease never ends',
+    file: 'node/features/queries/replica-reads/mirrored-owner.ts',
+    find: '< readLeaseMs',
+    plant: '< Infinity',
+    tests: [leases],
+    testName: 'misses the end of its place',
+  },
+  {
+    name: "a result from a copy is not dropped by the copy's later records",
+    file: 'node/features/queries/freshness/owner-follower.ts',
+    find: 'reader === member &&',
+    plant: 'false &&',
+    tests: [copies],
+    testName: 'a write in flight',
+  },
+]
