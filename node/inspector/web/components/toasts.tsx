@@ -1,4 +1,5 @@
 // Brief notifications of an action's outcome.
+import { useEffect, useRef } from 'react'
 import { Store, useStore } from '../data/store.ts'
 import type { ReactNode } from 'react'
 import type { Tone } from './display.tsx'
@@ -13,9 +14,16 @@ export function toast(text: string, tone: Tone = 'good'): void {
 }
 
 export function Toasts(): ReactNode {
+  const shown = useStore(toasts)
+  const list = useRef<HTMLDivElement>(null)
+  // Only what is opened after a modal dialog lies above it.
+  useEffect(() => {
+    list.current?.togglePopover(false)
+    if (shown.length > 0) list.current?.togglePopover(true)
+  }, [shown])
   return (
-    <div className="toasts" aria-live="polite">
-      {useStore(toasts).map(({ id, text, tone }) => (
+    <div ref={list} className="toasts" popover="manual" aria-live="polite">
+      {shown.map(({ id, text, tone }) => (
         <div key={id} className={`notice tone-${tone}`}>
           {text}
         </div>
