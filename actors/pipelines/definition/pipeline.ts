@@ -86,7 +86,7 @@ export interface TaskSpec {
   readonly rejectedMax?: number
   /** The query's joins and totals are meant for the rows of one run of an incremental source. */
   readonly perRun?: boolean
-  /** A sink may replace its target's rows with none. */
+  /** A sink may replace its target's rows with none, or a source may have none. */
   readonly allowEmpty?: boolean
   readonly retry?: RetrySpec
   readonly timeoutMs?: number

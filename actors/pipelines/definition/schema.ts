@@ -74,7 +74,10 @@ const task = S.Struct({
   ),
   rejectedMax: optional(count(0), 'The task fails with more rejected rows'),
   perRun: optional(S.Boolean, "The query's joins and totals are meant for one run's rows"),
-  allowEmpty: optional(S.Boolean, "A sink may replace its target's rows with none"),
+  allowEmpty: optional(
+    S.Boolean,
+    "A sink may replace its target's rows with none, or a source may have none",
+  ),
   memoryMiB: optional(count(256, 65_536), 'Memory for SQL; default 512'),
 })
 

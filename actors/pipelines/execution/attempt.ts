@@ -38,7 +38,7 @@ export function timeoutOf(
 export interface TaskJob
   extends
     Pick<ReadContext, 'isStrict' | 'alertsOnce'>,
-    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins'> {
+    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins' | 'emptiedSources'> {
   readonly project: string
   readonly name: string
   readonly task: TaskSpec

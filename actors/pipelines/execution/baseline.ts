@@ -28,6 +28,8 @@ export interface BaselineContext extends EndpointScope {
   /** The input has only the rows that are new in this run, so it is often empty. */
   readonly isIncrement?: boolean | undefined
   readonly checksJoins?: boolean | undefined
+  /** Those of a sink's sources that `hasEmptied` finds. */
+  readonly emptiedSources?: readonly string[] | undefined
 }
 
 const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value)).slice(0, 12)
@@ -53,22 +55,37 @@ export async function judgeSource(
   const of = digestOf([task.read, scope])
   const { baseline } = context.checkpoint ?? {}
   const before = baseline?.of === of ? (baseline.columns ?? []) : []
-  if (table.rows === 0) return { of, columns: before }
+  const known = new Set(before.map((name) => name.toLowerCase()))
+  const names = before.slice(0, namedColumns).map(quoteName).join(', ')
+  if (table.rows === 0) {
+    if (before.length === 0) return { of, columns: before }
+    // A CSV reader takes an error of one line for the header.
+    const isForeign =
+      source.options['format'] === 'csv' &&
+      table.columns.length > 0 &&
+      !table.columns.some(({ name }) => known.has(name.toLowerCase()))
+    if (isForeign)
+      report(context, `The source returned none of the columns that it had before, such as ${names}`, '')
+    return { of, columns: before, empty: baseline?.empty === undefined ? 'now' : 'still' }
+  }
   const isPadded = hasOptionalFields(source) || task.drift === 'keep'
   const columns = (isPadded ? await filledColumns(context.workspace, table) : table.columns)
     .map(({ name }) => name)
     .filter((name) => name !== source.options['fileColumn'])
-  const known = new Set(before.map((name) => name.toLowerCase()))
   const added = columns.filter((name) => !known.has(name.toLowerCase()))
   if (before.length === 0 || added.length < columns.length) return { of, columns: [...before, ...added] }
   const rows = table.rows === 1 ? '1 row' : `${table.rows} rows`
-  const names = before.slice(0, namedColumns).map(quoteName).join(', ')
   report(
     context,
     `The source returned ${rows} with none of the columns that it had before, such as ${names}`,
     '',
   )
   return { of, columns }
+}
+
+/** Whether a source that is read whole had rows in the last run, and has none in this one. */
+export function hasEmptied({ allowEmpty }: TaskSpec, checkpoint: BaselineContext['checkpoint']): boolean {
+  return allowEmpty !== true && checkpoint?.baseline?.empty === 'now'
 }
 
 /** Declared and remembered columns are added to rows that lack them, so only a value shows that a column was sent. */
@@ -78,7 +95,10 @@ async function filledColumns(workspace: Workspace, table: Table): Promise<Table[
   return table.columns.filter((_column, index) => Number(counts[index]) > 0)
 }
 
-/** Throws `rows-missing` if the sink would replace the rows that it has written with none. Call it before writing. */
+/**
+ * Throws `rows-missing` if the sink would replace the rows that it has written with none, or with rows that lack a whole
+ * source. Call it before writing.
+ */
 export async function judgeTarget(
   { write = {}, allowEmpty }: TaskSpec,
   input: Table,
@@ -94,13 +114,22 @@ export async function judgeTarget(
   const target = digestOf([scopeOf(sink), options['scope']])
   const filled = context.checkpoint?.baseline?.filled ?? []
   const others = filled.filter((each) => each !== target)
-  if (input.rows > 0) return { filled: [...others, target].slice(-filledTargetsMax) }
-  if (filled.includes(target) && allowEmpty !== true && context.isIncrement !== true)
-    report(context, 'The target had rows, and this run has none for it', ', or set allowEmpty on this task')
-  return { filled: others }
+  const [emptied] = context.emptiedSources ?? []
+  if (filled.includes(target) && allowEmpty !== true) {
+    const source = `source "${emptied}" had rows, and now has none`
+    const remedy = ', or set allowEmpty on this task'
+    if (input.rows === 0 && context.isIncrement !== true)
+      report(
+        context,
+        `The target had rows, and this run has none for it${emptied ? `. The ${source}` : ''}`,
+        remedy,
+      )
+    else if (emptied !== undefined) report(context, `The ${source}`, ', or set allowEmpty on that source')
+  }
+  return { filled: input.rows > 0 ? [...others, target].slice(-filledTargetsMax) : others }
 }
 
-/** Warns of joins that do worse than in the last run. The query's inputs must be views of the workspace. */
+/** Alerts of joins that do worse than in the last run. The query's inputs must be views of the workspace. */
 export async function judgeJoins(
   subject: unknown,
   sql: string,
@@ -116,11 +145,11 @@ export async function judgeJoins(
       check && { unmatched: check.sides.map((side) => side.unmatched), multiplies: !!check.multiplies },
     )
     if (!check || !last) continue
-    if (check.multiplies !== undefined && !last.multiplies) workspace.warn(check.multiplies)
+    if (check.multiplies !== undefined && !last.multiplies) workspace.alert(check.multiplies)
     for (const [index, { name, rows, unmatched, needsMatch }] of check.sides.entries()) {
       const earlier = last.unmatched[index] ?? 0
       if (needsMatch && unmatched > earlier)
-        workspace.warn(
+        workspace.alert(
           `${check.subject} finds no match for ${unmatched} of the ${rows} rows of ${name}; in the last run it was ${earlier}`,
         )
     }

@@ -33,6 +33,8 @@ export interface Baseline {
   /** A hash of the definition to which `columns` and `joins` apply. */
   readonly of?: string
   readonly columns?: readonly string[]
+  /** Whether a source that has had rows returned none, for the first time or again. */
+  readonly empty?: 'now' | 'still'
   readonly joins?: readonly ({ readonly unmatched: readonly number[]; readonly multiplies: boolean } | null)[]
   /** Hashes of the targets that a sink has last replaced with some rows. */
   readonly filled?: readonly string[]

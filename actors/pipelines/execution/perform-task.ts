@@ -34,7 +34,7 @@ export interface TaskContext
   extends
     WriteContext,
     EndpointScope,
-    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins'>,
+    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins' | 'emptiedSources'>,
     Pick<ReadContext, 'onFiles' | 'transforms' | 'isStrict' | 'alertsOnce'> {
   readonly timeZone?: string | undefined
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */

@@ -13,6 +13,7 @@ import { localEnvironment, groupIdOf, taskIdOf } from '../execution/environment.
 import { inWorkspace } from '../execution/inspect.ts'
 import { publishFile } from '../storage/files.ts'
 import { loadPipelineFile, prepareStateFolder } from './pipeline-file.ts'
+import { hasEmptied } from '../execution/baseline.ts'
 import type { Params } from '../definition/pipeline.ts'
 import type { Outcome, TaskJob } from '../execution/attempt.ts'
 import type { Checkpoint } from '../execution/checkpoint.ts'
@@ -96,10 +97,19 @@ export async function runExternalTask(
   async function comparisonOf({ name, connections, variables }: TaskJob): Promise<Partial<TaskJob>> {
     if (!standaloneBehaviour().keepsLastGoodResult) return {}
     let isIncrement = false
-    for (const [, { read }] of pipeline.tasks[name]?.write ? sourcesOf(pipeline, name) : [])
+    const emptiedSources: string[] = []
+    for (const [source, task] of pipeline.tasks[name]?.write ? sourcesOf(pipeline, name) : []) {
+      const { read } = task
       if (read && isIncremental(await resolveEndpoint(read, 'read', { environment, connections, variables })))
         isIncrement = true
-    return { onMissing: request.accept === true ? 'warn' : 'fail', isIncrement, checksJoins: true }
+      else if (hasEmptied(task, (await outcomeOf(source)).checkpoint)) emptiedSources.push(source)
+    }
+    return {
+      onMissing: request.accept === true ? 'warn' : 'fail',
+      isIncrement,
+      emptiedSources,
+      checksJoins: true,
+    }
   }
 
   if (request.task !== commitTask) {

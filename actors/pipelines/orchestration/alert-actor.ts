@@ -2,12 +2,12 @@
 // or `PROJECT.PIPELINE` for the recipients that a pipeline's owner has chosen. The queue `PROJECT.PIPELINE.results`
 // has its own recipients, and is the only one that gets results.
 import { appSettings, defineActor } from 'troupe'
-import { sendAlert, sendMail } from '../../shared/alerts/send.ts'
+import { sendAlert } from '../../shared/alerts/send.ts'
 import { parseAlertTargets } from '../../shared/alerts/targets.ts'
 import { actorEnvironment } from '../execution/environment.ts'
-import { removeOwnRows, resultMail, withOwnRows } from './result-mail.ts'
-import type { Delivery } from './result-mail.ts'
-import type { Self, TaskFailed } from 'troupe'
+import { removeOwnRows, sendResult, withOwnRows } from './result-mail.ts'
+import type { Delivery, MailOutcome } from './result-mail.ts'
+import type { Self, TaskDone, TaskFailed } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { AlertTarget, SmtpTarget } from '../../shared/alerts/targets.ts'
 import type { Environment, PipelinesConfig } from '../execution/environment.ts'
@@ -15,8 +15,8 @@ import type { Environment, PipelinesConfig } from '../execution/environment.ts'
 /** Pipeline alerts that wait for one target. Later ones are dropped with a warning; emails with results never are. */
 const waitingAlertsMax = 100
 
-/** Time for each step of the dialogue with the mail server. */
-const mailTimeoutMs = 60_000
+/** Failed attempts after which a waiting email with a result is reported in an alert. */
+const reportedFailures = 15
 const retryMs = 60_000
 
 type AlertSelf = Self<
@@ -50,9 +50,16 @@ export const alertActor = defineActor('pipeline-alert', {
     },
     async add(self: AlertSelf, given: Alert | Delivery): Promise<void> {
       const alert = 'results' in given ? ((await withStore(self, given, withOwnRows)) ?? given) : given
-      if (!('results' in alert) && self.state.queue.length >= waitingAlertsMax)
-        self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
-      else if (self.state.queue.push(alert) === 1) self.after(0, 'send', undefined, { durable: true })
+      const { queue } = self.state
+      if (!('results' in alert) && queue.length >= waitingAlertsMax)
+        return self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
+      // Deferred emails come last, so that one reader's mailbox does not delay the other readers.
+      const place = Math.max(
+        queue.findLastIndex((each) => !isDeferred(each)) + 1,
+        Number(self.resources.mail.isSending),
+      )
+      queue.splice(place, 0, alert)
+      if (place === 0) self.after(0, 'send', undefined, { durable: true })
     },
     send(self: AlertSelf): void {
       const [alert] = self.state.queue
@@ -71,19 +78,56 @@ export const alertActor = defineActor('pipeline-alert', {
         { key: 'delivery', done: 'sent', failed: 'failed' },
       )
     },
-    async sent(self: AlertSelf): Promise<void> {
+    async sent(self: AlertSelf, { value }: TaskDone<MailOutcome | undefined>): Promise<void> {
+      const [{ queue }, { deferred = [], refused = [] }] = [self.state, { ...value }]
       self.resources.mail.isSending = false
-      const alert = self.state.queue.shift()
-      self.after(0, 'send', undefined, { durable: true })
+      const alert = queue.shift()
+      const delivery = alert !== undefined && 'results' in alert ? alert : undefined
+      if (delivery !== undefined && refused.length > 0)
+        reportMail(self, delivery, `The mail server has refused it for ${refused.join(', ')}`)
+      if (delivery !== undefined && deferred.length > 0)
+        queue.push({ ...withFailure(self, delivery, `defers ${deferred.join(', ')}`), deferred })
+      if (deferred.length === 0 || !isDeferred(queue[0])) self.after(0, 'send', undefined, { durable: true })
       await self.save()
-      if (alert !== undefined && 'results' in alert) await withStore(self, alert, removeOwnRows)
+      if (delivery !== undefined && deferred.length === 0) await withStore(self, delivery, removeOwnRows)
     },
     failed(self: AlertSelf, { fault }: TaskFailed): void {
+      const { queue } = self.state
       self.resources.mail.isSending = false
       self.log.warn(`${fault.message}; retrying`)
+      if (queue[0] !== undefined && 'results' in queue[0])
+        queue[0] = withFailure(self, queue[0], "does not take it; see the service's log")
     },
   },
 })
+
+function isDeferred(item: Alert | Delivery | undefined): boolean {
+  return item !== undefined && 'deferred' in item
+}
+
+function withFailure(self: AlertSelf, delivery: Delivery, problem: string): Delivery {
+  const failures = (delivery.failures ?? 0) + 1
+  if (failures === reportedFailures)
+    reportMail(self, delivery, `It still waits, because the mail server ${problem}`)
+  return { ...delivery, failures }
+}
+
+/** Alerts the configured targets and the recipients of the pipeline's alerts. */
+function reportMail(self: AlertSelf, { project, name, runId, failures = 0 }: Delivery, text: string): void {
+  const title = `A result of the pipeline ${project}/${name} has not reached a reader`
+  const alert: Alert = {
+    source: 'pipelines',
+    id: `${runId}-mail-${failures}`,
+    severity: 'warning',
+    status: 'firing',
+    title,
+    text,
+  }
+  self.log.warn(`${title}. ${text}`)
+  const { alerts = [] } = appSettings<PipelinesConfig>(self, 'pipelines').config
+  for (const key of [...alerts.keys(), `${project}.${name}`])
+    self.entity(alertActor, String(key)).tell('add', alert, { reliable: true })
+}
 
 /** A failure of the store must not stop the email, which can still use the rows of its run. */
 function withStore<T>(
@@ -103,12 +147,8 @@ function mailResult(self: AlertSelf, target: AlertTarget | undefined, delivery: 
   self.resources.mail.isSending = true
   const environment = actorEnvironment(self, delivery.project)
   self.task(
-    async (signal) => {
-      if (target?.type !== 'smtp') return
-      const mail = await resultMail(delivery, environment, signal)
-      signal.throwIfAborted()
-      await sendMail(target, mail, mailTimeoutMs)
-    },
+    async (signal) =>
+      target?.type === 'smtp' ? await sendResult(target, delivery, environment, signal) : undefined,
     { key: 'delivery', done: 'sent', failed: 'failed' },
   )
 }

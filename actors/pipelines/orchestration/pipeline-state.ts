@@ -33,6 +33,8 @@ export interface RunSummary {
   readonly runId?: string
   readonly version?: number
   readonly startedMs?: number
+  /** See `RunResult`. */
+  readonly readMs?: number
   readonly endedMs?: number | undefined
   readonly rowsRead?: number
   readonly rowsWritten?: number
@@ -159,6 +161,11 @@ export const pipelineEvents = {
 
 export function isFinished({ status }: Pick<RunSummary, 'status'>): boolean {
   return status !== 'queued' && status !== 'running'
+}
+
+/** When the run began to read the rows of its result. */
+export function asOfMsOf({ readMs, startedMs, logicalMs }: RunSummary): number {
+  return readMs ?? startedMs ?? logicalMs
 }
 
 export function durationOf({

@@ -2,7 +2,7 @@
 import { appSettings } from 'troupe'
 import { alertActor } from './alert-actor.ts'
 import { exportEvents } from './export-actor.ts'
-import { durationOf } from './pipeline-state.ts'
+import { asOfMsOf, durationOf } from './pipeline-state.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
@@ -49,7 +49,7 @@ export function mailResults(
   const { project, name, current, resultRecipients = [] } = state
   if (results.length === 0 || resultRecipients.length === 0) return
   const { title = name, timeZone } = current?.pipeline ?? {}
-  const { runId = '', startedMs: asOfMs = run.logicalMs } = run
+  const [{ runId = '' }, asOfMs] = [run, asOfMsOf(run)]
   const link = pageOf(self, state, 'pipeline-reports')
   resultQueue(self, state).tell(
     'add',

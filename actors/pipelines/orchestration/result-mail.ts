@@ -1,12 +1,15 @@
-// Builds the email with the results of one run, and keeps their rows while it waits.
+// Builds and sends the email with the results of one run, and keeps their rows while it waits.
 import { hash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { domainToASCII } from 'node:url'
 import { Fault } from 'troupe'
+import { sendMail } from '../../shared/alerts/send.ts'
 import { inWorkspace } from '../execution/inspect.ts'
 import { inTimeZone } from '../formats/local-times.ts'
 import { formats } from '../formats/formats.ts'
 import { openBatch } from '../storage/artifact-store.ts'
-import type { Mail } from '../../shared/alerts/send.ts'
+import type { Mail, Rejection } from '../../shared/alerts/send.ts'
+import type { SmtpTarget } from '../../shared/alerts/targets.ts'
 import type { Environment } from '../execution/environment.ts'
 import type { Result } from './results.ts'
 
@@ -14,6 +17,8 @@ import type { Result } from './results.ts'
 const mailedBytesMax = 5_000_000
 /** Cells in the files of one email with a pipeline's result. */
 const mailedCellsMax = 500_000
+/** Time for each step of the dialogue with the mail server. */
+const mailTimeoutMs = 60_000
 
 export interface Delivery {
   readonly runId: string
@@ -24,6 +29,17 @@ export interface Delivery {
   readonly timeZone: string | undefined
   readonly link: string | undefined
   readonly results: readonly Result[]
+  /** The readers who still lack it, once the mail server has deferred some. */
+  readonly deferred?: readonly string[]
+  /** The attempts that have left a reader without it. */
+  readonly failures?: number
+}
+
+export interface MailOutcome {
+  /** The readers for whom the mail server has asked for a later attempt. */
+  readonly deferred: readonly string[]
+  /** The readers for whom it has refused the email for good. */
+  readonly refused: readonly string[]
 }
 
 const folderOf = ({ runId }: Delivery): string => `${runId}-mail/`
@@ -51,13 +67,50 @@ export async function removeOwnRows(delivery: Delivery, environment: Environment
   await (await environment.store()).remove(folderOf(delivery))
 }
 
-export async function resultMail(
+/** Sends the email without its files if the server refuses it with them. Rejects if a later attempt may succeed. */
+export async function sendResult(
+  server: SmtpTarget,
   delivery: Delivery,
   environment: Environment,
   signal: AbortSignal,
-): Promise<Mail> {
-  const { runId, title, asOfMs, timeZone = 'UTC', link, results } = delivery
+): Promise<MailOutcome> {
+  const to = [server.to].flat().filter((reader) => delivery.deferred?.includes(reader) !== false)
+  if (to.length === 0) return { deferred: [], refused: [] }
   const files = await filesOf(delivery, environment, signal)
+  for (const choice of typeof files === 'string' ? [files] : [files, 'the mail server has refused it']) {
+    signal.throwIfAborted()
+    try {
+      return outcomeOf(to, await sendMail({ ...server, to }, resultMail(delivery, choice), mailTimeoutMs))
+    } catch (error) {
+      const { rejectedErrors = [], command, responseCode } = error as MailError
+      if (rejectedErrors.length > 0) return outcomeOf(to, rejectedErrors)
+      // A refused login or sender is a mistake in the configuration, so the email waits for its correction.
+      if (responseCode !== 552 && !(command === 'DATA' && isPermanent(responseCode))) throw error
+    }
+  }
+  return { deferred: [], refused: to }
+}
+
+interface MailError extends Rejection {
+  readonly rejectedErrors?: readonly Rejection[]
+  readonly command?: string
+}
+
+const isPermanent = (responseCode = 0): boolean => responseCode >= 500
+
+function outcomeOf(to: readonly string[], rejections: readonly Rejection[]): MailOutcome {
+  // The server is given the domain in lower case and in Punycode.
+  const normal = (address = ''): string => address.replace(/[^@]*$/, (domain) => domainToASCII(domain))
+  const among = (some: readonly Rejection[] = []): string[] =>
+    to.filter((reader) => some.some(({ recipient }) => normal(recipient) === normal(reader)))
+  const { deferred, refused } = Object.groupBy(rejections, ({ responseCode }) =>
+    isPermanent(responseCode) ? 'refused' : 'deferred',
+  )
+  return { deferred: among(deferred), refused: among(refused) }
+}
+
+function resultMail(delivery: Delivery, files: NonNullable<Mail['attachments']> | string): Mail {
+  const { runId, title, asOfMs, timeZone = 'UTC', link, results } = delivery
   const time = new Date(asOfMs).toLocaleString('sv', { timeZone, dateStyle: 'short', timeStyle: 'short' })
   const lines = [
     `Data from ${time} (${timeZone}).`,

@@ -10,6 +10,7 @@ import { exportEvents, taskEvents } from './export-actor.ts'
 import { afterProgress, initialTasks, isActive, resultOf, schedule, withLog } from './run-state.ts'
 import { endSpan } from './spans.ts'
 import { taskActor } from './task-actor.ts'
+import { hasEmptied } from '../execution/baseline.ts'
 import type { Self, TaskDone, TaskFailed } from 'troupe'
 import type { TaskJob } from '../execution/attempt.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
@@ -178,9 +179,15 @@ function poll(self: RunSelf, name: string, starts = false): void {
 function comparisonOf({ node, state }: RunSelf, job: RunJob, name: string): Partial<TaskJob> {
   if (node.formatLevel < formatLevels.pipelineDelivery) return {}
   const { keepsLastGoodResult } = node.behaviour
+  const sources = sourcesOf(job.pipeline, name)
+  const emptied = sources.filter(
+    ([source, task]) =>
+      !job.incremental.includes(source) && hasEmptied(task, state.tasks[source]?.checkpoint),
+  )
   return {
+    ...(keepsLastGoodResult && { emptiedSources: emptied.map(([source]) => source) }),
     onMissing: keepsLastGoodResult && state.tasks[name]?.isAccepted !== true ? 'fail' : 'warn',
-    isIncrement: sourcesOf(job.pipeline, name).some(([source]) => job.incremental.includes(source)),
+    isIncrement: sources.some(([source]) => job.incremental.includes(source)),
     checksJoins: keepsLastGoodResult,
   }
 }

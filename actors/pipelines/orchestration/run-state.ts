@@ -73,6 +73,8 @@ export interface RunResult {
   readonly newTargets?: readonly string[]
   /** With `mailsResults`, after a success. */
   readonly results?: readonly Result[]
+  /** After a successful rerun that has kept the rows of a source: when the first of them was read. */
+  readonly readMs?: number
   readonly fault: FaultRecord | undefined
   /** A sink may have rows that the checkpoints do not cover yet, or that a new run would repeat. */
   readonly isPartlyLoaded: boolean
@@ -212,7 +214,7 @@ function keepsRows(write: Endpoint = {}): boolean {
 }
 
 export function resultOf(
-  { number, pipeline, incremental, mailsResults }: RunJob,
+  { number, pipeline, incremental, mailsResults, startedMs = 0 }: RunJob,
   tasks: Tasks,
   isCancelled: boolean,
 ): RunResult {
@@ -228,6 +230,9 @@ export function resultOf(
   const unsuccessful = isCancelled ? 'cancelled' : 'failed'
   const linesOf = (kind: 'losses' | 'alerts' | 'warnings'): string[] =>
     entries.flatMap(([task, state]) => (state[kind] ?? []).map((line) => `${task}: ${line}`))
+  const readMs = Math.min(
+    ...entries.flatMap(([task, state]) => (pipeline.tasks[task]?.read ? (state.startedMs ?? []) : [])),
+  )
   const losses = linesOf('losses').slice(0, runWarningsMax)
   const afterLosses = (lines: readonly string[]): string[] =>
     [...new Set([...losses, ...lines])].slice(0, runWarningsMax)
@@ -241,6 +246,7 @@ export function resultOf(
     alerts: afterLosses(linesOf('alerts')),
     ...(losses.length > 0 && { losses }),
     ...(isSuccess && mailsResults === true && { results: resultsOf(pipeline, tasks) }),
+    ...(isSuccess && readMs < startedMs && { readMs }),
     newTargets: entries.flatMap(([task, { isTargetNew }]) =>
       isTargetNew && keepsRows(pipeline.tasks[task]?.write) ? task : [],
     ),

@@ -3,6 +3,7 @@ import { Fault } from 'troupe'
 import { listPipelines } from '../orchestration/pipeline-client.ts'
 import { openBatch } from '../storage/artifact-store.ts'
 import { projectCommand } from './project-command.ts'
+import { asOfMsOf } from '../orchestration/pipeline-state.ts'
 import type { AppCommand } from 'troupe'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -37,7 +38,7 @@ export const resultsCommand: AppCommand = projectCommand({
         name: info.name,
         title: info.pipeline.title ?? info.name,
         run: run.number,
-        asOf: new Date(run.startedMs ?? run.logicalMs).toISOString(),
+        asOf: new Date(asOfMsOf(run)).toISOString(),
         failed: failedMs === undefined ? undefined : new Date(failedMs).toISOString(),
         results: results.map(({ task, batch, isWhole }) => ({ task, rows: batch.rows, isWhole })),
       })

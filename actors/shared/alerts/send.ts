@@ -62,11 +62,11 @@ export async function sendAlert(target: AlertTarget, alert: Alert, options: Send
   for (let attempt = 1; ; attempt++) {
     try {
       if (target.type === 'smtp')
-        return await sendMail(
+        return void (await sendMail(
           target,
           { key: keyOf(alert), subject: subjectOf(alert), text: bodyOf(alert) },
           timeoutMs,
-        )
+        ))
       return await post(target, alert, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]))
     } catch (error) {
       const retryAfterMs = error instanceof Refusal ? error.retryAfterMs : 0
@@ -136,12 +136,18 @@ export interface Mail {
   readonly attachments?: { readonly filename: string; readonly content: Buffer }[]
 }
 
-/** Makes one attempt. */
+/** The mail server's answer to an address that it has not accepted. */
+export interface Rejection {
+  readonly recipient?: string | undefined
+  readonly responseCode?: number | undefined
+}
+
+/** Makes one attempt. If the server accepts no address, it throws an error that has `rejectedErrors`. */
 export async function sendMail(
   { url, from, to }: SmtpTarget,
   { key, ...mail }: Mail,
   timeoutMs: number,
-): Promise<void> {
+): Promise<readonly Rejection[]> {
   const { createTransport } = await import('nodemailer')
   // The URL is not passed on, because its query could select a transport that runs a program.
   const { protocol, hostname, port, username, password } = new URL(url)
@@ -158,12 +164,13 @@ export async function sendMail(
     socketTimeout: timeoutMs,
   })
   try {
-    await transport.sendMail({
+    const { rejectedErrors = [] } = await transport.sendMail({
       from,
       to: [to].flat(),
       ...mail,
       messageId: `<${key}@troupe.invalid>`,
     })
+    return rejectedErrors
   } finally {
     transport.close()
   }

@@ -119,6 +119,66 @@ test.skipIf(python === undefined)(
   },
 )
 
+test.skipIf(python === undefined)(
+  'a reader or a file that the mail server refuses delays no other',
+  async () => {
+    const [port, files, alerts] = [await freePort(), project(), [] as string[]]
+    const webhook = { type: 'webhook', url: await api(({ body }) => alerts.push(body)) }
+    // It defers one address twice, knows another not at all, and takes no workbook.
+    files.put(
+      'picky.py',
+      `
+from aiosmtpd.handlers import Debugging
+class Picky(Debugging):
+    deferred = 0
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith('gone'): return '550 Unknown'
+        if address.startswith('grey') and self.deferred < 2:
+            self.deferred += 1
+            return '450 Later'
+        envelope.rcpt_tos.append(address)
+        return '250 OK'
+    async def handle_DATA(self, server, session, envelope):
+        if b'.xlsx' in envelope.content: return '552 Too big'
+        print('For:', *envelope.rcpt_tos)
+        return await super().handle_DATA(server, session, envelope)
+`,
+    )
+    const mails = await startMailServer(port, { folder: files.folder, name: 'picky.Picky' })
+    const config = { pipelines: { alerts: [webhook, { ...smtpTarget(port), to: 'gone@example.com' }] } }
+    await using service = await serveInProcess({ apps: ['pipelines'], config })
+    await run(service)
+    const to = ['boss@example.com', 'grey@Example.com', 'gone@example.com']
+    await service.call('pipeline notify', { name: 'sales', to, results: true })
+    const readers = () => mails().map((mail) => /For: (.*)/.exec(mail)?.[1])
+    await run(service)
+    await expect.poll(readers, eventually).toEqual(['boss@example.com'])
+    await run(service)
+    await expect
+      .poll(readers, eventually)
+      .toEqual(['boss@example.com', 'boss@example.com grey@example.com', 'grey@example.com'])
+    expect(mails()[0]).toContain('No file is attached')
+    expect(messageIdOf(mails()[2])).toBe(messageIdOf(mails()[0]))
+    await expect.poll(() => alerts.join(), eventually).toContain('refused it for gone@example.com')
+  },
+)
+
+test('a rerun that keeps the rows of a source has their time', async () => {
+  await using service = await serveInProcess({ apps: ['pipelines'] })
+  const upload = (name, text) => service.call('pipeline upload', { file: { name, text } })
+  const both = { ...tasks, late: { read: { path: 'late.csv' }, retry: { attemptsMax: 1 } } }
+  await upload('orders.csv', 'city,amount\nOslo,2\n')
+  await upload('late.csv', 'id\n1\n')
+  await service.call('pipeline save', { definition: JSON.stringify({ name: 'sales', tasks: both }) })
+  await upload('late.csv', 'id\n"1\n2,3\n')
+  expect((await service.call('pipeline run', { name: 'sales', wait: true })).status).toBe('failed')
+  const failedMs = Date.now()
+  await upload('late.csv', 'id\n1\n')
+  await service.call('pipeline rerun', { name: 'sales', run: 1, wait: true })
+  const [{ asOf }] = await service.call('pipeline results')
+  expect(Date.parse(asOf)).toBeLessThan(failedMs)
+})
+
 test.skipIf(!hasChromium)(
   'a reader sees the report on a phone, and an owner adds a file at a URL',
   async () => {

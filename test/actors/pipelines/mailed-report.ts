@@ -42,8 +42,15 @@ export const smtpTarget = (port: number) => ({
 })
 
 /** Runs until the test ends. Returns a function that lists the emails so far. */
-export async function startMailServer(port: number): Promise<() => string[]> {
-  const server = spawn(`${python}/python`, ['-u', '-m', 'aiosmtpd', '-n', '-l', `127.0.0.1:${port}`])
+export async function startMailServer(
+  port: number,
+  handler?: { folder: string; name: string },
+): Promise<() => string[]> {
+  const server = spawn(
+    `${python}/python`,
+    ['-u', '-m', 'aiosmtpd', '-n', '-l', `127.0.0.1:${port}`, ...(handler ? ['-c', handler.name] : [])],
+    { cwd: handler?.folder },
+  )
   onTestFinished(() => void server.kill())
   let output = ''
   server.stdout.on('data', (chunk) => (output += chunk))

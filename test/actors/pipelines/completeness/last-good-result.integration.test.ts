@@ -1,5 +1,7 @@
 // A run is compared with earlier runs, so that a source's bad day does not destroy the result.
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { startNode } from 'troupe'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { runExternalTask } from '../../../../actors/pipelines/local/external-task.ts'
@@ -59,6 +61,34 @@ test.for([{}, { types: { price: 'BIGINT' } }])('an error reply keeps the table, 
   expect((await run(pipeline)).status).toBe('succeeded')
 })
 
+test('an emptied source keeps a result that would still have rows', async () => {
+  const { run, put, sql } = project({ 'a.csv': 'land,n\nPeru,1\n', 'b.csv': 'land,m\nPeru,2\n' })
+  const tasks = {
+    a: { read: { path: 'a.csv' } },
+    b: { read: { path: 'b.csv' } },
+    query: { inputs: ['a', 'b'], sql: 'FROM a LEFT JOIN b USING (land)' },
+    load: { inputs: ['query'], write: table },
+  }
+  await run({ tasks })
+  put('b.csv', 'land,m\n')
+  expect((await run({ tasks })).fault?.message).toBe('load: The source "b" had rows, and now has none')
+  expect(sql('out.sqlite', 'SELECT m FROM t')).toEqual([{ m: 2 }])
+  expect((await run({ tasks: { ...tasks, b: { ...tasks.b, allowEmpty: true } } })).status).toBe('succeeded')
+  expect((await run({ tasks })).status).toBe('succeeded')
+})
+
+test('an error of one line is not taken for the header of a file at a URL', async () => {
+  let body = 'id,price\n1,2\n'
+  await using server = createServer((_, response) => response.end(body)).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const url = `http://127.0.0.1:${server.address().port}/prices`
+  const pipeline = copy({ connector: 'http-file', url, format: 'csv' }, table)
+  const { run } = project()
+  await run(pipeline)
+  body = '{"error":"quota exceeded"}'
+  expect((await run(pipeline)).fault?.message).toMatch(/^a: The source returned none of the columns/)
+})
+
 test.for(['JOIN', 'LEFT JOIN'])('a %s warns when it does worse than before', async (join) => {
   const { run, put } = project({
     'a.csv': 'land,n\nPeru,1\nPeru,2\nChad,3\nMu,4\n',
@@ -72,9 +102,10 @@ test.for(['JOIN', 'LEFT JOIN'])('a %s warns when it does worse than before', asy
   await run({ tasks })
   expect((await run({ tasks })).warnings).toEqual([])
   put('b.csv', 'land,m\nPeru,1\nTchad,2\n')
-  expect((await run({ tasks })).warnings).toEqual([
+  const worse = [
     'query: The join of "a" with "b" finds no match for 2 of the 4 rows of "a"; in the last run it was 1',
-  ])
+  ]
+  expect(await run({ tasks })).toMatchObject({ warnings: worse, anomalies: worse })
   put('b.csv', 'land,m\nPeru,1\nPeru,1\nChad,2\n')
   expect((await run({ tasks })).warnings).toEqual([expect.stringContaining('multiplies rows')])
 })
