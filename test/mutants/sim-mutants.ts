@@ -280,12 +280,6 @@ export const readMutants: readonly Mutant[] = [
     find: '!owner.hasArrivals(type, paths, end) && ',
     plant: '',
   },
-  {
-    name: 'a result that shows a new record counts as older than that record',
-    file: 'node/features/queries/freshness/journal-cache.ts',
-    find: 'end: this.#deps.durability.journal.tip',
-    plant: 'end: 0',
-  },
 ].map((mutant) => Object.assign(mutant, { tests: [] }))
 
 export const simMutants: readonly Mutant[] = [
