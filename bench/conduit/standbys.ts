@@ -21,6 +21,8 @@ export async function addStandbys(servers: Servers, primary: string, count: numb
     execFileSync(join(bin, 'pg_basebackup'), ['-d', source, '-D', folder, '-R', '-c', 'fast'], {
       ...owner,
       cwd: folder,
+      // It warns of the primary's socket file.
+      stdio: 'pipe',
     })
     const address = ['-h', '127.0.0.1', '-p', String(await freePort()), '-k', folder]
     servers.start(join(bin, 'postgres'), ['-D', folder, ...address], {}, owner)

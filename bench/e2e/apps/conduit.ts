@@ -48,7 +48,7 @@ const pool = new pg.Pool({
   idleTimeoutMillis: 0,
   options: '-c synchronous_commit=on',
 })
-await pool.query(`
+const schema = `
   create table users (id serial primary key, username text not null unique, email text not null unique, hash text not null, bio text, image text);
   create table follows (follower int references users, followed int references users, primary key (follower, followed));
   create table articles (id serial primary key, slug text not null unique, author int not null references users, title text not null,
@@ -60,7 +60,9 @@ await pool.query(`
   create table favorites (fan int references users, article int references articles, primary key (fan, article));
   create table comments (id serial primary key, article int not null references articles, author int not null references users,
     body text not null, created timestamptz not null default now());
-  create index on comments (article, id)`)
+  create index on comments (article, id)`
+const { rowCount } = await pool.query("select from pg_tables where tablename = 'users'")
+if (rowCount === 0) await pool.query(schema)
 
 const names = new Map<string, string>()
 /** Runs a prepared statement. */
