@@ -48,7 +48,7 @@ const pool = new pg.Pool({
   idleTimeoutMillis: 0,
   options: '-c synchronous_commit=on',
 })
-const schema = `
+const tables = `
   create table users (id serial primary key, username text not null unique, email text not null unique, hash text not null, bio text, image text);
   create table follows (follower int references users, followed int references users, primary key (follower, followed));
   create table articles (id serial primary key, slug text not null unique, author int not null references users, title text not null,
@@ -62,7 +62,7 @@ const schema = `
     body text not null, created timestamptz not null default now());
   create index on comments (article, id)`
 const { rowCount } = await pool.query("select from pg_tables where tablename = 'users'")
-if (rowCount === 0) await pool.query(schema)
+if (rowCount === 0) await pool.query(tables)
 
 const names = new Map<string, string>()
 /** Runs a prepared statement. */
