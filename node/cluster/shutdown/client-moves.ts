@@ -36,7 +36,7 @@ export class ClientMoves {
   #alarm: Alarm | undefined
   /** Checks are counted, so that a pause of this process does not count as time without a lease. */
   #unableChecks = 0
-  #stragglersUntilMs = 0
+  #servesStragglers = (): boolean => false
   #isSick = false
 
   /** @param cluster is watched for this node's health */
@@ -54,15 +54,18 @@ export class ClientMoves {
 
   /** A client that cannot move and is never idle is served for a while, even after the port has closed. */
   get servesStragglers(): boolean {
-    return this.#clock.now() < this.#stragglersUntilMs
+    return this.#servesStragglers()
   }
 
-  /** For a stop. Resolves once all clients have had the time to move; those that stay are disconnected when idle. */
-  async moveAll(withinMs: number): Promise<void> {
+  /**
+   * For a stop. Resolves once all clients have had the time to move; those that stay are disconnected when idle.
+   * @param mayServeStragglers while false, the new requests of those that stay are refused
+   */
+  async moveAll(withinMs: number, mayServeStragglers: () => boolean = () => true): Promise<void> {
     const untilMs = this.#clock.now() + withinMs
     const leftMs = (): number => untilMs - this.#clock.now()
     this.#gate.enter('leaving')
-    this.#stragglersUntilMs = untilMs + withinMs
+    this.#servesStragglers = () => this.#clock.now() < untilMs + withinMs && mayServeStragglers()
     this.#alarm?.cancel()
     await this.#spreadOver(spread.share * withinMs, (session) => session.setLeaving(true))
     await pollUntil(this.#clock, () => this.sessions.size === 0, Math.min(leftMs(), moveGraceMs))

@@ -62,13 +62,16 @@ export class Shutdown {
   /** The stages of a service, which precede its node's. @returns how many requests and clients' moves did not finish */
   async stopService(service: StoppingService): Promise<number> {
     const { gate, clients, untilSiblingsDrained } = service
-    const { cluster } = this.#node
+    const { cluster, behaviour } = this.#node
     this.#around = {
       hasSuccessor: cluster !== undefined && hasConnectedTarget(cluster) && this.#joint?.endsQuorum !== true,
       hasSockets: clients.sessions.size > 0,
       hasSiblings: untilSiblingsDrained !== undefined,
     }
-    const moved = this.#stage('clientsMs', (ms) => clients.moveAll(ms))
+    // When all nodes stop, they wait for this one with closed ports, so one busy client would keep all others out.
+    const mayServeStragglers = (): boolean =>
+      !behaviour.refusesStragglersInFullStop || (cluster !== undefined && hasConnectedTarget(cluster))
+    const moved = this.#stage('clientsMs', (ms) => clients.moveAll(ms, mayServeStragglers))
     const left = this.#stage('openPortMs', (ms) => this.#drainAndClosePort(service, moved, ms)) ?? moved
     if (left !== undefined) await left
     const finishRequests = this.#refuseRequests(gate)
