@@ -52,6 +52,8 @@ export interface Outcome {
   readonly plan: Plan
   /** Violations; empty on success. */
   readonly flaws: readonly string[]
+  /** Those of the violations that no app can cause. */
+  readonly brokenGuarantees?: readonly string[]
   readonly judgements: readonly Judgement[]
   readonly log: RunLog
   /** A hash of all events in order, for determinism checks. */
@@ -91,12 +93,13 @@ class Simulation implements Arena {
   readonly #ownership: OwnershipChecker
   readonly #margin: MarginChecker | undefined
   readonly #violations: string[] = []
+  readonly #brokenGuarantees: string[] = []
 
   constructor(plan: Plan, story: Story) {
     this.plan = plan
     this.#story = story
     this.random = seededRandom(`story ${plan.seed}`)
-    if (plan.checksMargin === true) this.#margin = new MarginChecker((what) => this.flaw(what))
+    if (plan.checksMargin === true) this.#margin = new MarginChecker((what) => this.brokenGuarantee(what))
     this.cluster = new TestCluster({
       seed: plan.seed,
       shape: plan.shape,
@@ -114,7 +117,7 @@ class Simulation implements Arena {
       },
     })
     this.recorder = new RunRecorder(() => this.cluster.clock.now())
-    this.#ownership = new OwnershipChecker(this.cluster, (what) => this.flaw(what))
+    this.#ownership = new OwnershipChecker(this.cluster, (what) => this.brokenGuarantee(what))
     this.#nemesis = new Nemesis({
       cluster: this.cluster,
       names: plan.nodes,
@@ -153,6 +156,11 @@ class Simulation implements Arena {
     this.#violations.push(what)
   }
 
+  brokenGuarantee(what: string): void {
+    this.flaw(what)
+    this.#brokenGuarantees.push(what)
+  }
+
   /** Imports happen before the determinism guard is installed. */
   async load(): Promise<void> {
     const { load, newer = load } = this.#story
@@ -185,7 +193,8 @@ class Simulation implements Arena {
     await this.#checkLiveness()
     await cluster.through(this.#story.check?.(this) ?? Promise.resolve(), overtimeMs)
     await this.#advanceAndCheck(0)
-    this.#violations.push(...(await cluster.through(runFinalAudit(cluster, this.recorder))))
+    for (const what of await cluster.through(runFinalAudit(cluster, this.recorder)))
+      this.brokenGuarantee(what)
     this.recorder.add('run', { type: 'quiet' })
   }
 
@@ -198,12 +207,13 @@ class Simulation implements Arena {
       this.flaw(`thrown: ${String((thrown as Error | undefined)?.stack ?? thrown)}`)
     const judgements = judgeRun(recorder.log, { askTickMs, blackoutMsMax: this.#blackoutMsMax })
     for (const { checker, verdict } of judgements)
-      if (verdict.holds === false) this.flaw(`${checker}: ${verdict.reason}`)
+      if (verdict.holds === false) this.brokenGuarantee(`${checker}: ${verdict.reason}`)
     const { turns, digest } = cluster.clock
     const sum = recorder.log.reduce((before, line) => crc32(runLineText(line), before), 0)
     return {
       plan: this.plan,
       flaws: this.#violations,
+      brokenGuarantees: this.#brokenGuarantees,
       judgements,
       log: recorder.log,
       digest: [digest, sum].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join(''),
@@ -274,7 +284,7 @@ class Simulation implements Arena {
 
   async #advanceAndCheck(ms: number): Promise<void> {
     await this.cluster.advance(ms)
-    this.#violations.push(...this.#replicas.compare(this.cluster))
+    for (const what of this.#replicas.compare(this.cluster)) this.brokenGuarantee(what)
   }
 
   async #awaitHealthy(when: string): Promise<void> {
@@ -297,7 +307,7 @@ class Simulation implements Arena {
     // The restart would hide a broken invariant.
     void node.cluster.failed.then((fault) => {
       for (let cause: unknown = fault; cause instanceof Error; cause = cause.cause)
-        if (cause instanceof Bug) this.flaw(`${node.label} failed: ${cause.message}`)
+        if (cause instanceof Bug) this.brokenGuarantee(`${node.label} failed: ${cause.message}`)
     })
     this.#story.prepare?.(node)
   }

@@ -32,6 +32,8 @@ export interface Arena {
   ref(path: string): LocalRef
   /** Reports a violation. */
   flaw(what: string): void
+  /** Reports a violation that no app can cause. */
+  brokenGuarantee(what: string): void
 }
 
 export interface Story {

@@ -17,6 +17,8 @@ export interface MemberFault {
 export interface MemberRemoved {
   readonly type: 'removed'
   readonly member: number
+  /** The name of its node. */
+  readonly node: string
   readonly atMs: number
 }
 
@@ -47,7 +49,7 @@ export function checkAccuracy(history: readonly AccuracyEvent[], bounds: Accurac
 }
 
 function falseRemoval(
-  { member, atMs }: MemberRemoved,
+  { member, node, atMs }: MemberRemoved,
   faults: readonly MemberFault[],
   { afterMsMax }: AccuracyBounds,
 ): string | undefined {
@@ -57,8 +59,12 @@ function falseRemoval(
   )
   if (isJust) return undefined
   const borne = own.findLast(({ fromMs }) => fromMs <= atMs)
-  const why = borne === undefined ? 'nothing had happened to it' : `its last fault was "${borne.what}"`
-  return `member ${member} was removed at ${atMs} ms, and ${why}`
+  const removal = `node ${node} (member ${member}) was removed at ${Math.round(atMs)} ms`
+  if (borne === undefined) return `${removal}, and nothing had happened to it`
+  const why = borne.isBorne
+    ? 'which must be tolerated'
+    : `which had ended ${Math.round(atMs - (borne.untilMs ?? atMs))} ms earlier (${afterMsMax} ms are allowed)`
+  return `${removal}, and its last fault was "${borne.what}", ${why}`
 }
 
 function missed(

@@ -1,4 +1,5 @@
 // Extracts each member's faults and removal from a run log, for C-ACCURACY.
+import { stopTimeoutMsDefault } from '../../../node/cluster/shutdown/budgets.ts'
 import type { AccuracyEvent, MemberFault } from '../checkers/check-accuracy.ts'
 import type { FaultLine, RunLine, RunLog } from './run-log.ts'
 
@@ -57,8 +58,8 @@ export function accuracyOf(log: RunLog): readonly AccuracyEvent[] {
   const seen = quietAt < 0 ? log : log.slice(0, quietAt)
   const members = membersOf(seen)
   const marks = seen.filter(isMark)
-  const removed = members.flatMap(({ number: member, goneMs: atMs }) =>
-    atMs === undefined ? [] : [{ type: 'removed', member, atMs } as const],
+  const removed = members.flatMap(({ number: member, name: node, goneMs: atMs }) =>
+    atMs === undefined ? [] : [{ type: 'removed', member, node, atMs } as const],
   )
   return [...members.flatMap((member) => faultsOf(member, marks)), ...removed]
 }
@@ -74,6 +75,8 @@ interface Membership {
   readonly fromMs: number
   /** When its removal was first observed. */
   goneMs?: number
+  /** Whether it was draining in its last view, while another member was up. */
+  leftSuccessor?: boolean
 }
 
 /** All members that were ever up; each process has its own number. */
@@ -90,7 +93,12 @@ function membersOf(log: RunLog): Membership[] {
   for (const place of places.values()) {
     const last = lastViews.get(place.number) ?? 0
     const after = views.find(({ view, atMs }) => view > last && atMs >= place.fromMs)
-    if (after !== undefined) place.goneMs = after.atMs
+    if (after === undefined) continue
+    place.goneMs = after.atMs
+    const members = views.find(({ view }) => view === last)?.members ?? []
+    place.leftSuccessor =
+      members.some(([number, , status]) => number === place.number && status === 'draining') &&
+      members.some(([, , status]) => status === 'up')
   }
   return [...places.values()]
 }
@@ -117,13 +125,19 @@ function faultsOf(place: Membership, marks: RunLog): MemberFault[] {
 
 function faultIn(
   line: FaultLine & RunLine,
-  { number: member, name }: Membership,
+  { number: member, name, goneMs = Infinity, leftSuccessor }: Membership,
   marks: RunLog,
 ): MemberFault[] {
   const { fault: what, on, atMs: fromMs } = line
   if (singleNodeFaults.has(what) && !on.includes(name)) return []
   const end = marks.find((one) => one.type === 'fault' && one.phase === 'end' && one.number === line.number)
-  const untilMs = end?.atMs
+  // A stop may wait for long work until its timeout. If no node serves meanwhile, that is an outage and no excuse.
+  const isStopping =
+    what === 'stop-many' &&
+    on.includes(name) &&
+    leftSuccessor === true &&
+    goneMs <= fromMs + stopTimeoutMsDefault
+  const untilMs = end && (isStopping ? Math.max(end.atMs, goneMs) : end.atMs)
   const isShort = (what === 'pause' || what === 'freeze') && (untilMs ?? Infinity) - fromMs <= pauseBorneMsMax
   return [{ type: 'fault', member, what, fromMs, untilMs, isBorne: toleratedFaults.has(what) || isShort }]
 }

@@ -10,9 +10,12 @@ const ownFolders = 'runtime supervisors transports node actors shared scenarios/
   .map((folder) => fileURLToPath(new URL(`../../../../${folder}/`, import.meta.url)))
 
 export class CallSite {
-  readonly #trace = { stack: '' }
+  readonly #trace: { stack?: string | undefined }
 
-  constructor() {
+  /** @param error takes the place of the current call */
+  constructor(error?: Error) {
+    this.#trace = error ?? {}
+    if (error !== undefined) return
     const { stackTraceLimit } = Error
     Error.stackTraceLimit = framesKept
     Error.captureStackTrace(this.#trace)
@@ -21,7 +24,7 @@ export class CallSite {
 
   /** Such as `src/app.ts:41`. Call it after the run, because a source map may be read from the disk. */
   line(): string | undefined {
-    for (const frame of this.#trace.stack.split('\n').slice(1)) {
+    for (const frame of String(this.#trace.stack).split('\n').slice(1)) {
       const [, place, line] =
         /(?:\(|at (?:async )?)((?:file:|\/|\w:\\).*?)(?:\?[^:]*)?:(\d+):\d+\)?$/.exec(frame) ?? []
       if (place === undefined || place.includes('node_modules')) continue

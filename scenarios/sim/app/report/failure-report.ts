@@ -5,14 +5,16 @@ import { join } from 'node:path'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { FailedSeed } from '../../failed-seed.ts'
 import { eventText, hintsOf, startMsOf, timelineOf } from '../timeline.ts'
-import { firstScreenOf, historyOf } from './history.ts'
+import { clusterScreenOf, firstScreenOf } from './first-screen.ts'
+import { focusOf } from './focus.ts'
+import { historyOf } from './history.ts'
 import { historyPage } from './history-page.ts'
 import { suspicionsOf } from './suspicions.ts'
 import { functionLine } from './call-site.ts'
 import type { Plan } from '../../plan.ts'
 import type { Outcome } from '../../simulation.ts'
 import type { Recording } from './recording.ts'
-import type { Suspicion } from './suspicions.ts'
+import type { Suspicion } from './causes/suspicion.ts'
 
 const screenLines = 40
 /** The failure and the causes leave at least this many to the timeline. */
@@ -35,33 +37,40 @@ export function failureReport(
   const page = file.replace(/txt$/, 'html')
   const startMs = startMsOf(outcome)
   const history = historyOf(outcome, recording, startMs)
-  const concerned = concernedActors(least, recording)
-  const suspicions = suspicionsOf(recording, concerned, (atMs) => `${Math.round(atMs - startMs)} ms`)
+  const { flaws, brokenGuarantees = [] } = least
+  const isTroupesOwn = flaws.every((flaw) => brokenGuarantees.includes(flaw))
+  const focus = focusOf(flaws, recording)
+  const suspicions = isTroupesOwn
+    ? []
+    : suspicionsOf(recording, focus, (atMs) => `${Math.round(atMs - startMs)} ms`)
   const failure = String(
     new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),
   )
-  const hints = hintsOf(least)
+  const guarantee = guaranteeLines(brokenGuarantees, startMs)
+  const hints = isTroupesOwn ? [] : hintsOf(least)
   const doubt =
     outcome.digest === least.digest
       ? []
       : ['  The recorded replay differed from the failed run, so the history may not show the failure.']
   const arranged = (causes: readonly string[], rest: readonly string[]): string[] =>
     beginsWithCauses ? [...causes, ...rest] : [...rest, ...indented(causes)]
-  const summary = arranged([...suspicions.flatMap(suspicionLines), ...hints], [failure, ...doubt]).join('\n')
+  const summary = arranged(
+    [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints],
+    [failure, ...doubt],
+  ).join('\n')
   writeFileSync(file, `${[...history.map(eventText), '', summary].join('\n')}\n`)
   const evidence = new Set(suspicions.flatMap((one) => one.evidence))
   writeFileSync(page, historyPage({ summary, nodes: drawn.nodes, history, evidence }))
 
   const shownSuspicions = suspicions.slice(0, suspicionsShown)
-  const causes = [...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
+  const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
   const notes = [`  page: ${page}`, ...doubt]
   const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
   const head = arranged(causes, [...shortened(failure, failureLines), ...notes])
-  const shown = firstScreenOf(history, {
-    suspicions: shownSuspicions,
-    concerned,
-    count: screenLines - head.length - 1,
-  })
+  const count = screenLines - head.length - 1
+  const shown = isTroupesOwn
+    ? clusterScreenOf(history, count)
+    : firstScreenOf(history, { suspicions: shownSuspicions, focus, count })
   const timeline = [
     `timeline (${shown.length} of the history's ${history.length} lines):`,
     ...shown.map(eventText),
@@ -100,17 +109,13 @@ export function unrepeatableReport(
   return [...(beginsWithCauses ? causes : []), report].join('\n')
 }
 
-/** The actors that the failure names and their receivers, or else those that the check has asked or whose key it names. */
-function concernedActors({ flaws }: Outcome, { sent, handled }: Recording): Set<string> {
-  const words = new Set(flaws.flatMap((flaw) => flaw.split(/[\s:"',]+/)))
-  const named = [...new Set(handled.map(({ to }) => to))].filter(
-    (path) => path.includes('/') && words.has(path),
-  )
-  const theirs = sent.filter(({ from, kind }) => kind !== 'call' && named.includes(from)).map(({ to }) => to)
-  if (named.length > 0) return new Set([...named, ...theirs])
-  const asked = sent.filter(({ isFromCheck, to }) => isFromCheck && to !== '')
-  const keyed = handled.filter(({ to }) => words.has(/\/(\D.{2,})$/.exec(to)?.[1] ?? '/'))
-  return new Set([...asked, ...keyed].map(({ to }) => to))
+function guaranteeLines([first]: readonly string[], startMs: number): string[] {
+  if (first === undefined) return []
+  return [
+    `One of Troupe's own guarantees has failed, which is no mistake in your app: ${escapeText(first, 300)}`,
+    `  Its times count from the cluster's start, which is ${Math.round(startMs)} ms before the timeline's zero.`,
+    `  Please report it with this output. See "When Troupe's own check fails" in docs/reference/simulation.md.`,
+  ]
 }
 
 function suspicionLines({ place, text, advice }: Suspicion): string[] {

@@ -8,6 +8,9 @@ import { Cell } from '../../../../runtime/cell.ts'
 import { contextErrand, contextMessage, contextOwner } from '../../../../runtime/context.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
+import { isBug } from '../../../../runtime/faults/app-faults.ts'
+import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
+import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { thrownLine } from '../../../../runtime/diagnostics/stack-head.ts'
 import { LocalRef } from '../../../../runtime/messaging/ref.ts'
 import { ActorSelf } from '../../../../runtime/self.ts'
@@ -74,7 +77,12 @@ export class MessageRecorder implements Disposable {
         ActorSelf.prototype,
         kind,
         (self: Self, [ms, name, payload, options]: [number, string, unknown, TimerOptions?]) => {
-          const timer = { ms, isDurable: options?.durable === true, catchesUp: options?.catchUp === 'each' }
+          const timer = {
+            ms,
+            isDurable: options?.durable === true,
+            catchesUp: options?.catchUp === 'each',
+            hasOwnKey: options?.key !== undefined,
+          }
           this.#send(kind, messageOf(self.path, name, payload), { key: options?.key ?? name, timer })
         },
       )
@@ -132,7 +140,12 @@ export class MessageRecorder implements Disposable {
     }
     const request: AppSimulation['request'] = (path, init) => {
       const reply = tools.request(path, init)
-      this.#send('request', messageOf('', `${init?.method ?? 'GET'} ${path}`, init?.body), {}, reply)
+      this.#send(
+        'request',
+        messageOf('', `${init?.method ?? 'GET'} ${path}`, init?.body),
+        { caller: typeof init?.as === 'object' ? init.as.id : init?.as },
+        reply,
+      )
       return reply
     }
     return { ...tools, as, request }
@@ -164,8 +177,11 @@ export class MessageRecorder implements Disposable {
   read(): Recording {
     for (const [one, site] of this.#sites)
       one.place = site.line() ?? this.#stepSites.get(one.place)?.line() ?? one.place
-    for (const [one, reply] of this.#replies)
-      one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(inspect(reply, { depth: 0 }))
+    for (const [one, reply] of this.#replies) {
+      const text = inspect(reply, { depth: 1 })
+      one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(text)
+      if (!one.isAnswered) one.faultCode = /^\s+code: '([a-z-]+)'/m.exec(text)?.[1]
+    }
     // The others are Troupe's own, or repeat a user's request.
     const sent = this.#sent
       .filter(({ place, name, kind }) => (place !== undefined || kind === 'call') && !name.startsWith('$'))
@@ -333,6 +349,8 @@ export class MessageRecorder implements Disposable {
     const end = (outcome: Handled['outcome'], value: unknown): void => {
       handled.outcome = outcome
       handled.reply = brief(value)
+      if (outcome !== 'returned') handled.thrown = thrownKindOf(value)
+      if (handled.thrown === 'misuse') this.#sites.set(handled, new CallSite(value as Error))
       if (outcome === 'threw') {
         this.#sites.delete(handled)
         handled.place = thrownLine(value)
@@ -357,10 +375,21 @@ export class MessageRecorder implements Disposable {
 }
 
 function actorKindOf(definition: ActorDefinition): Handled['actor'] {
-  const isBuiltIn = isWorkflow(definition) || queueLimits.has(definition) || definition.name.startsWith('$')
+  const isBuiltIn =
+    isWorkflow(definition) ||
+    queueLimits.has(definition) ||
+    definition.name.startsWith('$') ||
+    definition.name === 'room-edge'
   if (isBuiltIn || (definition.pool ?? definition.childList) !== undefined) return 'built-in'
   if (definition.isAtomic) return 'entity'
   return definition.isDurable ? 'durable' : 'volatile'
+}
+
+function thrownKindOf(error: unknown): NonNullable<Handled['thrown']> {
+  if (!Fault.is(error)) return isBug(error) ? 'bug' : 'deliberate'
+  const { code } = error
+  if (isOutage(error)) return 'outage'
+  return faultRowOf(code) === undefined ? 'deliberate' : 'misuse'
 }
 
 function messageOf(to: string, name: string, value: unknown): Message {

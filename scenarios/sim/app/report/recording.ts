@@ -1,4 +1,5 @@
 // What a recorded run of an app has sent and handled.
+import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
 import type { Change, Fields } from './fields.ts'
 
 export interface Moment {
@@ -40,9 +41,16 @@ export interface Sent extends Moment, Message {
   readonly sequence: unknown
   /** An idempotency key, or the key of a timer. */
   readonly key?: string | undefined
-  readonly timer?: { readonly ms: number; readonly isDurable: boolean; readonly catchesUp: boolean }
+  readonly timer?: {
+    readonly ms: number
+    readonly isDurable: boolean
+    readonly catchesUp: boolean
+    readonly hasOwnKey: boolean
+  }
   /** Whether its sender has got a reply. */
   isAnswered: boolean
+  /** The code of the fault that its sender has got. */
+  faultCode?: string | undefined
   readonly isFromTest: boolean
   readonly isFromCheck: boolean
 }
@@ -61,6 +69,8 @@ export interface Handled extends Moment, Message {
   changes: readonly Change[]
   reply: string
   outcome: 'running' | 'returned' | 'refused' | 'threw'
+  /** What it has thrown. `misuse` is a fault of Troupe's that is no outage, and `deliberate` is the app's own error. */
+  thrown?: 'bug' | 'misuse' | 'outage' | 'deliberate'
   /** Its change is missing from the actor's later states. */
   isLost: boolean
   sent: Sent | undefined
@@ -79,6 +89,12 @@ export function messageText({ name, text }: Message): string {
 
 export function messageKey({ to, name, digest }: Message): string {
   return `${to} ${name} ${digest}`
+}
+
+/** Whether an ask has failed for a reason that another attempt would not change. */
+export function wasRefused({ faultCode }: Sent): boolean {
+  if (faultCode === undefined || faultCode === 'ask-cancelled') return false
+  return (faultRowOf(faultCode)?.[0] ?? 'refusal') === 'refusal'
 }
 
 export function tookEffect({ changes, isLost }: Handled): boolean {
@@ -108,11 +124,17 @@ export function markLostChanges(handled: readonly Handled[]): void {
   }
 }
 
+function keyOf({ to, name, caller, key }: Sent): string {
+  return `${to} ${name} ${caller} ${key}`
+}
+
 /** Gives each handled message the latest equal one that was sent before it. No id travels with a message. */
 export function linkToSenders({ sent, handled }: Pick<Recording, 'sent' | 'handled'>): void {
   const direct = sent.filter((one) => ['tell', 'reliable', 'ask'].includes(one.kind) && hasLeft(one))
   const byContent = Map.groupBy(direct, ({ name, digest }) => `${name} ${digest}`)
   const taken = new Set<Sent>()
+  // A repetition with the same key gets the stored reply, and reaches no handler.
+  const usedKeys = new Set<string>()
   // A pool hands its messages to workers below its own path.
   const reaches = (one: Sent, { to, order }: Handled): boolean =>
     one.order < order && `${to}/`.startsWith(`${one.to}/`)
@@ -122,11 +144,14 @@ export function linkToSenders({ sent, handled }: Pick<Recording, 'sent' | 'handl
       one.from === undefined ? !parent && caller === one.caller : from === one.from,
     )
     const candidates = own.length > 0 ? own : equal
-    const open = candidates.filter((other) => !taken.has(other))
+    const open = candidates.filter((other) => !taken.has(other) && !usedKeys.has(keyOf(other)))
     // An ask that was answered was certainly handled.
     one.sent =
       open.find(({ kind, isAnswered }) => kind === 'ask' && isAnswered) ?? open.at(-1) ?? candidates.at(-1)
     if (one.sent !== undefined && one.outcome === 'refused') one.sent.isAnswered = true
-    if (one.sent !== undefined && !one.isLost && one.outcome !== 'running') taken.add(one.sent)
+    if (one.sent === undefined || one.isLost || one.outcome === 'running') continue
+    taken.add(one.sent)
+    if (one.sent.key !== undefined && one.actor !== 'volatile' && tookEffect(one))
+      usedKeys.add(keyOf(one.sent))
   }
 }

@@ -68,7 +68,8 @@ test('removes no member in two hours of 1 % loss, 200 ms jitter and pauses of 0.
   }
   for (const member of cluster.nodes.keys()) pauseAgain(member)
   cluster.run(7_200_000)
-  for (const [member, atMs] of cluster.removals) story.push({ type: 'removed', member, atMs })
+  for (const [member, atMs] of cluster.removals)
+    story.push({ type: 'removed', member, node: `n${member}`, atMs })
   const bounds = { removedMsMax: 3_000, afterMsMax: 500, endMs: cluster.loop.nowMs }
   expect(checkAccuracy(story, bounds)).toMatchObject({ holds: true })
   expect(story.length).toBeGreaterThan(3_000)

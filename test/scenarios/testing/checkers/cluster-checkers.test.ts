@@ -213,14 +213,19 @@ const fault = (
   untilMs,
   isBorne,
 })
-const removed = (atMs: number, member = 1): AccuracyEvent => ({ type: 'removed', member, atMs })
+const removed = (atMs: number, member = 1): AccuracyEvent => ({ type: 'removed', member, node: 'a', atMs })
 const bounds = { removedMsMax: 3_000, afterMsMax: 500, endMs: 60_000 }
 
 cases<AccuracyEvent>('C-ACCURACY', (story) => checkAccuracy(story, bounds), [
   ['nothing', [], 'unknown', 'there were no faults'],
   ['a pause that is borne', [fault('pause', 100, 600, true)], true, 'over 1 faults'],
   ['a removal for it', [fault('pause', 100, 600, true), removed(500)], false, 'its last fault was "pause"'],
-  ['a removal for nothing', [removed(500)], false, 'nothing had happened to it'],
+  [
+    'a removal for nothing',
+    [removed(500)],
+    false,
+    'node a (member 1) was removed at 500 ms, and nothing had happened to it',
+  ],
   ['a removal before the fault', [fault('kill', 600, undefined), removed(500)], false],
   ['a kill that is found', [fault('kill', 100, undefined), removed(1_400)], true],
   ['one found late', [fault('kill', 100, undefined), removed(3_200)], false, 'removed at 3200 ms'],

@@ -1,0 +1,23 @@
+// A possible cause of a failed seed: something that is allowed, but often explains a failure.
+import type { Handled, Recording, Sent } from '../recording.ts'
+
+export interface Suspicion {
+  /** Where to look: a file and line, or a step. */
+  readonly place: string | undefined
+  readonly text: string
+  readonly advice: string
+  /** The actors that it concerns. */
+  readonly actors: readonly string[]
+  /** Its events in the history. */
+  readonly evidence: readonly (Sent | Handled)[]
+  /** From 1, for what correct apps do too, to 3, for what is almost always a mistake. Below 1, it is listed only if the failure concerns its actor. */
+  readonly weight: number
+}
+
+export type TimeText = (atMs: number) => string
+
+export type Finder = (recording: Recording, time: TimeText) => Generator<Suspicion>
+
+export function typeOf(path: string): string {
+  return path.split('/', 1).join('')
+}
