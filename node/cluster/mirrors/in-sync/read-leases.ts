@@ -6,8 +6,9 @@
 //
 // - An owner that wants to drop a node stops granting it leases, and proposes the change only after the last has ended.
 // - A new owner does not know the leases of the previous one, so it assumes that each node got one as the shard moved.
-// - The council itself drops a retired node. Writes then wait for that node's lease.
+// - The council itself drops a retired node. Writes then wait for that node's lease, also one that a previous owner gave.
 import { driftMax } from '../../../../runtime/cluster/failure/timing.ts'
+import { isRetired } from '../../../../runtime/cluster/state/kept-drain.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
 import type { Unit } from '../ownership.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -29,8 +30,10 @@ interface Drop {
   readonly fromMs: number
 }
 
+type ReadLeasesDeps = Pick<ReplicationContext, 'clock' | 'facts' | 'hasReadLeases'>
+
 export class ReadLeases {
-  readonly #deps: Pick<ReplicationContext, 'clock' | 'hasReadLeases'>
+  readonly #deps: ReadLeasesDeps
   /** By node. A node's leases of different times may cover different shards. */
   readonly #leases = new Map<string, Lease[]>()
   /** By shard key. */
@@ -42,7 +45,7 @@ export class ReadLeases {
   /** Stays set, because another owner may learn later than this one that the cluster no longer uses leases. */
   #wereUsed = false
 
-  constructor(deps: Pick<ReplicationContext, 'clock' | 'hasReadLeases'>) {
+  constructor(deps: ReadLeasesDeps) {
     this.#deps = deps
   }
 
@@ -76,7 +79,7 @@ export class ReadLeases {
 
   /** When the leases of a shard end whose holders are no longer in its set; 0 if there are none. */
   droppedUntilMs(key: string, inSync: readonly string[]): number {
-    let untilMs = 0
+    let untilMs = this.#mayHaveRetiredHolder() ? this.#inheritedUntilMs : 0
     for (const node of this.#leases.keys())
       if (!inSync.includes(node) && !this.#stopped.has(node))
         untilMs = Math.max(untilMs, this.#endOf(node, key))
@@ -93,6 +96,12 @@ export class ReadLeases {
     // A process that was superseded or revoked may still be running with its lease.
     if (change?.type === 'member-ended' && (change.end === 'removed' || change.end === 'left'))
       this.#stopped.add(change.member.name)
+  }
+
+  #mayHaveRetiredHolder(): boolean {
+    const { clock, facts } = this.#deps
+    if (this.#inheritedUntilMs <= clock.now()) return false
+    return Iterator.from(facts().members()).some((member) => isRetired(facts(), member))
   }
 
   #endOf(node: string, key: string): number {

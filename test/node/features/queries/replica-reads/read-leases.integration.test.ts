@@ -84,6 +84,18 @@ test('a write waits for the lease of a node that the council has taken out of th
   expect(await cluster.through(itemsByKey(mirror))).toBe('first,second')
 })
 
+test("a new owner's writes wait for the lease that a retired node may have from the previous one", async () => {
+  const cluster = await ShelfCluster.open()
+  const [owner, mirror] = cluster.nodesOf(path)
+  const { facts, mirrors } = owner.cluster
+  const { peer } = facts.member(mirror.cluster.member)
+  vi.spyOn(facts, 'keptDrainOf').mockImplementation((one) => (one === peer ? { until: 'never' } : undefined))
+  const startMs = cluster.clock.now()
+  mirrors.sets.leases.changed({ type: 'shard-changed' })
+  await cluster.through(cluster.add(owner, path, 'second'))
+  expect(cluster.clock.now() - startMs).toBeGreaterThanOrEqual(readLeaseMs)
+})
+
 test('a lease does not cover a shard without records', async () => {
   const cluster = await ShelfCluster.open({ paths: [path] })
   const [owner, mirror, unused] = cluster.nodesOf(path)
