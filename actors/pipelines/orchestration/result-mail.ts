@@ -98,9 +98,10 @@ interface MailError extends Rejection {
 
 const isPermanent = (responseCode = 0): boolean => responseCode >= 500
 
+/** The server is given the domain in lower case and in Punycode. */
+const normal = (address = ''): string => address.replace(/[^@]*$/, (domain) => domainToASCII(domain))
+
 function outcomeOf(to: readonly string[], rejections: readonly Rejection[]): MailOutcome {
-  // The server is given the domain in lower case and in Punycode.
-  const normal = (address = ''): string => address.replace(/[^@]*$/, (domain) => domainToASCII(domain))
   const among = (some: readonly Rejection[] = []): string[] =>
     to.filter((reader) => some.some(({ recipient }) => normal(recipient) === normal(reader)))
   const { deferred, refused } = Object.groupBy(rejections, ({ responseCode }) =>
