@@ -11,6 +11,7 @@ import { ControlServer } from './control-server.ts'
 import { endFounding } from './cluster/trust/founding.ts'
 import { exists } from './platform/file-exists.ts'
 import { backupMarkerName, journalBackupMarkerName, restoredMarkerName } from './stores/backup/manifest.ts'
+import { readRestoredNodes } from './stores/backup/restored-marker.ts'
 import { isTrusted } from '../runtime/cluster/state/member.ts'
 import { folderJoinTokens } from './cluster/trust/join/join-tokens.ts'
 import { handleJoinRequest } from './cluster/trust/join/join-endpoint.ts'
@@ -177,6 +178,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     seeds,
     founds: leadsAlone,
     isRestored,
+    restoredNodes: isRestored ? await readRestoredNodes(restoredMarker) : undefined,
     isFromBackup: backupMarker !== undefined,
     isFromJournalBackup: journalBackupMarker !== undefined,
     usage: systemUsage,

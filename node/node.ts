@@ -252,15 +252,17 @@ export class Node implements AsyncDisposable {
     readonly definition: unknown
     readonly options: string | RootOptions | undefined
     readonly args: readonly unknown[]
+    readonly keepsRecords?: boolean | undefined
   }): Promise<LocalRef> {
     const { place: asked, onNodeLoss, isSingleton, ...options } = optionsOf(request.options)
     const { cluster } = this
     if (cluster !== undefined) {
-      const { args } = request
+      const { args, keepsRecords } = request
       return await cluster.spawn({
         definition: compiled(request.definition),
         place: asked,
         onNodeLoss,
+        keepsRecords,
         isSingleton,
         options,
         args,

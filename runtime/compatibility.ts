@@ -222,6 +222,8 @@ const table = {
   leasesCopies: { since: '0.8' },
   /** When no other node stays up, a stopping node refuses the new requests of WebSocket clients that cannot move. */
   refusesStragglersInFullStop: { since: '0.8' },
+  /** The records of a per-node actor are mirrored, so that the next node of that name continues from them. */
+  mirrorsPerNodeActors: { since: '0.8' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

@@ -39,6 +39,7 @@ export const formatLevels = {
   releaseBatches: 8,
   retiredNodes: 9,
   copiesOfStoppedActors: 9,
+  mirroredPerNodeActors: 9,
 
   // Backup
   backupPassphraseChange: 5,

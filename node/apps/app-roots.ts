@@ -18,7 +18,7 @@ const rootStartMsMax = 60_000
 const retryDelayMs = 250
 const checkIntervalMs = 5_000
 
-type Root = RootDeclaration & RootOptions & { readonly name: string }
+type Root = RootDeclaration & RootOptions & { readonly name: string; readonly keepsRecords?: boolean }
 
 /** @throws {Fault} those of `node.spawn` */
 export async function startRoots(app: App, context: AppContext): Promise<void> {
@@ -55,8 +55,10 @@ function rootsOf(app: App, node: AppNode): Root[] {
   const roots: Root[] = []
   for (const [name, root] of app.singletons)
     if (!isLeftToOthers(root, node)) roots.push({ ...root, name, isSingleton: true })
-  for (const [key, root] of app.perNode)
-    roots.push({ onNodeLoss: 'stop', ...root, name: `${key}/${node.name}` })
+  for (const [key, root] of app.perNode) {
+    const keepsRecords = root.onNodeLoss === undefined && behaviourOf(node.runtime.host).mirrorsPerNodeActors
+    roots.push({ onNodeLoss: 'stop', ...root, name: `${key}/${node.name}`, keepsRecords })
+  }
   return roots
 }
 
@@ -68,10 +70,13 @@ function isLeftToOthers({ definition }: RootDeclaration, { cluster }: AppNode): 
   )
 }
 
-async function spawn(node: AppNode, { definition, args = [], ...options }: Root): Promise<void> {
+async function spawn(
+  node: AppNode,
+  { definition, args = [], keepsRecords, ...options }: Root,
+): Promise<void> {
   const start: RespawnOptions = behaviourOf(node.runtime.host).retriesRootStarts ? { hasRun: 'declared' } : {}
   try {
-    await node.spawnRoot({ definition, options: { ...options, ...start }, args })
+    await node.spawnRoot({ definition, options: { ...options, ...start }, args, keepsRecords })
   } catch (error) {
     // The cluster restarts a root that waited for this node.
     if (!Fault.is(error) || error.code !== 'name-taken' || options.onNodeLoss !== 'wait') throw error
@@ -82,12 +87,17 @@ async function spawnWithRetry(root: Root, context: AppContext): Promise<void> {
   const { node } = context
   const { clock } = node.runtime.host
   const deadlineMs = clock.now() + rootStartMsMax
+  let hasWarned = false
   for (;;) {
     try {
       return await (isDisplaced(root, node) ? restore(root, context) : spawn(node, root))
     } catch (error) {
       const isPermanent = !Fault.is(error) || hasTrait(error, 'unstartable')
       if (isPermanent || node.cluster === undefined || clock.now() > deadlineMs) throw error
+      if (error.code === 'records-unavailable' && !hasWarned) {
+        hasWarned = true
+        context.log.warn(`The app cannot start yet. ${error.message}. ${error.hint}`, { code: error.code })
+      }
       if (!(await sleep(context, retryDelayMs))) throw error
     }
   }

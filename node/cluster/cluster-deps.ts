@@ -48,6 +48,8 @@ export interface ClusterDeps {
   readonly machine?: string | undefined
   /** Whether the whole cluster was just restored, so that its journals must be merged instead of trusted or rejected. */
   readonly isRestored?: boolean | undefined
+  /** The nodes that the backup of that restore had, if they are known. */
+  readonly restoredNodes?: readonly string[] | undefined
   /** Whether this node alone was just restored, so that its journal may lack acknowledged records. */
   readonly isFromBackup?: boolean | undefined
   /** The same for a backup that had no cluster folder. */

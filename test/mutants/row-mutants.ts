@@ -260,6 +260,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     "a cut without a node's per-node actor",
   ],
   distrustsRestoredJournals: ['node/cluster/mirrors/absent-data.test.ts', 'a node that isFromJournalBackup'],
+  mirrorsPerNodeActors: ['node/cluster/mirrors/per-node-actors.test.ts', 'a per-node actor has'],
   failsDoctorOnStoppedActors: [
     'node/cluster/mirrors/absent-data.test.ts',
     'a stopped actor without a live copy',

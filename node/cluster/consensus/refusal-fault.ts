@@ -7,7 +7,7 @@ const hints: Readonly<Partial<Record<RefusalCode, string>>> = {
   'member-unknown': 'The node is no longer a member; check "nodes".',
   'member-ended': 'This process was removed from the cluster; restart it.',
   'member-revoked':
-    'To use this machine again, delete its cluster and journal folders, and run "troupe cluster join" with a new token.',
+    'To use this machine again, move its cluster and journal folders away, and run "troupe cluster join" with a new token.',
   'member-draining': 'Choose a node that is not draining.',
   'member-outdated': 'Upgrade the node to the version that the cluster runs.',
   'cluster-full': 'Remove a member first.',

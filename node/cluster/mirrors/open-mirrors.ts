@@ -71,6 +71,7 @@ export function openMirrors(
     count,
     rejoin: deps.rejoin,
     isRestored: deps.isRestored,
+    restoredNodes: behaviourOf(runtime.host).backsUpWithoutAbsentRoots ? deps.restoredNodes : undefined,
     isFromBackup:
       (deps.isFromBackup === true && behaviourOf(runtime.host).distrustsBackups) ||
       (deps.isFromJournalBackup === true && behaviourOf(runtime.host).distrustsRestoredJournals),

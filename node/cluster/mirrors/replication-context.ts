@@ -15,6 +15,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   /** See `ClusterDeps`. */
   readonly isRestored?: boolean | undefined
   /** See `ClusterDeps`. */
+  readonly restoredNodes?: readonly string[] | undefined
+  /** See `ClusterDeps`. */
   readonly isFromBackup?: boolean | undefined
   /** Whether the cluster should wait for this node's return before it makes new copies. Default: no. */
   holdsPlacement?(): boolean

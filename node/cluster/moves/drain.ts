@@ -1,11 +1,12 @@
 // Drains a node for shutdown or maintenance by moving its actors to other nodes under live traffic.
+import { failsOver } from '../../../runtime/cluster/state/home.ts'
 import { planDrain } from '../../../runtime/cluster/placement/drain-plan.ts'
 import { decodeSpawnSpec } from '../roots/spawn-spec.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { DrainPlanOptions } from '../../../runtime/cluster/placement/drain-plan.ts'
 import type { MoveAllOptions, MoveEnd, NodeMoves, MoveTarget } from './moves.ts'
-import type { Home, OnLoss } from '../../../runtime/cluster/state/home.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
 
 /** The subset of `Cluster` that draining needs. */
 export interface DrainContext {
@@ -89,10 +90,6 @@ function isPlacedChild(home: Home): boolean {
     // A root that cannot be started elsewhere may have no readable spec.
     return false
   }
-}
-
-function failsOver({ onLoss }: { readonly onLoss: OnLoss }): boolean {
-  return onLoss === 'rehome' || onLoss === 'follow'
 }
 
 function noHostFault(rootPath: string, definition: string): Fault {

@@ -5,7 +5,7 @@ import { hosting } from '../../../runtime/cluster/placement/hosting.ts'
 import { OutboundMoves } from './outbound.ts'
 import { MoveThrottle } from './throttle.ts'
 import { checkNodeMove } from './preconditions.ts'
-import { isClaimedByUntrusted, isMirrored } from '../../../runtime/cluster/state/home.ts'
+import { failsOver, isClaimedByUntrusted } from '../../../runtime/cluster/state/home.ts'
 import { sharedJournalTransfer } from './journal-transfer.ts'
 import { perNodeMatcher } from '../roots/per-node.ts'
 import type { MoveTracker, TransferProgress } from './progress.ts'
@@ -139,7 +139,7 @@ export class MoveRequests {
       path,
       isEntity,
       // One that is declared to fail over leaves with its state at shutdown.
-      isPerNode: home !== undefined && !isMirrored(home) && perNodeMatcher(this.#deps.definitions)(home),
+      isPerNode: home !== undefined && !failsOver(home) && perNodeMatcher(this.#deps.definitions)(home),
       own: this.#own,
       target,
       survey,

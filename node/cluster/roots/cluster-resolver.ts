@@ -1,4 +1,5 @@
 // Resolves actor paths to nodes from the local state replica, catching up with the council on a miss.
+import { actorOnLoss } from '../../../runtime/cluster/state/home.ts'
 import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
 import { writerOf } from '../../../runtime/cluster/state/replica-set.ts'
@@ -149,7 +150,7 @@ export class ClusterResolver implements ClusterDirectory {
     const home = this.#deps.facts().under(path)
     if (home === undefined) return false
     // Descendants survive only if the whole subtree had already moved off that node.
-    return home.top === path ? home.onLoss !== 'stop' || home.isSettled : home.isSettled
+    return home.top === path ? actorOnLoss(home) !== 'stop' || home.isSettled : home.isSettled
   }
 
   /**

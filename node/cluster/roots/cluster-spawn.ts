@@ -1,4 +1,5 @@
 // Chooses a node for a new root, including singletons, and starts the root there.
+import { formatLevels } from '../../../runtime/format-level.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { readPlace } from '../../hosting/threads/placement/place.ts'
 import { checkPath } from '../../../runtime/path.ts'
@@ -23,6 +24,8 @@ export interface ClusterSpawnRequest {
   /** Not yet validated. */
   readonly place: unknown
   readonly onNodeLoss: LossPolicy | undefined
+  /** Whether the records of a root that stops with this node are mirrored, if they can be. */
+  readonly keepsRecords?: boolean | undefined
   /** Whether to return the existing instance if there is one. */
   readonly isSingleton?: boolean | undefined
   /** Path of a remote actor whose termination stops this root. */
@@ -110,10 +113,23 @@ async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): P
     wish: threads,
     options: rest,
     args,
-    onLoss,
+    onLoss: !isJournalShared && mirrorsRecords(request, member, deps) ? 'stop-mirrored' : onLoss,
     isSingleton,
     owner,
   })
+}
+
+function mirrorsRecords(
+  { keepsRecords, definition }: ClusterSpawnRequest,
+  member: Member | undefined,
+  deps: ClusterSpawnDeps,
+): boolean {
+  if (keepsRecords !== true || definition.spec.durability === 'local') return false
+  return (
+    member !== undefined &&
+    isTrusted(member) &&
+    deps.facts().formatLevel >= formatLevels.mirroredPerNodeActors
+  )
 }
 
 /** In a shared journal, an untrusted node may use only the records of roots that a trusted node started. */

@@ -1,4 +1,6 @@
 // Recognizes the per-node actors of the loaded apps. The cluster state does not mark them.
+import { compiled } from '../../../runtime/definition.ts'
+import type { App } from '../../apps/app.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 
@@ -10,4 +12,12 @@ export function perNodeMatcher({
     'perNode' in spec ? Object.keys(spec.perNode ?? {}) : [],
   )
   return ({ top, node }) => keys.some((key) => top === `${key}/${node}`)
+}
+
+/** The paths of the durable per-node actors that the loaded apps declare for these nodes. */
+export function durablePerNodeRoots({ apps }: Pick<Definitions, 'apps'>, nodes: readonly string[]): string[] {
+  return [...apps.values()]
+    .flatMap((app) => ('perNode' in app ? [...(app as App).perNode] : []))
+    .filter(([, { definition }]) => compiled(definition).isDurable)
+    .flatMap(([key]) => nodes.map((node) => `${key}/${node}`))
 }

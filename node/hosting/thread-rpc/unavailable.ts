@@ -46,13 +46,18 @@ export function explainFrom({
   }
 }
 
+/** The quoted commands that give up the records of these nodes. */
+export function acceptLossCommands(nodes: readonly string[]): string {
+  return nodes.map((node) => `"accept-loss ${node}"`).join(' and ')
+}
+
 function missingRecordsFault({ holders, isLost }: MissingRecords, path: string): Fault {
   const state = isLost ? 'journal now empty, damaged or outdated' : 'down'
   return new Fault(
     'records-unavailable',
     `Cannot run "${path}": its records are held by ${holders.join(', ')} (${state})`,
     {
-      hint: 'Start those nodes with their journals. If a journal is gone for good, first restore it from your backup, and only then run "accept-loss NODE".',
+      hint: `Start those nodes with their journals. If a journal is gone for good, first restore it from your backup, and only then run ${acceptLossCommands(holders)}.`,
       details: { holders: [...holders] },
     },
   )

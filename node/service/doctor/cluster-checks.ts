@@ -1,16 +1,16 @@
 // Diagnoses a running cluster from its statistics.
-import { formatLevels, newestFormatLevel } from '../../../runtime/format-level.ts'
+import { newestFormatLevel } from '../../../runtime/format-level.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { connectionFindings, lockFindings } from './connection-checks.ts'
-import { findingsExitCode, findingsText } from './finding.ts'
+import { findingsExitCode, findingsText, problem, warning } from './finding.ts'
 import { domainFindings } from './domain-checks.ts'
 import { lostWriteFindings } from './lost-writes.ts'
 import { preparedTransactions } from '../../commands/admin/statistics/prepared-transactions.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
-import { findMissingData } from '../../stores/backup/missing-data.ts'
+import { copyFindings } from './copy-checks.ts'
 import { expiryFindings, nextExpiries, tokenStoreFindings } from './expiries.ts'
 import { unpinned } from '../../platform/compatibility-option.ts'
 import { omittedFolders } from '../../stores/backup/app-folders.ts'
@@ -25,7 +25,6 @@ import type {
 } from '../../commands/admin/statistics/statistics.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { Finding } from './finding.ts'
-import type { Node } from '../../node.ts'
 
 const thresholds = {
   backupAgeMs: 120_000,
@@ -261,7 +260,7 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
     yield warning(
       'copies',
       `${name} has saved ${statistics.copies?.diverged} differing copies in diverged/`,
-      'After a crash they hold unacknowledged writes. After a disk was rolled back, look there for lost ones.',
+      'After a crash they hold unacknowledged writes. After a disk was rolled back, look there for lost ones. After "accept-loss", copies that are merely older are saved too.',
     )
   if (deadLetters > 0)
     yield warning('dead letters', `${name} could not deliver ${deadLetters} messages`, 'Run "dead".')
@@ -326,47 +325,6 @@ export async function recoveryFindings({ node, backup }: Recovery): Promise<Find
   return findings
 }
 
-export function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
-  const { unavailable = 0, unprotected = 0, stopped } = cluster?.mirrors?.copies.measure() ?? {}
-  if (cluster !== undefined && unavailable > 0)
-    yield problem(
-      'copies',
-      `${unavailable} shards have no whole live copy, so their entities are unavailable`,
-      missingDataHint(cluster.facts),
-    )
-  if (unprotected > 0)
-    yield (behaviour.keepsFloor ? problem : warning)(
-      'copies',
-      `${unprotected} shards have stayed on one disk`,
-      'Start or add a node. "mirrors" shows the progress of the copies.',
-    )
-  if (cluster === undefined || stopped === undefined) return
-  const report = behaviour.failsDoctorOnStoppedActors ? problem : warning
-  if (stopped.unavailable > 0)
-    yield report(
-      'copies',
-      `${stopped.unavailable} stopped actors have no whole live copy, so they cannot start`,
-      `${missingDataHint(cluster.facts)} For a node that will not return, "cluster shrink NODE" gives up its per-node actors.`,
-    )
-  if (stopped.unprotected > 0)
-    yield report(
-      'copies',
-      `${stopped.unprotected} stopped actors have stayed on one disk`,
-      cluster.facts.formatLevel < formatLevels.copiesOfStoppedActors
-        ? 'Run "cluster finalize", after which they are copied.'
-        : 'Start or add a node.',
-    )
-}
-
-function missingDataHint(facts: ClusterFacts): string {
-  const awaited = findMissingData(facts).map(({ node }) => node)
-  const absent = awaited.filter((node) => facts.replicaMember(node) === undefined)
-  if (awaited.length === 0) return 'Wait: their copies are being merged.'
-  if (absent.length === 0)
-    return `The journals of ${awaited.join(', ')} are outdated. If you have no newer ones, run "accept-loss NODE".`
-  return `They wait for the journals of ${absent.join(', ')}. Start those nodes. If a disk is lost, start a node of the same name with the journal from your backup, and only then run "accept-loss NODE".`
-}
-
 function formatFindings(level: number): Finding[] {
   if (level >= newestFormatLevel) return []
   return [
@@ -376,14 +334,6 @@ function formatFindings(level: number): Finding[] {
       'Once all nodes run this release and you want to keep it, run "troupe cluster finalize".',
     ),
   ]
-}
-
-function warning(check: string, message: string, hint: string): Finding {
-  return { check, level: 'warning', message, hint }
-}
-
-function problem(check: string, message: string, hint: string): Finding {
-  return { check, level: 'problem', message, hint }
 }
 
 export function holdFindings(facts: ClusterFacts): Finding[] {

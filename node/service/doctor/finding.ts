@@ -20,3 +20,11 @@ export function findingsText(findings: readonly Finding[]): string {
 export function findingsExitCode(findings: readonly Finding[]): number {
   return Number(findings.some(({ level }) => level === 'problem'))
 }
+
+export function warning(check: string, message: string, hint: string): Finding {
+  return { check, level: 'warning', message, hint }
+}
+
+export function problem(check: string, message: string, hint: string): Finding {
+  return { check, level: 'problem', message, hint }
+}

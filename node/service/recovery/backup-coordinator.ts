@@ -227,7 +227,7 @@ function partialProblem(missing: readonly MissingData[]): BackupProblem {
   return {
     kind: 'partial',
     message: `The backup's newest cuts lack ${missingText(missing)}`,
-    hint: 'The last whole cut is kept meanwhile. Start that node, or run "cluster shrink NODE" if it will not return.',
+    hint: 'The last whole cut is kept meanwhile. Start that node, or replace its machine and restore its journal.',
   }
 }
 

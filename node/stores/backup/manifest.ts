@@ -57,6 +57,8 @@ export interface Contents extends Pick<Manifest, 'at' | 'missing' | 'unpaused' |
   readonly identityKey?: SealedKey | string | undefined
   /** For a partial cut, the time of the last whole one. */
   readonly wholeAt?: string | undefined
+  /** All nodes of the cut, if `files` may leave some out. */
+  readonly cutNodes?: readonly string[]
   /** The paths that were erased after the cut. */
   readonly erased?: readonly string[]
   /** The token of a continuous backup's head, with which the restored data may continue that backup. */

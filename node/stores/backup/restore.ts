@@ -23,6 +23,7 @@ import { byteCounter, requireEmpty, writeDurably } from './durable-copy.ts'
 import { unsealKey } from './identity-key.ts'
 import { BackupLink } from './continuous/backup-link.ts'
 import { checkLogs, gapsInLogs } from './check-log.ts'
+import { restoredMarkerBytes } from './restored-marker.ts'
 import { setModified } from './app-folders.ts'
 import type { ByteProgress } from './durable-copy.ts'
 import type { BackupSummary, Contents } from './manifest.ts'
@@ -92,7 +93,9 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   for (const { file } of copies) await verifyFile(backup, file, counted)
   if (options.identityKey !== undefined) await restoreIdentityKey(manifest, options.identityKey)
   if (wholeCluster && options.cluster !== undefined)
-    await writeDurably(join(options.cluster, restoredMarkerName), [])
+    await writeDurably(join(options.cluster, restoredMarkerName), [
+      restoredMarkerBytes(manifest.cutNodes ?? summarize(manifest).nodes),
+    ])
   if (journal !== undefined) await writePendingErasures(manifest, journal)
   if (options.journal !== undefined && !wholeCluster) {
     const marker = journal === undefined ? backupMarkerName : journalBackupMarkerName

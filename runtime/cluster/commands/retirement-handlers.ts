@@ -54,7 +54,11 @@ export function retire(tables: StateTables, { nodes, ownRoots, isFinal }: Retire
     const waiting = [...homes.of(0)].filter(({ node, onLoss }) => onLoss === 'wait' && nodes.includes(node))
     for (const home of waiting) releaseHome(tables, home, 'stopped')
     // A root that still runs keeps its set until its member ends.
-    for (const [key] of fates.get('ends') ?? []) if (homes.get(key) === undefined) replicas.delete(key)
+    for (const [key] of fates.get('ends') ?? []) {
+      if (homes.get(key) !== undefined) continue
+      replicas.delete(key)
+      tables.emit({ type: 'replicas-changed', key })
+    }
   }
   assignWaitingRoots(tables)
   rebalanceShards(tables)

@@ -182,7 +182,7 @@ function leastLoaded({ members, why }: Candidates, { definition }: PlaceOnFacts)
 
 function splitFault({ path, kin: colocated }: PlaceOnFacts, how: string): Fault {
   return new Fault('place-split', `Cannot place "${path}": it shares a path, and so a node, with ${how}`, {
-    hint: 'Place it on the same node as those roots, or use a path that is not nested with theirs.',
+    hint: 'Place it beside one of those roots with place: { near: ref }, or use a path that is not nested with theirs.',
     details: {
       kin: colocated.slice(0, namedMax).map(({ top: rootPath, member }) => ({ path: rootPath, member })),
     },

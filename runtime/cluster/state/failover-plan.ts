@@ -1,4 +1,5 @@
 // Plans failover for roots that lost their member. Colocated roots are assigned together.
+import { actorOnLoss } from './home.ts'
 import { prefixesOf } from './home-table.ts'
 import { hosting } from '../placement/hosting.ts'
 import { inSyncMembers, missingHolders, noReplicas } from './replica-set.ts'
@@ -18,8 +19,8 @@ export interface FailoverOutcome {
  * colocated group waits, the whole group does.
  */
 export function planFailover(homes: Iterable<Home>, deps: AssignmentDeps): readonly FailoverOutcome[] {
-  const { stopped = [], kept = [] } = Object.groupBy(homes, ({ onLoss }) =>
-    onLoss === 'stop' ? 'stopped' : 'kept',
+  const { stopped = [], kept = [] } = Object.groupBy(homes, (home) =>
+    actorOnLoss(home) === 'stop' ? 'stopped' : 'kept',
   )
   const gone = inOrder(stopped).map((home) => ({ home, to: 'stopped' as const }))
   const fates = colocatedGroups(kept).flatMap((group) => {

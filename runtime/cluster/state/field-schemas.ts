@@ -83,7 +83,13 @@ export const memberEnd: BinarySchema<MemberEnd> = enumOf<MemberEnd>(
   'superseded',
   'revoked',
 )
-export const onLoss: BinarySchema<OnLoss> = enumOf<OnLoss>('rehome', 'wait', 'stop', 'follow')
+export const onLoss: BinarySchema<OnLoss> = enumOf<OnLoss>(
+  'rehome',
+  'wait',
+  'stop',
+  'follow',
+  'stop-mirrored',
+)
 
 export const addresses: BinarySchema<readonly string[]> = list(address, addressesMax)
 export const labels: BinarySchema<readonly string[]> = list(nodeName, labelsMax)

@@ -11,11 +11,11 @@ export const rootSegmentsMax = 32
 
 /**
  * `rehome` another member takes it over · `wait` it waits for a member of the same node name · `stop` its name becomes free · `follow` an in-sync
- * replica takes it over, and it waits while there is none.
+ * replica takes it over, and it waits while there is none · `stop-mirrored` as `stop`, but its records are mirrored for the next node of that name.
  */
-export type OnLoss = 'rehome' | 'wait' | 'stop' | 'follow'
-/** The policies that a caller can request; `follow` is derived for durable roots. */
-export type LossPolicy = Exclude<OnLoss, 'follow'>
+export type OnLoss = 'rehome' | 'wait' | 'stop' | 'follow' | 'stop-mirrored'
+/** The policies that a caller can request; `follow` is derived for durable roots, and `stop-mirrored` for per-node actors. */
+export type LossPolicy = Exclude<OnLoss, 'follow' | 'stop-mirrored'>
 
 /** A home without its restart data, as returned in results. */
 export interface HomeSite {
@@ -60,7 +60,16 @@ export function homeBytes({ top: rootPath, definition, node, spec }: Home): numb
   return 64 + rootPath.length + definition.length + node.length + spec.byteLength
 }
 
-/** Whether the root fails over, so that its records and those of its descendants are mirrored. */
-export function isMirrored({ onLoss }: Pick<Home, 'onLoss'>): boolean {
+export function failsOver({ onLoss }: Pick<Home, 'onLoss'>): boolean {
   return onLoss === 'follow' || onLoss === 'rehome'
+}
+
+/** Whether the records of the root and of its descendants are mirrored. */
+export function isMirrored(home: Pick<Home, 'onLoss'>): boolean {
+  return failsOver(home) || home.onLoss === 'stop-mirrored'
+}
+
+/** What happens to the actor when its node is lost, apart from its records. */
+export function actorOnLoss({ onLoss }: Pick<Home, 'onLoss'>): Exclude<OnLoss, 'stop-mirrored'> {
+  return onLoss === 'stop-mirrored' ? 'stop' : onLoss
 }

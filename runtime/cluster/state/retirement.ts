@@ -1,5 +1,5 @@
 // What becomes of a root or shard when nodes leave for good.
-import { isMirrored } from './home.ts'
+import { failsOver } from './home.ts'
 import { holdersOf, shardIn, writerOf } from './replica-set.ts'
 import type { Shard } from './cluster-facts.ts'
 import type { Home } from './home.ts'
@@ -16,7 +16,7 @@ export interface Departure {
 
 /**
  * `unaffected`: they hold none of it · `copied`: a remaining node is in sync, so they can leave its set ·
- * `ends`: it belongs to one of them, and its records stay in that journal · `needs-them`: they must not leave yet.
+ * `ends`: it belongs to one of them, and its records stay where they are · `needs-them`: they must not leave yet.
  */
 export type UnitFate = 'unaffected' | 'copied' | 'ends' | 'needs-them'
 
@@ -29,7 +29,7 @@ export function fateOf(departure: Departure, key: string, set: ReplicaSet): Unit
   const isCopied = set.inSync.some((node) => !isLeaving(node))
   const runsThere = isLeaving(departure.nameOf(shard === undefined ? (home?.member ?? 0) : writerOf(shard)))
   // A drain has moved every root that can move.
-  if (runsThere) return home !== undefined && (isCopied || !isMirrored(home)) ? 'ends' : 'needs-them'
+  if (runsThere) return home !== undefined && (isCopied || !failsOver(home)) ? 'ends' : 'needs-them'
   if (isCopied) return 'copied'
   return ownRoots.includes(key) && holdersOf(set).every(isLeaving) ? 'ends' : 'needs-them'
 }

@@ -75,6 +75,7 @@ export class JournalRegistration {
     while (this.#context.member() === member) {
       const state = this.#opened ?? { position: journal.tip, condition: 'intact' }
       const result = await this.#checkReturn(name)
+        .then(() => this.#dropNodesNotRestored())
         .then(() => propose({ type: 'journal', member, importedTypes, ...state }))
         .catch(() => undefined)
       if (result?.type === 'done') {
@@ -118,6 +119,21 @@ export class JournalRegistration {
     const { position = Infinity } = this.#context.facts().journalOf(name) ?? {}
     if (this.#opened?.condition === 'intact' && this.#opened.position >= position)
       await checkReturn(this.#context)
+  }
+
+  /**
+   * A node that was down at the cut stays in sync for all that nobody has written since. Once the restored journals count
+   * as unverified, that data would wait for it. So it first leaves the sets in which a restored node is in sync.
+   */
+  async #dropNodesNotRestored(): Promise<void> {
+    const { facts, propose, restoredNodes } = this.#context
+    if (restoredNodes === undefined || this.#opened === undefined) return
+    if (facts().formatLevel < formatLevels.retiredNodes) return
+    const holders = new Set(Iterator.from(facts().replicaSets()).flatMap(([, { inSync }]) => inSync))
+    const nodes = [...holders].filter(
+      (node) => !restoredNodes.includes(node) && facts().memberByName(node) === undefined,
+    )
+    if (nodes.length > 0) await propose({ type: 'retire', nodes, ownRoots: [], isFinal: false })
   }
 
   /** The council now counts this copy as lost, so its actors run again only after a new copy or `accept-loss`. */

@@ -11,7 +11,8 @@ import { awaitCopies, orderDrain, runDrain } from './drain.ts'
 import { hasFloor, floorVoters, setRedundancy } from '../../../../runtime/cluster/state/redundancy.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { unitAt, wantedCopiesOf } from '../../../cluster/mirrors/ownership.ts'
-import { perNodeMatcher } from '../../../cluster/roots/per-node.ts'
+import { acceptLossCommands } from '../../../hosting/thread-rpc/unavailable.ts'
+import { durablePerNodeRoots, perNodeMatcher } from '../../../cluster/roots/per-node.ts'
 import { missingHolders, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { lastMemberOf } from '../../../../runtime/cluster/state/kept-drain.ts'
 import { fateOf } from '../../../../runtime/cluster/state/retirement.ts'
@@ -37,8 +38,12 @@ export interface ShrinkResult {
   readonly waitingFor: string | null
   /** Whether the nodes can never rejoin. Otherwise a restart makes them members again. */
   readonly isRetired: boolean
-  /** The per-node roots that end with the nodes. Their records stay in those journals. Absent before 0.8.0. */
+  /** The durable per-node roots that end with the nodes. Absent before 0.8.0, like the fields below. */
   readonly endingRoots?: readonly string[]
+  /** Those of them that have no copy on a remaining node. */
+  readonly uncopiedRoots?: readonly string[]
+  /** Whether too few nodes remain for three voters and two disks. */
+  readonly endsFloor?: boolean
 }
 
 export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
@@ -56,10 +61,14 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
     const nodes = input.nodes.split(',').map((name) => name.trim())
     const cluster = requireCluster(context.node, 'cluster shrink')
     const { facts } = cluster
-    // A node that is away is still known by its journal.
-    for (const name of nodes)
-      if (facts.journalOf(name) === undefined && ![...facts.keptDrains()].some(({ node }) => node === name))
-        requireMember(facts, name, 'cluster shrink')
+    const isFinal =
+      behaviourOf(context.node.runtime.host).keepsDrains && facts.formatLevel >= formatLevels.retiredNodes
+    // A node that is away is still known by its journal. On PostgreSQL it has none.
+    const isKnown = (name: string): boolean =>
+      facts.journalOf(name) !== undefined ||
+      [...facts.keptDrains()].some(({ node }) => node === name) ||
+      (isFinal && lastMemberOf(facts, name) !== undefined)
+    for (const name of nodes) if (!isKnown(name)) requireMember(facts, name, 'cluster shrink')
     const remaining = [...facts.members()]
       .filter((one) => isOpen(one) && keepsJournal(one) && !nodes.includes(one.name))
       .map(({ name }) => name)
@@ -71,17 +80,25 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
           hint: 'Name fewer nodes. "nodes" lists them all.',
         },
       )
-    const isFinal =
-      behaviourOf(context.node.runtime.host).keepsDrains && facts.formatLevel >= formatLevels.retiredNodes
     const shrink = { nodes, isFinal, endsFloor: remaining.length < floorVoters }
     // All are marked first, so that none gets the actors of another.
     for (const node of nodes) await orderDrain(cluster, node, isFinal ? 'undo' : 'restart')
-    const departure = departureOf(cluster.facts, nodes, context)
-    const endingRoots = [...cluster.facts.replicaSets()]
-      .filter(([key, set]) => departure.ownRoots.includes(key) && fateOf(departure, key, set) === 'ends')
-      .map(([key]) => key)
+    const stored = departureOf(cluster.facts, nodes, context).ownRoots
     const waitingFor = await advance(shrink, context)
-    return { remaining, waitingFor, isRetired: isFinal && waitingFor === null, endingRoots }
+    // On PostgreSQL, a node gets new keys at each start, and the database has all records and decides alone.
+    const usesStore = context.node.runtime.host.durability?.journal.isShared === true
+    const declared = usesStore ? [] : durablePerNodeRoots(context.node.definitions, nodes)
+    const endingRoots = [...new Set([...stored, ...declared])].toSorted()
+    return {
+      remaining,
+      waitingFor,
+      isRetired: isFinal && waitingFor === null && !usesStore,
+      endingRoots,
+      uncopiedRoots: endingRoots.filter((key) =>
+        cluster.facts.replicas(key).inSync.every((node) => nodes.includes(node)),
+      ),
+      endsFloor: shrink.endsFloor && !usesStore,
+    }
   },
 })
 
@@ -176,5 +193,5 @@ function describeUncopied(facts: ClusterFacts, keys: readonly string[]): string 
   const copies = `the copies of ${keys.length} roots and shards${named}`
   const holders = [...new Set(keys.flatMap((key) => missingHolders(facts, facts.replicas(key))))]
   if (holders.length === 0) return copies
-  return `${copies}. Some are only on ${holders.join(', ')}: start those nodes or restore their journals, and only then run "accept-loss NODE"`
+  return `${copies}. Some are only on ${holders.join(', ')}: start those nodes or restore their journals, and only then run ${acceptLossCommands(holders)}`
 }

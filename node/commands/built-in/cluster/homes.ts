@@ -1,4 +1,5 @@
 // homes: lists the named roots of the cluster, and which node has each of them.
+import { actorOnLoss } from '../../../../runtime/cluster/state/home.ts'
 import { actorGlob } from '../../../journal/actor-glob.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
 import { count, nodeName, option, optional, optionOr, text } from '../../framework/parameters.ts'
@@ -22,7 +23,7 @@ export interface HomeLine {
   /** 0 if unassigned. */
   readonly member: number
   readonly epoch: number
-  readonly onLoss: OnLoss
+  readonly onLoss: Exclude<OnLoss, 'stop-mirrored'>
   /** `name@version`. */
   readonly definition: string
   /** False from the loss of its node until it runs in another. */
@@ -72,13 +73,13 @@ export const homes: Command<HomesInput, HomeList> = defineCommand({
 })
 
 function lineOf(facts: ClusterFacts, home: Home): HomeLine {
-  const { top: rootPath, member, epoch, onLoss, definition, isSettled, isSingleton, node } = home
+  const { top: rootPath, member, epoch, definition, isSettled, isSingleton, node } = home
   return {
     path: rootPath,
     node: facts.member(member)?.name ?? '',
     member,
     epoch,
-    onLoss,
+    onLoss: actorOnLoss(home),
     definition,
     isSettled,
     isSingleton,

@@ -1,4 +1,5 @@
 // cluster simulate-partition: predicts which nodes would continue, freeze or be removed in a partition.
+import { actorOnLoss } from '../../../../runtime/cluster/state/home.ts'
 import { argumentInvalid } from '../../framework/input.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
 import { cutBetween, simulatePartition } from '../../../../runtime/cluster/failure/partition.ts'
@@ -121,7 +122,8 @@ function factsOf(cluster: Cluster, sides: readonly (readonly number[])[]): Parti
 function rootsOf({ facts }: Cluster, member: number): PartitionMember['roots'] {
   const roots = { rehome: 0, wait: 0, stop: 0 }
   let counted = 0
-  for (const { onLoss } of facts.homesOf(member)) {
+  for (const home of facts.homesOf(member)) {
+    const onLoss = actorOnLoss(home)
     roots[onLoss === 'follow' ? 'wait' : onLoss]++
     if (++counted >= homesCountedMax) break
   }

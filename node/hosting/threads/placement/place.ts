@@ -173,7 +173,7 @@ function splitFault(facts: PlaceFacts, how: string): Fault {
     'place-split',
     `Cannot place "${facts.path}": it shares a path, and so a thread, with ${how}`,
     {
-      hint: 'Place it on the same thread as those roots, or use a different path prefix.',
+      hint: 'Place it beside one of those roots with place: { near: ref }, or use a different path prefix.',
       details: { kin: facts.kin.map(({ path, slot }) => ({ path, thread: slot })) },
     },
   )

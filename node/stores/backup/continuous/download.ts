@@ -86,6 +86,7 @@ export async function download(
       leftOut: ['the files of pipelines and of the academy, if the service had any'],
     }),
     ...(cut.missing !== undefined && { missing: cut.missing, wholeAt }),
+    cutNodes: [...new Set(cut.files.map((file) => file.node))],
     identityKey: cut.identityKey,
     folder,
     journals,

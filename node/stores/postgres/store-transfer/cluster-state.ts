@@ -1,4 +1,5 @@
 // Reads an embedded cluster's council state, and carries its named roots over to a store.
+import { actorOnLoss } from '../../../../runtime/cluster/state/home.ts'
 import { readCouncil } from '../../../../runtime/cluster/council/council-store.ts'
 import { Replica } from '../../../../runtime/cluster/council/replica.ts'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
@@ -77,7 +78,7 @@ export function initialStoreState(facts: ClusterFacts | undefined, ofLoneNode?: 
   if (compatibility !== undefined && compatibility !== 'current')
     settings.set(setCompatibility(compatibility).key, compatibility)
   for (const home of facts?.homes() ?? []) {
-    if (home.onLoss === 'stop') continue
+    if (actorOnLoss(home) === 'stop') continue
     const epoch = homes.nextEpoch()
     const onLoss = home.onLoss === 'follow' ? 'rehome' : home.onLoss
     homes.put({ ...home, onLoss, member: 0, epoch, since: epoch, isSettled: false })

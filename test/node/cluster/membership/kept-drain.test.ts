@@ -51,8 +51,15 @@ test('a drain ends with an undo, also while the node is away, and with a new mac
 test('a shrink to one node lasts through a network cut and a restart', async () => {
   await using cluster = await Machines.open('0.8', 'abc', [library, counting])
   for (const name of 'bc') await cluster.addToBook(name, `book-${name}`, 5)
-  const result = { remaining: ['a'], waitingFor: null, isRetired: true }
-  expect(await cluster.shrink('b,c')).toEqual({ ...result, endingRoots: ['starts/b', 'starts/c'] })
+  const result = {
+    remaining: ['a'],
+    waitingFor: null,
+    isRetired: true,
+    endsFloor: true,
+    endingRoots: ['starts/b', 'starts/c'],
+    uncopiedRoots: [],
+  }
+  expect(await cluster.shrink('b,c')).toEqual(result)
   await expect(cluster.drain('b', { undo: true })).rejects.toMatchObject({ code: 'member-revoked' })
   await cluster.loseLease('bc')
   expect([cluster.facts.memberCount, votersOf(cluster), ...holders(cluster)]).toEqual([1, 1, 'a'])

@@ -2,12 +2,12 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Cluster } from '../../../../node/cluster/cluster.ts'
 import { acceptLoss } from '../../../../node/commands/built-in/mirrors/accept-loss.ts'
-import { copyFindings } from '../../../../node/service/doctor/cluster-checks.ts'
+import { copyFindings } from '../../../../node/service/doctor/copy-checks.ts'
 import { BackupCoordinator } from '../../../../node/service/recovery/backup-coordinator.ts'
-import { counting, Machines } from './machines.ts'
+import { countingUnmirrored, library, Machines } from './machines.ts'
 
 async function withoutC(compatibility: string) {
-  const cluster = await Machines.open(compatibility, 'abc', [counting])
+  const cluster = await Machines.open(compatibility, 'abc', [countingUnmirrored])
   cluster.kill('c')
   await cluster.advance(16_000)
   return cluster
@@ -30,7 +30,11 @@ test.each([
 ])('with %s, a stopped actor without a live copy is a %s', async (compatibility, level) => {
   await using cluster = await withoutC(compatibility)
   expect([...copyFindings(cluster.node('a').node)]).toMatchObject([
-    { level, message: expect.stringContaining('1 stopped actors'), hint: expect.stringContaining('backup') },
+    {
+      level,
+      message: expect.stringMatching(/^1 stopped actors.*: starts\/c$/),
+      hint: expect.stringMatching(/backup.*"accept-loss c"\.$/),
+    },
   ])
 })
 
@@ -52,7 +56,7 @@ test.each([
 })
 
 test('the preview of a loss says to which time each kind of data returns', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [counting])
+  await using cluster = await Machines.open('0.8', 'abc', [countingUnmirrored])
   const writtenMs = cluster.clock.wall()
   const restore = cluster.remainsOf('a').imageOfJournal()
   await cluster.advance(6_000)
@@ -70,4 +74,32 @@ test('the preview of a loss says to which time each kind of data returns', async
     { kind: 'starts/c', at: null },
   ])
   expect(Date.parse(returnsTo[0].at)).toBeLessThanOrEqual(writtenMs)
+})
+
+test('a cut without c restores all that a and b served, and only the missing root waits', async () => {
+  await using cluster = await Machines.open('0.8', 'abc', [library, countingUnmirrored])
+  for (const name of 'abc') await cluster.addToBook(name, `book-${name}`, 3)
+  await cluster.advance(3_000)
+  cluster.kill('c')
+  await cluster.advance(6_000)
+  await cluster.fill(4)
+  await cluster.all('kill', 'ab')
+  const open = Cluster.open.bind(Cluster)
+  const spy = vi.spyOn(Cluster, 'open')
+  spy.mockImplementation((deps) => open({ ...deps, isRestored: true, restoredNodes: ['a', 'b'] }))
+  onTestFinished(() => spy.mockRestore())
+  await cluster.all('boot', 'ab')
+  const findings = () => [...copyFindings(cluster.node('a').node)]
+  expect(findings()).toMatchObject([{ level: 'warning', message: expect.stringContaining('not finished') }])
+  await cluster.advance(16_000)
+  expect(findings()).toMatchObject([{ message: expect.stringMatching(/^1 stopped actors.*: starts\/c$/) }])
+  await cluster.expectAllServed()
+})
+
+test('doctor forgets the per-node actor of a shrunk node at once, and a repeated shrink still names it', async () => {
+  await using cluster = await withoutC('0.8')
+  const result = { waitingFor: null, uncopiedRoots: ['starts/c'], endsFloor: true }
+  expect(await cluster.shrink('c')).toMatchObject(result)
+  expect([...copyFindings(cluster.node('a').node)]).toEqual([])
+  expect(await cluster.shrink('c')).toMatchObject(result)
 })

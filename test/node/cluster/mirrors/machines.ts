@@ -33,6 +33,10 @@ const starts = defineActor('starts', {
 
 export const library = defineApp({ name: 'library', actors: [book, page] })
 export const counting = defineApp({ name: 'counting', perNode: { starts } })
+export const countingUnmirrored = defineApp({
+  name: 'counting',
+  perNode: { starts: { definition: starts, onNodeLoss: 'stop' } },
+})
 
 export class Machines extends StockedCluster {
   /** By path, the totals of the stopped books. */

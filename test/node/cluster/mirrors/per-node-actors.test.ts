@@ -1,0 +1,49 @@
+// The records of a durable per-node actor follow the name of its node.
+import { expect, test } from 'vitest'
+import { copyFindings } from '../../../../node/service/doctor/copy-checks.ts'
+import { counting, countingUnmirrored, Machines } from './machines.ts'
+
+function startsOf(cluster: Machines, name: string) {
+  return cluster.through(cluster.node(name).node.find(`starts/${name}`).ask('get'))
+}
+
+test.each([
+  ['0.8', 2, counting],
+  ['0.8', 1, countingUnmirrored],
+  ['0.7', 1, counting],
+])('with %s, a per-node actor has %i copies', async (compatibility, copies, app) => {
+  await using cluster = await Machines.open(compatibility, 'abc', [app])
+  for (const name of 'abc') expect(cluster.facts.replicas(`starts/${name}`).inSync).toHaveLength(copies)
+})
+
+test('every machine is replaced, after a crash or a drain, and its per-node actor continues', async () => {
+  await using cluster = await Machines.open('0.8', 'abc', [counting])
+  for (const name of 'abc') {
+    if (name === 'c') await cluster.drain(name)
+    await cluster.replace(name)
+    expect(await startsOf(cluster, name)).toBe(2)
+  }
+  await cluster.expectAllServed()
+})
+
+test('the actor of a dead node runs nowhere, and its records outlast a shrink and a second loss', async () => {
+  await using cluster = await Machines.open('0.8', 'abcd', [counting])
+  cluster.kill('d')
+  await cluster.advance(16_000)
+  expect(cluster.facts.home('starts/d')).toBeUndefined()
+  expect([...copyFindings(cluster.node('a').node)]).toEqual([])
+  const result = { waitingFor: null, endingRoots: ['starts/d'], uncopiedRoots: [], endsFloor: false }
+  expect(await cluster.shrink('d')).toMatchObject(result)
+  expect(await cluster.shrink('d')).toMatchObject(result)
+  await cluster.replace(cluster.facts.replicas('starts/d').inSync[0])
+  cluster.reformat('d')
+  await cluster.ready('d')
+  expect(await startsOf(cluster, 'd')).toBe(2)
+})
+
+test.each(['ab', 'bc', 'ca'])('after a power cut, %s start with their per-node actors', async (names) => {
+  await using cluster = await Machines.open('0.8', 'abc', [counting])
+  await cluster.all('kill', 'abc')
+  await cluster.all('boot', names)
+  for (const name of names) expect(await startsOf(cluster, name)).toBe(2)
+})
