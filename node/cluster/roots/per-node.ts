@@ -1,6 +1,5 @@
 // Recognizes the per-node actors of the loaded apps. The cluster state does not mark them.
 import { compiled } from '../../../runtime/definition.ts'
-import type { App } from '../../apps/app.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 
@@ -17,7 +16,9 @@ export function perNodeMatcher({
 /** The paths of the durable per-node actors that the loaded apps declare for these nodes. */
 export function durablePerNodeRoots({ apps }: Pick<Definitions, 'apps'>, nodes: readonly string[]): string[] {
   return [...apps.values()]
-    .flatMap((app) => ('perNode' in app ? [...(app as App).perNode] : []))
-    .filter(([, { definition }]) => compiled(definition).isDurable)
+    .flatMap(({ spec }) =>
+      'perNode' in spec ? Object.entries((spec.perNode ?? {}) as Record<string, object>) : [],
+    )
+    .filter(([, root]) => compiled('definition' in root ? root.definition : root).isDurable)
     .flatMap(([key]) => nodes.map((node) => `${key}/${node}`))
 }
