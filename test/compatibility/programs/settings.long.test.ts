@@ -1,5 +1,7 @@
 // The released tests can tell whether their compatibility setting is in effect.
+import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
 
 test.skipIf(!hasHistory)(
@@ -17,17 +19,22 @@ test.skipIf(!hasHistory)(
   },
 )
 
-test.skipIf(!hasHistory)(
-  'without the setting, the tests of 0.3.0 notice that failing messages are kept',
-  async () => {
-    using tree = new ReleaseTree({ ...releases[1]!, compatibility: '' })
-    tree.useSource()
-    const { failed } = await tree.runTests(['test/runtime/durable/reliable.test.ts'])
-    expect(Object.keys(failed).map((name) => name.split(': ')[1])).toEqual([
-      'a handler that fails on every attempt is quarantined, unblocking later messages',
-      'rejects stashing a reliable message',
-      'an unknown message becomes a dead letter without blocking later ones',
-      'to a non-durable actor retries a failing message up to the limit',
-    ])
-  },
-)
+test.skipIf(!hasHistory).for(releases)('the tests of $version get its setting', async (release) => {
+  using tree = new ReleaseTree(release)
+  tree.useSource()
+  const { compatibility } = release
+  const expected = behaviourOf({ compatibility: () => compatibility || '0.4' })
+  writeFileSync(
+    tree.at('test/setting.test.ts'),
+    `import { expect, test } from 'vitest'
+    import { startNode } from '../index.ts'
+    test('setting', async () => {
+      await using node = await startNode({ threads: 0 })
+      expect(node.behaviour).toEqual(${JSON.stringify(expected)})
+    })`,
+  )
+  expect(await tree.runTests(['test/setting.test.ts'])).toEqual({
+    passed: ['test/setting.test.ts: setting'],
+    failed: {},
+  })
+})
