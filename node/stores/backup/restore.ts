@@ -163,7 +163,7 @@ function filesOfNode(manifest: Contents, name: string | undefined): readonly Bac
     'node-unknown',
     `Cannot choose the node to restore: the backup has ${escapeText(nodes.join(', '), 500)}`,
     {
-      hint: 'Name one of them with --node.',
+      hint: 'Name one of them with --node. A node that was down during the backup joins anew, with "troupe cluster join".',
     },
   )
 }

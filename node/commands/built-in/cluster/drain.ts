@@ -53,6 +53,8 @@ export interface DrainResult {
   readonly shards: number
   /** Stopped roots that the node holds, and whose copies on other nodes are incomplete. Absent if there are none. */
   readonly stoppedRoots?: number
+  /** The per-node actors whose records no other node has. Absent if there are none. */
+  readonly uncopiedRoots?: readonly string[]
 }
 
 /** Maximum remaining roots listed. */
@@ -113,7 +115,12 @@ export async function runDrain(
     shardsMsMax,
     () => uncopiedStoppedRoots(cluster.facts, name) === 0,
   )
-  return await answerOf(cluster, name, away)
+  const answer = await answerOf(cluster, name, away)
+  if (!behaviourOf(node.runtime.host).mirrorsPerNodeActors) return answer
+  const uncopiedRoots = [...cluster.facts.homesOf(number)]
+    .filter((home) => isPerNode(home) && holdersOf(cluster.facts.replicas(home.top)).join() === name)
+    .map(({ top }) => top)
+  return uncopiedRoots.length === 0 ? answer : { ...answer, uncopiedRoots }
 }
 
 /** Whether the node is no member, and the command still applies: the cluster waits for it, or has kept its drain. */

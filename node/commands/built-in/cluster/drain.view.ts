@@ -7,7 +7,7 @@ import type { ViewOf } from '../../framework/define.ts'
 export const drain: ViewOf<typeof command> = {
   isNo: ({ staying }) => staying.some(({ fault }) => fault !== null),
   print(data, style) {
-    const { status, roots, staying } = data
+    const { status, roots, staying, uncopiedRoots } = data
     const more = roots - staying.length
     const name = style.safe(data.node, 120)
     if (data.number === 0 && status === 'up') return `${name} is away, and accepts roots when it returns.`
@@ -18,6 +18,14 @@ export const drain: ViewOf<typeof command> = {
       `${headOf(data, style)}; ${stockOf(data)}`,
       ...(status === 'up' && data.moved > 0 ? [] : staying.map((root) => `  ${stayingText(root, style)}`)),
       ...(more > 0 ? [style.paint('faint', left)] : []),
+      ...(uncopiedRoots === undefined
+        ? []
+        : [
+            style.paint(
+              'warning',
+              `Keep the journal of ${name}, because no other node has the records of these per-node actors: ${style.safe(uncopiedRoots.join(', '), 1_000)}`,
+            ),
+          ]),
     ].join('\n')
   },
 }

@@ -1,5 +1,6 @@
 // The records of a durable per-node actor follow the name of its node.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { acceptLoss } from '../../../../node/commands/built-in/mirrors/accept-loss.ts'
 import { copyFindings } from '../../../../node/service/doctor/copy-checks.ts'
 import { counting, countingUnmirrored, Machines } from './machines.ts'
 
@@ -19,7 +20,7 @@ test.each([
 test('every machine is replaced, after a crash or a drain, and its per-node actor continues', async () => {
   await using cluster = await Machines.open('0.8', 'abc', [counting])
   for (const name of 'abc') {
-    if (name === 'c') await cluster.drain(name)
+    if (name === 'c') expect(await cluster.drain(name)).not.toHaveProperty('uncopiedRoots')
     await cluster.replace(name)
     expect(await startsOf(cluster, name)).toBe(2)
   }
@@ -46,4 +47,23 @@ test.each(['ab', 'bc', 'ca'])('after a power cut, %s start with their per-node a
   await cluster.all('kill', 'abc')
   await cluster.all('boot', names)
   for (const name of names) expect(await startsOf(cluster, name)).toBe(2)
+})
+
+test('a drain names an unmirrored actor, and a start without its records gives the remedy at once', async () => {
+  await using cluster = await Machines.open('0.8', 'abc', [countingUnmirrored])
+  expect(await cluster.drain('c')).toMatchObject({ roots: 0, uncopiedRoots: ['starts/c'] })
+  cluster.kill('c')
+  await cluster.advance(4_000)
+  cluster.reformat('c')
+  const emit = vi.spyOn(Object.getPrototypeOf(cluster.node('a').node.runtime.host.events), 'emit')
+  onTestFinished(() => emit.mockRestore())
+  const started = cluster.boot('c')
+  await cluster.advance(5_000)
+  const warnings = emit.mock.calls.filter(([kind]) => kind === 'log').map((call) => call[2].message)
+  expect(warnings.filter((message) => message.includes('cannot start yet'))).toEqual([
+    expect.stringMatching(/"starts\/c".*backup.*"accept-loss c"/),
+  ])
+  await cluster.through(acceptLoss.run({ holder: 'c', confirm: true }, { node: cluster.node('a').node }))
+  await cluster.through(started)
+  expect(await startsOf(cluster, 'c')).toBe(1)
 })
