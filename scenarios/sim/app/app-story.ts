@@ -14,6 +14,7 @@ import { watchHandlerErrors, watchRejections } from './unseen-errors.ts'
 import { checkConnections, settleConnections } from './connection-checks.ts'
 import { CrashLoops } from './crash-loops.ts'
 import { MessageRecorder } from './report/message-recorder.ts'
+import { emptyRecording } from './report/recording.ts'
 import type { Recording } from './report/recording.ts'
 import type { App } from '../../../node/apps/app.ts'
 import type { AppSimulation, SimulateAppOptions } from '../../testing/app/app-test.ts'
@@ -57,7 +58,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   /** Call before the run. @returns a function that returns its messages afterwards */
   record(): () => Recording {
     this.#isRecorded = true
-    return () => this.#messages?.read() ?? { sent: [], handled: [], end: { atMs: 0, wallMs: 0 } }
+    return () => this.#messages?.read() ?? emptyRecording
   }
 
   nodeOptions(isUpgraded: boolean): ClusterNodeOptions {

@@ -16,7 +16,7 @@ import { withMetadata } from '../../../../runtime/work/tasks.ts'
 import { withOwner } from '../../../../runtime/context.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { keepingSlot } from '../slot-keeper.ts'
-import { stepFailpoints } from './step-failpoint.ts'
+import { attemptObserver, stepFailpoints } from './step-failpoint.ts'
 import { Tickets } from '../tickets.ts'
 import { invariant } from '../../../../runtime/invariant.ts'
 import { brokenRetryMs } from '../../patterns/code-id.ts'
@@ -376,6 +376,7 @@ export class StepRunner {
         }),
       }
       if (request.isChild !== true) attempt.report = beginAttempt(self, name)
+      const ends = attemptObserver.begins?.(path, request)
       try {
         stepFailpoints.get(localRef(self.ref).host)?.(path, request)
         const value = await run?.(context, {
@@ -387,8 +388,10 @@ export class StepRunner {
           leaveTo: (child) => (attempt.child = child),
         })
         attempt.report?.()
+        ends?.('returned')
         return value
       } catch (error) {
+        ends?.('threw', error)
         classifyAppFault(error, localRef(this.#self.ref).host, this.#self.path)
         const failure = thrownBy(attempt, error, behaviour)
         // A declared refusal is an answer, and an attempt that was told to stop has not failed.

@@ -2,7 +2,7 @@
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const framesKept = 16
+const framesKept = 32
 
 /** In the built package most of this code is in `shared`. */
 const ownFolders = 'runtime supervisors transports node actors shared scenarios/sim scenarios/testing'
@@ -24,15 +24,34 @@ export class CallSite {
 
   /** Such as `src/app.ts:41`. Call it after the run, because a source map may be read from the disk. */
   line(): string | undefined {
+    return this.lines()[0]
+  }
+
+  /** The line that has made the call, and then the lines of the app that have led to it. */
+  lines(): string[] {
+    const lines = new Set<string>()
     for (const frame of String(this.#trace.stack).split('\n').slice(1)) {
       const [, place, line] =
         /(?:\(|at (?:async )?)((?:file:|\/|\w:\\).*?)(?:\?[^:]*)?:(\d+):\d+\)?$/.exec(frame) ?? []
-      if (place === undefined || place.includes('node_modules')) continue
+      if (place === undefined) continue
       const file = place.startsWith('file:') ? fileURLToPath(place) : place
-      if (ownFolders.some((folder) => file.startsWith(folder))) continue
-      return lineText(file, Number(line))
+      const isOwn = ownFolders.some((folder) => file.startsWith(folder))
+      if (isOwn && lines.size > 0) break
+      if (!isOwn && !place.includes('node_modules')) lines.add(lineText(file, Number(line)))
     }
-    return undefined
+    return [...lines]
+  }
+
+  /**
+   * Such as `app.ts:41 via http.ts:7`: the outermost line first, because a helper is shared by many callers.
+   * @param step the line of the calling step, whose function has left the stack if it returned a helper's promise
+   */
+  chain(step: string | undefined): string | undefined {
+    const lines = this.lines().toReversed()
+    const [own, outer] = [step, lines[0]].map((line) => /^(.*):(\d+)$/.exec(line ?? ''))
+    const isWithinStep = own?.[1] === outer?.[1] && Number(outer?.[2]) >= Number(own?.[2])
+    if (step !== undefined && !isWithinStep) lines.unshift(step)
+    return [...lines.slice(0, 1), ...lines.slice(1).slice(-2)].join(' via ') || undefined
   }
 }
 

@@ -9,6 +9,7 @@ import { clusterScreenOf, firstScreenOf } from './first-screen.ts'
 import { focusOf } from './focus.ts'
 import { historyOf } from './history.ts'
 import { historyPage } from './history-page.ts'
+import { lastChangesOf, lastChangeText } from './last-changes.ts'
 import { suspicionsOf } from './suspicions.ts'
 import { functionLine } from './call-site.ts'
 import type { Plan } from '../../plan.ts'
@@ -20,6 +21,8 @@ const screenLines = 40
 /** The failure and the causes leave at least this many to the timeline. */
 const timelineLinesLeast = 8
 const [suspicionsShown, hintsShown] = [3, 3]
+/** Without a first cause of this weight, the report also lists the last changes of what has failed. */
+const explainingWeight = 2.5
 
 export interface Replayed {
   readonly outcome: Outcome
@@ -36,13 +39,17 @@ export function failureReport(
   const file = newFile(drawn)
   const page = file.replace(/txt$/, 'html')
   const startMs = startMsOf(outcome)
-  const history = historyOf(outcome, recording, startMs)
+  const time = (atMs: number): string => `${Math.round(atMs - startMs)} ms`
   const { flaws, brokenGuarantees = [] } = least
   const isTroupesOwn = flaws.every((flaw) => brokenGuarantees.includes(flaw))
   const focus = focusOf(flaws, recording)
-  const suspicions = isTroupesOwn
+  const suspicions = isTroupesOwn ? [] : suspicionsOf(recording, focus, time)
+  const history = historyOf(outcome, recording, { startMs, suspicions })
+  const lastChanges = isTroupesOwn ? [] : lastChangesOf(recording, focus)
+  const isExplained = (suspicions[0]?.weight ?? 0) >= explainingWeight
+  const pointers = isExplained
     ? []
-    : suspicionsOf(recording, focus, (atMs) => `${Math.round(atMs - startMs)} ms`)
+    : lastChanges.map((one) => `  ${escapeText(lastChangeText(one, time), 220)}`)
   const failure = String(
     new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),
   )
@@ -56,7 +63,7 @@ export function failureReport(
     beginsWithCauses ? [...causes, ...rest] : [...rest, ...indented(causes)]
   const summary = arranged(
     [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints],
-    [failure, ...doubt],
+    [failure, ...pointers, ...doubt],
   ).join('\n')
   writeFileSync(file, `${[...history.map(eventText), '', summary].join('\n')}\n`)
   const evidence = new Set(suspicions.flatMap((one) => one.evidence))
@@ -64,13 +71,13 @@ export function failureReport(
 
   const shownSuspicions = suspicions.slice(0, suspicionsShown)
   const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
-  const notes = [`  page: ${page}`, ...doubt]
+  const notes = [`  page: ${page}`, ...pointers, ...doubt]
   const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
   const head = arranged(causes, [...shortened(failure, failureLines), ...notes])
   const count = screenLines - head.length - 1
   const shown = isTroupesOwn
     ? clusterScreenOf(history, count)
-    : firstScreenOf(history, { suspicions: shownSuspicions, focus, count })
+    : firstScreenOf(history, { suspicions: shownSuspicions, lastChanges, focus, count })
   const timeline = [
     `timeline (${shown.length} of the history's ${history.length} lines):`,
     ...shown.map(eventText),

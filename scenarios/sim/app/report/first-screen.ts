@@ -1,33 +1,69 @@
 // Chooses the few lines of a history that the first screen of a report shows.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { mentions } from './focus.ts'
+import { carries, mentions } from './focus.ts'
 import { folded } from './folding.ts'
 import type { Suspicion } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
 import type { HistoryLine } from './history.ts'
-import type { Handled, Sent } from './recording.ts'
+import type { Handled, Recorded } from './recording.ts'
 
 const screenWidth = 220
 /** How many of the earlier requests of its sender are shown with a piece of evidence. */
 const inputsShown = 2
-/** A line's distance from the anchor is divided by this. */
-const closeness = { named: 4_000, suspect: 400, lastAsked: 200, concerned: 100, other: 1 }
+/** How many faults are shown before the events that concern the failure. The failure lists them all. */
+const faultsFirst = 2
+/** How many of the last events of each named actor come before its other events. */
+const lastEventsFirst = 3
 
-/** The faults, the evidence of the suspicions, and then the nearest events that concern the failure. */
+/** The order in which lines get a place. Within a tier, the nearest to the anchor is first. */
+const tiers = {
+  cause: 0,
+  ending: 1,
+  nearFault: 2,
+  last: 3,
+  otherCause: 4,
+  named: 5,
+  fault: 6,
+  subject: 7,
+  concerned: 8,
+  other: 9,
+}
+
+export interface Screen {
+  readonly suspicions: readonly Suspicion[]
+  readonly lastChanges: readonly Handled[]
+  readonly focus: Focus
+  readonly count: number
+}
+
+/** The evidence of the suspicions, the events of what the failure names, and the faults. */
 export function firstScreenOf(
   history: readonly HistoryLine[],
-  { suspicions, focus, count }: { suspicions: readonly Suspicion[]; focus: Focus; count: number },
+  { suspicions, lastChanges, focus, count }: Screen,
 ): HistoryLine[] {
-  const withInputs = suspicions.map(({ evidence }) =>
-    evidence.flatMap((one) => [...inputsOf(one, history), one]),
-  )
+  const withInputs = suspicions.map((suspicion) => [
+    suspicion,
+    ...suspicion.evidence.flatMap((one) => [...inputsOf(one, history), one]),
+  ])
   const [evidence, first] = [new Set<unknown>(withInputs.flat()), new Set<unknown>(withInputs[0])]
   const isKept = (line: HistoryLine): boolean =>
-    isFailure(line) || line.fault !== undefined || evidence.has(line.source)
-  const matters = ({ source, text, actors = [] }: HistoryLine): boolean => {
-    if (source === undefined) return true
-    if ('changes' in source && source.changes.length === 0 && source.outcome === 'returned') return false
-    return focus.actors.size === 0 || actors.some((one) => focus.actors.has(one)) || mentions(focus, text)
+    isFailure(line) || line.fault !== undefined || evidence.has(line.source ?? line.lossOf)
+  const isNamed = ({ source, text }: HistoryLine): boolean =>
+    source !== undefined && 'payload' in source ? carries(focus, source) : mentions(focus, text)
+  const suspects = new Set(suspicions[0]?.actors)
+  const involves = (
+    { text, actors = text.split(/[\s:"]+/) }: HistoryLine,
+    some: ReadonlySet<string>,
+  ): boolean => actors.some((one) => some.has(one))
+  const matters = (line: HistoryLine): boolean => {
+    const { source } = line
+    if (isNamed(line))
+      return source === undefined || !('changes' in source) || source.sent?.isFromCheck !== true
+    if (source && 'changes' in source && source.changes.length === 0 && source.outcome === 'returned')
+      return false
+    if (focus.subjects.size === 0)
+      return source === undefined || focus.actors.size === 0 || involves(line, focus.actors)
+    return involves(line, focus.subjects) || involves(line, suspects)
   }
   const lines = folded(
     history.filter((line) => isKept(line) || matters(line)),
@@ -37,21 +73,34 @@ export function firstScreenOf(
   const anchors = [
     lines.findLastIndex(({ source }) => first.has(source)),
     lines.findIndex(({ text }) => text === 'the workload fails'),
+    lines.findLastIndex((line) => line.source !== undefined && isNamed(line)),
     lines.findIndex(({ fault }) => fault !== undefined),
   ]
   const anchor = anchors.find((index) => index >= 0) ?? lines.length
-  const suspects = new Set(suspicions[0]?.actors)
-  const closenessOf = ({ text, actors = text.split(/[\s:"]+/) }: HistoryLine): number => {
-    if (mentions(focus, text)) return closeness.named
-    if (actors.some((one) => suspects.has(one))) return closeness.suspect
-    if (actors.some((one) => one === focus.lastAsked)) return closeness.lastAsked
-    return actors.some((one) => focus.actors.has(one)) ? closeness.concerned : closeness.other
+  const faults = lines.filter(
+    ({ fault }, index) => fault !== undefined && fault.phase !== 'end' && index <= anchor,
+  )
+  const nearFaults = new Set(faults.slice(-faultsFirst))
+  const recorded = lines.filter(({ source }) => source !== undefined)
+  const last = new Set([
+    ...recorded.filter(isNamed).slice(-lastEventsFirst),
+    ...recorded.filter((line) => involves(line, focus.subjects)).slice(-lastEventsFirst),
+    ...recorded.filter(({ source }) => lastChanges.some((one) => one === source)),
+  ])
+  const tierOf = (line: HistoryLine): number => {
+    const { source, lossOf, fault } = line
+    if (first.has(source ?? lossOf) || isFailure(line)) return tiers.cause
+    if (source && 'steps' in source && (isNamed(line) || focus.subjects.has(source.path))) return tiers.ending
+    if (nearFaults.has(line)) return tiers.nearFault
+    if (last.has(line)) return tiers.last
+    if (evidence.has(source ?? lossOf)) return tiers.otherCause
+    if (fault !== undefined) return fault.phase === 'end' ? tiers.other : tiers.fault
+    // A recorded event names its line, and a line of the log often repeats it.
+    if (isNamed(line)) return source === undefined ? tiers.subject : tiers.named
+    if (source !== undefined && involves(line, focus.subjects)) return tiers.subject
+    return involves(line, suspects) || involves(line, focus.actors) ? tiers.concerned : tiers.other
   }
-  return nearest(lines, count, (line, index) => {
-    if (first.has(line.source) || isFailure(line)) return -2
-    if (isKept(line) && line.fault?.phase !== 'end') return -1 / (2 + Math.abs(index - anchor))
-    return Math.abs(index - anchor) / closenessOf(line)
-  })
+  return nearest(lines, count, (line, index) => tierOf(line) * (lines.length + 1) + Math.abs(index - anchor))
 }
 
 /** For a failure that is Troupe's own: the last faults and stops, without the app's messages. */
@@ -65,7 +114,8 @@ function isFailure({ text }: HistoryLine): boolean {
 }
 
 /** The last requests of the same handler, command or run, from whose replies it may have computed this one. */
-function inputsOf(one: Sent | Handled, history: readonly HistoryLine[]): Handled[] {
+function inputsOf(one: Recorded, history: readonly HistoryLine[]): Handled[] {
+  if (!('payload' in one)) return []
   const sent = 'changes' in one ? one.sent : one
   if (sent?.sequence === undefined || sent.isFromTest) return []
   return history

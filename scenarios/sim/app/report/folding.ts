@@ -14,6 +14,10 @@ export function folded(lines: readonly HistoryLine[], isKept: (line: HistoryLine
   const open = new Map<string, HistoryLine[]>()
   for (const line of lines) {
     if (isKept(line)) open.clear()
+    if (handledOf(line)?.isLost === true) {
+      groups.push([line])
+      continue
+    }
     const shape = shapeOf(line)
     const group = open.get(shape)
     const [last, next] = [handledOf(group?.at(-1)), handledOf(line)]
@@ -35,7 +39,7 @@ function handledOf(line: HistoryLine | undefined): Handled | undefined {
 /** Lines have the same shape if only the values in their changes of state, or the due time of a timer, differ. */
 function shapeOf(line: HistoryLine): string {
   const one = handledOf(line)
-  if (line.source === undefined) return withoutDueTime(line.text)
+  if (line.source === undefined || !('payload' in line.source)) return withoutDueTime(line.text)
   if (one === undefined) return `${messageKey(line.source)} ${line.text}`
   const changes = one.changes.map(({ field }) => ({ field, before: '', after: '' }))
   return `${messageKey(one)} ${one.node} ${handledText({ ...one, changes })}`

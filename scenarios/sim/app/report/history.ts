@@ -2,40 +2,102 @@
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { eventsOf } from '../timeline.ts'
 import { changesText } from './fields.ts'
-import { hasLeft, messageText, wasRefused } from './recording.ts'
+import {
+  attemptText,
+  callText,
+  hasLeft,
+  messageKey,
+  messageText,
+  placeText,
+  uncompensated,
+  wasRefused,
+} from './recording.ts'
 import type { Outcome } from '../../simulation.ts'
 import type { TimelineEvent } from '../timeline.ts'
-import type { Handled, Recording, Sent } from './recording.ts'
+import type { Suspicion } from './causes/suspicion.ts'
+import type { Attempt, Handled, Recorded, Recording, Run, Sent } from './recording.ts'
 
 export interface HistoryLine extends TimelineEvent {
   readonly node?: string | undefined
   readonly actors?: readonly string[]
-  readonly source?: Sent | Handled
+  readonly source?: Recorded
+  /** The possible cause whose loss it shows. */
+  readonly lossOf?: Suspicion
   readonly isExit?: boolean
 }
 
 /** @param startMs the time of the workload's start */
-export function historyOf(outcome: Outcome, { sent, handled }: Recording, startMs: number): HistoryLine[] {
-  const lineOf = (source: Sent | Handled, text: string): HistoryLine => ({
+export function historyOf(
+  outcome: Outcome,
+  { sent, handled, attempts, runs }: Recording,
+  { startMs, suspicions }: { startMs: number; suspicions: readonly Suspicion[] },
+): HistoryLine[] {
+  const lineOf = (source: Recorded, text: string): HistoryLine => ({
     atMs: source.atMs - startMs,
     // Between the lines of the log that came before and after it.
     logged: source.logged - 0.5,
     text: escapeText(`${source.node === undefined ? '' : `[${source.node}] `}${text}`, 2_000),
     node: source.node,
-    actors: [source.to, source.from ?? ''].filter((path) => path !== '' && !path.includes(' ')),
+    actors: actorsOf(source).filter((path) => path !== '' && !path.includes(' ')),
     source,
   })
   const reached = new Set(handled.map((one) => one.sent))
+  const lastStored = new Map(
+    handled.filter(({ isLost }) => !isLost).map((one) => [messageKey(one), one.order]),
+  )
+  const isRedone = (one: Handled): boolean => (lastStored.get(messageKey(one)) ?? 0) > one.order
   const messages = [
-    ...handled.filter(({ actor }) => actor !== 'built-in').map((one) => lineOf(one, handledText(one))),
+    ...attempts.map((one) => lineOf(one, attemptLine(one))),
+    ...runs.map((one) => lineOf(one, runText(one))),
+    ...handled
+      .filter(({ actor }) => actor !== 'built-in')
+      .map((one) => lineOf(one, handledText(one) + lossText(one, isRedone(one)))),
     // The line of its handler shows any other.
     ...sent
       .filter((one) => hasLeft(one) && isWorthALine(one, reached.has(one)))
       .map((one) => lineOf(one, sentText(one, reached.has(one)))),
   ].toSorted((a, b) => (a.source?.order ?? 0) - (b.source?.order ?? 0))
-  return [...eventsOf(outcome), ...exitsOf(outcome, startMs), ...messages].toSorted(
-    (a, b) => a.logged - b.logged,
+  const losses = suspicions.flatMap((lossOf): HistoryLine[] => {
+    const { loss, actors } = lossOf
+    if (loss === undefined) return []
+    const logged = outcome.log.findLastIndex(({ atMs }) => atMs < loss.atMs) + 0.5
+    return [{ atMs: loss.atMs - startMs, logged, text: escapeText(loss.text, 2_000), actors, lossOf }]
+  })
+  return [...eventsOf(outcome), ...exitsOf(outcome, startMs), ...losses, ...messages].toSorted(
+    (a, b) => a.logged - b.logged || a.atMs - b.atMs,
   )
+}
+
+function actorsOf(source: Recorded): string[] {
+  if ('payload' in source) return [source.to, source.from ?? '']
+  return ['run' in source ? source.run : source.path]
+}
+
+function attemptLine(one: Attempt): string {
+  const result = { running: 'begins, and never ends', returned: 'succeeds', threw: `throws ${one.error}` }
+  return `${attemptText(one)} ${result[one.outcome]}`
+}
+
+function runText(run: Run): string {
+  const { path, status, reason, steps } = run
+  const listed = (title: string, some: Run['steps']): string =>
+    some.length === 0
+      ? ''
+      : `; ${title} ${some.map(({ name, place }) => `"${name}"${placeText(place)}`).join(', ')}`
+  if (status === 'running' || status === 'compensating')
+    return `${path} is still ${status}${listed(
+      'it waits for',
+      steps.filter((one) => one.status === 'running' || one.status === 'waiting'),
+    )}`
+  return `${path} ends as ${status}${listed('no compensation for', uncompensated(run))}${reason === undefined ? '' : `; reason: ${reason}`}`
+}
+
+/** Only a change that nobody repeats or hears of is alarming. An ask is answered after its change is stored. */
+function lossText({ isLost, sent }: Handled, isRedone: boolean): string {
+  if (!isLost) return ''
+  if (sent?.kind === 'tell') return ', NOT STORED'
+  if (isRedone) return ', undone and handled again later'
+  return sent?.kind === 'ask' ? ', undone' : ', NOT STORED'
 }
 
 /** A graceful stop can outlast its fault. A kill takes no time, and has its fault's line. */
@@ -51,11 +113,11 @@ function exitsOf({ log }: Outcome, startMs: number): HistoryLine[] {
 function isWorthALine({ kind, isAnswered, isFromTest, timer }: Sent, isHandled: boolean): boolean {
   if (kind === 'tell') return !isHandled
   if (kind === 'ask') return !isAnswered && !isFromTest
-  return kind === 'call' || kind === 'every' || timer?.isDurable === false
+  return ['call', 'every', 'task', 'stash'].includes(kind) || timer?.isDurable === false
 }
 
 export function handledText(one: Handled): string {
-  const { to, sent, from = sent?.from, changes, reply, outcome, isLost, place } = one
+  const { to, sent, from = sent?.from, changes, reply, outcome, place } = one
   const sender = from === undefined || (from === to && sent === undefined) ? '' : ` from ${from}`
   const result = {
     running: ' → never ended',
@@ -69,19 +131,23 @@ export function handledText(one: Handled): string {
       ? result[outcome]
       : `: ${changesText(changes, 20)}${outcome === 'returned' ? '' : result[outcome]}`,
     place === undefined || (changes.length === 0 && outcome === 'returned') ? '' : ` (handler: ${place})`,
-    isLost ? ', NOT STORED' : '',
   ].join('')
 }
 
 function sentText(one: Sent, isHandled: boolean): string {
   const { kind, from, to, name, timer, isAnswered, place } = one
-  const where = place === undefined ? '' : ` (${place})`
-  if (timer !== undefined) return `${to} calls ${kind}(${timer.ms}, '${name}')${where}`
-  if (kind === 'call')
-    return `${from} calls ${one.text === '' ? name : messageText(one)}${where}${isAnswered ? '' : ', and gets no reply'}`
+  const where = placeText(place)
+  if (timer !== undefined)
+    return `${to} calls ${kind}(${timer.ms}, '${name}'${one.text && `, ${one.text}`})${where}${timer.isDurable ? '' : ', not durable'}`
+  if (kind === 'task') return `${to} starts a task${where}`
+  if (kind === 'stash') return `${to} stashes ${messageText(one)}${where}`
+  if (kind === 'call') {
+    const result = isAnswered ? (one.failure?.replace(/^/, ' → ') ?? '') : ', and gets no reply'
+    return `${from} calls ${callText(one)}${where}${one.isUndelivered ? ', which does not arrive' : result}`
+  }
   const request = `${from} ${kind}s ${to} ${messageText(one)}${where}`
   if (wasRefused(one)) return `${request} → refused: ${one.faultCode}`
-  const failure = one.faultCode === undefined ? '' : ` → ${one.faultCode}`
-  if (!isHandled) return `${request}${failure}, NEVER HANDLED`
-  return `${request}${failure || ', and gets no reply'}`
+  // The sender of an ask learns that it has failed, and may repeat it.
+  if (kind === 'tell' && !isHandled) return `${request}, NEVER HANDLED`
+  return `${request}${one.faultCode === undefined ? ', and gets no reply' : ` → ${one.faultCode}`}`
 }

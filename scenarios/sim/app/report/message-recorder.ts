@@ -22,12 +22,13 @@ import { callingClock, describeCaller } from '../../substitutes/calling-code.ts'
 import { brief } from '../timeline.ts'
 import { CallSite } from './call-site.ts'
 import { changesOf, digestOf, fieldsOf } from './fields.ts'
-import { linkToSenders, markLostChanges } from './recording.ts'
+import { emptyRecording, linkToSenders, markLostChanges, messageOf } from './recording.ts'
+import { StepRecorder } from './step-recorder.ts'
+import { VolatileRecorder } from './volatile-recorder.ts'
 import { runningResource } from '../../../../runtime/lifecycle/resource-owner.ts'
-import { stepObservers } from '../../../../node/features/workflows/steps/step-failpoint.ts'
 import { bodyObserver } from '../../../../runtime/durable/transaction/transact.ts'
 import type { Body } from '../../../../runtime/durable/transaction/coordinator.ts'
-import type { StepRequest } from '../../../../node/features/workflows/steps/step-request.ts'
+import type { History } from '../../../../node/features/workflows/history.ts'
 import type { Metadata } from '../../../../runtime/messaging/call-message.ts'
 import type { App } from '../../../../node/apps/app.ts'
 import type { AskOptions, Self, TellOptions, TimerOptions } from '../../../../runtime/actor.ts'
@@ -47,7 +48,8 @@ export class MessageRecorder implements Disposable {
   readonly #sent: Sent[] = []
   readonly #handled: Handled[] = []
   readonly #sites = new Map<Sent | Handled, CallSite>()
-  readonly #stepSites = new Map<string | undefined, CallSite>()
+  readonly #steps: StepRecorder
+  readonly #volatile: VolatileRecorder
   readonly #replies = new Map<Sent, unknown>()
   readonly #byEnvelope = new WeakMap<Envelope, Handled>()
   readonly #definitions = new Set<ActorDefinition>()
@@ -91,7 +93,10 @@ export class MessageRecorder implements Disposable {
     )
     this.#observeTransactions()
     this.#observeState()
-    this.#observeSteps()
+    this.#steps = this.#undo.use(new StepRecorder(() => this.#moment(this.#callingNode(), undefined)))
+    this.#volatile = this.#undo.use(
+      new VolatileRecorder({ current: () => this.#current(), send: (...args) => this.#send(...args) }),
+    )
   }
 
   /** Covers the actors whose definitions the app does not list. */
@@ -159,14 +164,14 @@ export class MessageRecorder implements Disposable {
       ? messageOf(new URL(request.url).origin, `${request.method} ${request.url}`, undefined)
       : messageOf('service', 'service', args)
     const key = isHttp ? (request.headers.get('idempotency-key') ?? undefined) : undefined
-    const sent = this.#send('call', message, { key }, reply)
-    this.#sent.pop()
-    return () => void this.#sent.push(sent)
+    const sent = this.#send('call', message, { key, isUndelivered: true }, reply)
+    return () => void (sent.isUndelivered = false)
   }
 
   noteEnd(): void {
-    const { clock } = this.#arena.cluster
-    this.#end ??= { atMs: clock.now(), wallMs: clock.wall() }
+    const { clock, running } = this.#arena.cluster
+    const alive = running.flatMap(({ node }) => Array.from(node.runtime.cells(), ({ self }) => self))
+    this.#end ??= { atMs: clock.now(), wallMs: clock.wall(), alive: new Set(alive) }
   }
 
   noteCheck(): void {
@@ -175,12 +180,17 @@ export class MessageRecorder implements Disposable {
 
   /** Call after the run. */
   read(): Recording {
+    const steps = this.#steps.read()
     for (const [one, site] of this.#sites)
-      one.place = site.line() ?? this.#stepSites.get(one.place)?.line() ?? one.place
+      one.place = ('kind' in one && !one.isFromTest ? site.chain(one.step?.place) : site.line()) ?? one.place
     for (const [one, reply] of this.#replies) {
       const text = inspect(reply, { depth: 1 })
       one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(text)
       if (!one.isAnswered) one.faultCode = /^\s+code: '([a-z-]+)'/m.exec(text)?.[1]
+      if (/^Promise \{\s+<rejected>/.test(text))
+        one.failure = one.faultCode ?? (one.isUndelivered ? 'unreachable' : 'no reply or an error')
+      else if (one.kind === 'call')
+        one.failure = /Response \{\s+status: ([45]\d\d)/.exec(text)?.[1]?.replace(/^/, 'status ')
     }
     // The others are Troupe's own, or repeat a user's request.
     const sent = this.#sent
@@ -190,7 +200,7 @@ export class MessageRecorder implements Disposable {
     markLostChanges(handled)
     linkToSenders({ sent, handled })
     this.noteEnd()
-    return { sent, handled, end: this.#end ?? { atMs: 0, wallMs: 0 } }
+    return { sent, handled, ...steps, end: this.#end ?? emptyRecording.end }
   }
 
   [Symbol.dispose](): void {
@@ -213,11 +223,20 @@ export class MessageRecorder implements Disposable {
     return running.map(({ node }) => node.runtime.host.current).find(Boolean) ?? contextMessage()
   }
 
+  #current(): Handled | undefined {
+    const envelope = this.#runningMessage()
+    return envelope && this.#byEnvelope.get(envelope)
+  }
+
+  #callingNode(): string | undefined {
+    const clock = callingClock()
+    return this.#arena.cluster.running.find((one) => one.clock === clock)?.name
+  }
+
   #send(kind: Sent['kind'], message: Message, own: Partial<Sent> = {}, reply?: unknown): Sent {
     const [envelope, owner, errand] = [this.#runningMessage(), contextOwner(), contextErrand()]
     const parent = envelope && this.#byEnvelope.get(envelope)
-    const clock = callingClock()
-    const node = parent?.node ?? this.#arena.cluster.running.find((one) => one.clock === clock)?.name
+    const node = parent?.node ?? this.#callingNode()
     const step = owner?.step === undefined ? undefined : `${owner.path} step "${owner.step}"`
     const actor = parent?.to ?? owner?.path
     const command = errand && `a request of ${errand.metadata?.['caller'] ?? 'the system'}`
@@ -229,6 +248,7 @@ export class MessageRecorder implements Disposable {
       from: actor ?? command ?? (isFromTest ? 'the test' : 'the app'),
       place: step,
       parent,
+      step: this.#steps.current,
       work:
         step ??
         envelope?.origin?.receipt?.id.concat(actor ?? '') ??
@@ -273,26 +293,16 @@ export class MessageRecorder implements Disposable {
     this.#undo.defer(() => void (bodyObserver.wrap = undefined))
   }
 
-  /** The ask of `flow.ask` is sent later, from a stack without the workflow. */
-  #observeSteps(): void {
-    const observe = ({ name }: StepRequest): void => {
-      const step = `${contextOwner()?.path} step "${name}"`
-      if (!this.#stepSites.has(step)) this.#stepSites.set(step, new CallSite())
-    }
-    stepObservers.add(observe)
-    this.#undo.defer(() => void stepObservers.delete(observe))
-  }
-
-  /** A function does not know its own line, but most handlers begin by reading the state. */
+  /** A function does not know its own line, but most handlers begin by reading the state or persisting an event. */
   #observeState(): void {
     const { prototype } = ActorSelf
     const original = Object.getOwnPropertyDescriptor(prototype, 'state') ?? {}
     const noteSite = (): void => {
-      const envelope = this.#runningMessage()
-      const handled = envelope && this.#byEnvelope.get(envelope)
+      const handled = this.#current()
       if (handled !== undefined && handled.actor !== 'built-in' && !this.#sites.has(handled))
         this.#sites.set(handled, new CallSite())
     }
+    this.#observe(prototype, 'persist', noteSite)
     Object.defineProperty(prototype, 'state', {
       ...original,
       get(this: ActorSelf): unknown {
@@ -345,9 +355,12 @@ export class MessageRecorder implements Disposable {
       sent: undefined,
     }
     this.#handled.push(handled)
+    if (isWorkflow(cell.definition))
+      this.#steps.noteRun(cell.path, cell.state as History, this.#moment(cell.host.name, undefined))
     if (envelope !== undefined) this.#byEnvelope.set(envelope, handled)
     const end = (outcome: Handled['outcome'], value: unknown): void => {
       handled.outcome = outcome
+      this.#volatile.noteHandled(handled)
       handled.reply = brief(value)
       if (outcome !== 'returned') handled.thrown = thrownKindOf(value)
       if (handled.thrown === 'misuse') this.#sites.set(handled, new CallSite(value as Error))
@@ -390,11 +403,6 @@ function thrownKindOf(error: unknown): NonNullable<Handled['thrown']> {
   const { code } = error
   if (isOutage(error)) return 'outage'
   return faultRowOf(code) === undefined ? 'deliberate' : 'misuse'
-}
-
-function messageOf(to: string, name: string, value: unknown): Message {
-  const payload = fieldsOf(value)
-  return { to, name, text: brief(value), payload, digest: digestOf(payload) }
 }
 
 /** Passes the result of each method through `observe`. */

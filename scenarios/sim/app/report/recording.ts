@@ -1,5 +1,9 @@
 // What a recorded run of an app has sent and handled.
 import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
+import { brief } from '../timeline.ts'
+import { digestOf, fieldsOf } from './fields.ts'
+import type { History, StepRecord } from '../../../../node/features/workflows/history.ts'
+import type { CallSite } from './call-site.ts'
 import type { Change, Fields } from './fields.ts'
 
 export interface Moment {
@@ -26,13 +30,28 @@ export interface Message {
 
 export interface Sent extends Moment, Message {
   /** `command` and `request` come from the test's users, and `call` goes to an outside service. */
-  readonly kind: 'tell' | 'reliable' | 'ask' | 'command' | 'request' | 'call' | 'after' | 'every' | 'cancel'
+  readonly kind:
+    | 'tell'
+    | 'reliable'
+    | 'ask'
+    | 'command'
+    | 'request'
+    | 'call'
+    | 'after'
+    | 'every'
+    | 'cancel'
+    | 'task'
+    | 'stash'
   /** An actor's path, or a description such as `a command of ada`. */
   readonly from: string
   /** The sender's file and line, or the step of a workflow. */
   place: string | undefined
   /** The handler that has sent it. */
   readonly parent?: Handled | undefined
+  /** The attempt of a workflow's step that has sent it. */
+  readonly step?: Attempt | undefined
+  /** Of the actor that holds a task or stash. */
+  readonly incarnation?: unknown
   /** Equal in all attempts at one piece of work, such as a command with its key. */
   readonly work: unknown
   /** Equal within one attempt at that work. */
@@ -47,10 +66,14 @@ export interface Sent extends Moment, Message {
     readonly catchesUp: boolean
     readonly hasOwnKey: boolean
   }
-  /** Whether its sender has got a reply. */
+  /** Whether its sender has got a reply, or a task has ended. */
   isAnswered: boolean
   /** The code of the fault that its sender has got. */
   faultCode?: string | undefined
+  /** Why an ask or outside call has failed: a code, or an HTTP status from 400. */
+  failure?: string | undefined
+  /** An outside call that has not reached its service. */
+  isUndelivered?: boolean
   readonly isFromTest: boolean
   readonly isFromCheck: boolean
 }
@@ -74,13 +97,84 @@ export interface Handled extends Moment, Message {
   /** Its change is missing from the actor's later states. */
   isLost: boolean
   sent: Sent | undefined
+  /** Present if its handler has used the transient state. */
+  transient?: {
+    readonly before: number
+    readonly after: number
+    readonly changes: readonly Change[]
+    readonly site: CallSite
+  }
 }
+
+/** An attempt of a workflow's step or compensation. Its moment is its end, if it has one. */
+export interface Attempt extends Moment {
+  readonly run: string
+  /** The key of the step, also for its compensation. */
+  readonly step: string
+  readonly name: string
+  readonly isCompensation: boolean
+  /** The call of `flow`. */
+  place: string | undefined
+  outcome: 'running' | 'returned' | 'threw'
+  error: string
+}
+
+/** The last state of a workflow's run. Its moment is its end, or else its last message. */
+export interface Run extends Moment {
+  readonly path: string
+  readonly status: History['status']
+  readonly reason: string | undefined
+  readonly steps: readonly (Pick<StepRecord, 'key' | 'name' | 'kind' | 'status'> & {
+    readonly reason: string | undefined
+    readonly place: string | undefined
+    readonly canUndo: boolean
+  })[]
+}
+
+export type Recorded = Sent | Handled | Attempt | Run
 
 export interface Recording {
   readonly sent: readonly Sent[]
   readonly handled: readonly Handled[]
-  /** When the built-in checks and the test's check began. */
-  readonly end: { readonly atMs: number; readonly wallMs: number }
+  readonly attempts: readonly Attempt[]
+  readonly runs: readonly Run[]
+  /** When the built-in checks and the test's check began, and which incarnations were alive then. */
+  readonly end: { readonly atMs: number; readonly wallMs: number; readonly alive: ReadonlySet<unknown> }
+}
+
+export const emptyRecording: Recording = {
+  sent: [],
+  handled: [],
+  attempts: [],
+  runs: [],
+  end: { atMs: 0, wallMs: 0, alive: new Set() },
+}
+
+export function messageOf(to: string, name: string, value: unknown): Message {
+  const payload = fieldsOf(value)
+  return { to, name, text: brief(value), payload, digest: digestOf(payload) }
+}
+
+export function callText(call: Message): string {
+  return call.text === '' ? call.name : messageText(call)
+}
+
+export function isRead({ kind, name }: Sent): boolean {
+  return kind === 'call' && /^(GET|HEAD) /.test(name)
+}
+
+export function attemptText({ run, name, isCompensation, place }: Attempt): string {
+  return `${isCompensation ? 'the compensation of ' : ''}${run} step "${name}"${placeText(place)}`
+}
+
+export function placeText(place: string | undefined): string {
+  return place === undefined ? '' : ` (${place})`
+}
+
+/** The completed steps of a failed or cancelled run that have no compensation. */
+export function uncompensated({ status, steps }: Run): Run['steps'] {
+  if (status !== 'failed' && status !== 'cancelled') return []
+  return steps.filter((one) => one.kind === 'step' && one.status === 'completed' && !one.canUndo)
 }
 
 export function messageText({ name, text }: Message): string {

@@ -1,29 +1,33 @@
 // Ranks the possible causes of a failed seed.
 import { handlerFinders } from './causes/handlers.ts'
+import { lossFinders } from './causes/losses.ts'
 import { messageFinders } from './causes/messages.ts'
+import { stepFinders } from './causes/steps.ts'
 import { typeOf } from './causes/suspicion.ts'
 import { timerFinders } from './causes/timers.ts'
-import { mentions } from './focus.ts'
+import { carries, mentions } from './focus.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
 import type { Recording } from './recording.ts'
 
 /** Added to the weight of a cause, by how closely the failure concerns it. */
-const bonus = { named: 2, lastAsked: 1.75, concerned: 1.5, sameType: 1 }
+const bonus = { named: 2.25, subject: 1.75, concerned: 1.25, sameType: 1, amount: 0.25 }
 
-/** The likeliest first, with one for each kind and place. */
+/** The likeliest first. Of those with one kind and place, only the one that fits the failure best is listed. */
 export function suspicionsOf(recording: Recording, focus: Focus, time: TimeText): Suspicion[] {
   const types = new Set(Array.from(focus.actors, typeOf))
-  const bonusOf = ({ actors, text }: Suspicion): number => {
-    if (mentions(focus, text)) return bonus.named
-    if (actors.some((one) => one === focus.lastAsked)) return bonus.lastAsked
+  const bonusOf = ({ actors, text, evidence }: Suspicion): number => {
+    if (mentions(focus, text) || evidence.some((one) => 'payload' in one && carries(focus, one)))
+      return bonus.named
+    if (actors.some((one) => focus.subjects.has(one))) return bonus.subject
     if (actors.some((one) => focus.actors.has(one))) return bonus.concerned
     return actors.some((one) => types.has(typeOf(one))) ? bonus.sameType : 0
   }
-  const all = [...messageFinders, ...timerFinders, ...handlerFinders]
+  const all = [...messageFinders, ...timerFinders, ...lossFinders, ...stepFinders, ...handlerFinders]
     .flatMap((find) => find(recording, time).toArray())
     .map((one) => ({ one, rank: one.weight + bonusOf(one) }))
     .filter(({ rank }) => rank >= 1)
+    .map(({ one, rank }) => ({ one, rank: rank + bonus.amount * shareOf(one, focus) }))
     .toSorted((a, b) => b.rank - a.rank)
     .map(({ one }) => one)
   const distinct: Suspicion[] = []
@@ -32,4 +36,16 @@ export function suspicionsOf(recording: Recording, focus: Focus, time: TimeText)
     if (first !== undefined) distinct.push({ ...first, text: first.text + more })
   }
   return distinct
+}
+
+/** How much of the difference between an assertion's numbers one number of its messages explains, from 0 to 1. */
+function shareOf({ evidence }: Suspicion, { amount }: Focus): number {
+  if (amount === undefined) return 0
+  const numbers = evidence.flatMap((one) => [
+    ...('payload' in one ? (one.text.match(/\b\d+(\.\d+)?/g) ?? []).map(Number) : []),
+    ...('changes' in one
+      ? one.changes.map(({ before, after }) => Math.abs(Number(after) - Number(before)))
+      : []),
+  ])
+  return numbers.reduce((most, one) => (one <= amount ? Math.max(most, one / amount) : most), 0)
 }

@@ -1,7 +1,8 @@
 // Finds messages and outside calls that were lost, repeated, refused, or based on an outdated read.
 import { faultRowOf } from '../../../../../runtime/faults/fault-table.ts'
 import { changesText } from '../fields.ts'
-import { hasLeft, messageKey, messageText, tookEffect, wasRefused } from '../recording.ts'
+import { isSwallowed } from './steps.ts'
+import { callText, hasLeft, isRead, messageKey, messageText, tookEffect, wasRefused } from '../recording.ts'
 import { typeOf } from './suspicion.ts'
 import type { Change } from '../fields.ts'
 import type { Handled, Recording, Sent } from '../recording.ts'
@@ -99,7 +100,8 @@ function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generat
 
 function* repeatedCalls({ sent }: Recording, time: TimeText): Generator<Suspicion> {
   const calls = sent.filter(
-    ({ kind, name, work }) => kind === 'call' && work !== undefined && !/^(GET|HEAD|PUT|DELETE) /.test(name),
+    ({ kind, name, work, isUndelivered }) =>
+      kind === 'call' && !isUndelivered && work !== undefined && !/^(GET|HEAD|PUT|DELETE) /.test(name),
   )
   for (const ofWork of Map.groupBy(calls, ({ work }) => work).values())
     for (const [index, again] of ofWork.entries()) {
@@ -109,7 +111,7 @@ function* repeatedCalls({ sent }: Recording, time: TimeText): Generator<Suspicio
       const key = again.key === undefined ? 'without an Idempotency-Key' : 'with another key'
       yield {
         place: again.place,
-        text: `the outside call ${again.text === '' ? again.name : messageText(again)} of ${again.from} was carried out twice, at ${time(first.atMs)} and ${time(again.atMs)}, ${key}`,
+        text: `the outside call ${callText(again)} of ${again.from} was carried out twice, at ${time(first.atMs)} and ${time(again.atMs)}, ${key}`,
         advice: 'Send the service the same key in every attempt.',
         actors: [again.from],
         evidence: [first, again],
@@ -226,10 +228,10 @@ function* changedRetries({ sent, handled }: Recording, time: TimeText): Generato
 
 /** The service has done the work, and the app may believe that it has not. */
 function* lostReplies({ sent }: Recording, time: TimeText): Generator<Suspicion> {
-  const calls = sent.filter(({ kind, name }) => kind === 'call' && !/^(GET|HEAD) /.test(name))
+  const calls = sent.filter((one) => one.kind === 'call' && !one.isUndelivered && !isRead(one))
   for (const equal of Map.groupBy(calls, (one) => `${one.from} ${messageKey(one)} ${one.key}`).values()) {
     const last = equal.at(-1)
-    if (last === undefined || equal.some(({ isAnswered }) => isAnswered)) continue
+    if (last === undefined || isSwallowed(last) || equal.some(({ isAnswered }) => isAnswered)) continue
     // A repetition with another key is a cause of its own.
     if (
       calls.some(
@@ -239,7 +241,7 @@ function* lostReplies({ sent }: Recording, time: TimeText): Generator<Suspicion>
       continue
     yield {
       place: last.place,
-      text: `the outside call ${last.text === '' ? last.name : messageText(last)} of ${last.from} at ${time(last.atMs)} was carried out, but its reply was lost, and no repetition reached the service`,
+      text: `the outside call ${callText(last)} of ${last.from} at ${time(last.atMs)} was carried out, but its reply was lost, and no repetition reached the service`,
       advice: 'A network error is no refusal. Let it reach a retry with the same key, or undo the call.',
       actors: [last.from],
       evidence: [last],

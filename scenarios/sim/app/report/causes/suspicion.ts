@@ -1,5 +1,5 @@
 // A possible cause of a failed seed: something that is allowed, but often explains a failure.
-import type { Handled, Recording, Sent } from '../recording.ts'
+import type { Recorded, Recording } from '../recording.ts'
 
 export interface Suspicion {
   /** Where to look: a file and line, or a step. */
@@ -9,7 +9,9 @@ export interface Suspicion {
   /** The actors that it concerns. */
   readonly actors: readonly string[]
   /** Its events in the history. */
-  readonly evidence: readonly (Sent | Handled)[]
+  readonly evidence: readonly Recorded[]
+  /** A line for the history, since a loss leaves no event. Its time is when the loss first shows. */
+  readonly loss?: { readonly atMs: number; readonly text: string }
   /** From 1, for what correct apps do too, to 3, for what is almost always a mistake. Below 1, it is listed only if the failure concerns its actor. */
   readonly weight: number
 }

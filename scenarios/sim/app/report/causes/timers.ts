@@ -10,27 +10,31 @@ function* missedTimers({ sent, handled, end }: Recording, time: TimeText): Gener
   const changes = timerChangesOf(sent)
   const firings = Map.groupBy(
     handled.filter(({ isLost, sent: by }) => !isLost && by === undefined),
-    ({ to, name }) => `${to} ${name}`,
+    messageKey,
   )
   for (const ofTimer of Map.groupBy(changes, ({ to, key }) => `${to} ${key}`).values())
     for (const [index, start] of ofTimer.entries()) {
       const { timer, to, name, place } = start
       if (timer === undefined) continue
       const next = ofTimer[index + 1]
-      const own = (firings.get(`${to} ${name}`) ?? []).filter(
+      const own = (firings.get(messageKey(start)) ?? []).filter(
         ({ order }) => order > start.order && order < (next?.order ?? Infinity),
       )
       const last = own.at(-1)
-      const isDue =
-        (start.kind === 'every' || last === undefined) &&
-        (last ?? start).atMs + 2 * timer.ms + 2_000 < (next ?? end).atMs
+      const dueMs = (last ?? start).atMs + timer.ms
+      const graceMs = 2_000 + (start.kind === 'every' ? timer.ms : 0)
+      const isDue = (start.kind === 'every' || last === undefined) && dueMs + graceMs < (next ?? end).atMs
       const suspicion = { place, actors: [to] }
       if (!timer.isDurable && isDue)
         yield {
           ...suspicion,
-          text: `the timer "${name}" of ${to}, set at ${time(start.atMs)}, ${last === undefined ? 'never fired' : `did not fire after ${time(last.atMs)}`}`,
-          advice: 'It ended with its actor or node. Pass { durable: true }.',
-          evidence: [start, ...own.slice(-1)],
+          text: `the timer ${start.text === '' ? `"${name}"` : messageText(start)} of ${to}, set at ${time(start.atMs)}, ${last === undefined ? 'never fired' : `did not fire after ${time(last.atMs)}`}`,
+          advice: 'It ended when its actor moved, restarted or was passivated. Pass { durable: true }.',
+          evidence: [...(start.parent ? [start.parent] : []), start, ...own.slice(-1)],
+          loss: {
+            atMs: dueMs,
+            text: `${to} has lost the timer ${messageText(start)} (${place}), which is due now`,
+          },
           weight: 2.5,
         }
       if (start.kind !== 'every' || !timer.isDurable || timer.catchesUp) continue
