@@ -51,10 +51,6 @@ export function firstScreenOf(
   const isNamed = ({ source, text }: HistoryLine): boolean =>
     source !== undefined && 'payload' in source ? carries(focus, source) : mentions(focus, text)
   const suspects = new Set(suspicions[0]?.actors)
-  const involves = (
-    { text, actors = text.split(/[\s:"]+/) }: HistoryLine,
-    some: ReadonlySet<string>,
-  ): boolean => actors.some((one) => some.has(one))
   const matters = (line: HistoryLine): boolean => {
     const { source } = line
     if (isNamed(line))
@@ -138,4 +134,8 @@ function nearest(
     .slice(0, count)
     .toSorted((a, b) => a.index - b.index)
     .map(({ line }) => Object.assign({}, line, { text: escapeText(line.text, screenWidth) }))
+}
+
+function involves({ text, actors = text.split(/[\s:"]+/) }: HistoryLine, some: ReadonlySet<string>): boolean {
+  return actors.some((one) => some.has(one))
 }

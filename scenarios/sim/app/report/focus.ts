@@ -17,13 +17,12 @@ export interface Focus {
 
 export function focusOf(flaws: readonly string[], { sent, handled }: Recording): Focus {
   const lines = flaws.flatMap((flaw) => flaw.split('\n')).filter((line) => !/^\s+at /.test(line))
-  const isMarked = (line = ''): boolean => /^[+-] /.test(line) && line !== '+ actual - expected'
   // The difference leaves a value unmarked that has only moved to another list.
   const differing = lines.filter(
     (line, index) => isMarked(line) || (isMarked(lines[index - 1]) && /[[{]$/.test(lines[index - 1] ?? '')),
   )
   const text = lines.filter((line) => !isMarked(line) && !/^\s/.test(line)).join(' ')
-  const words = new Set([...lines.flatMap((line) => line.split(/[\s:"',]+/))])
+  const words = new Set(lines.flatMap((line) => line.split(/[\s:"',]+/)))
   const prose = new Set(text.split(/[^\w-]+/))
   const paths = [...new Set(handled.map(({ to }) => to))].filter((path) => path.includes('/'))
   // A short or numeric key, or a plain word in a payload, would match unrelated words of a failure.
@@ -85,4 +84,8 @@ export function mentions({ names }: Focus, text: string): boolean {
 /** Whether a message has a named value in its payload, or a named key as its sender or receiver. */
 export function carries(focus: Focus, { to, from, payload }: Sent | Handled): boolean {
   return focus.names.size > 0 && [to, from ?? '', ...payload.values()].some((text) => mentions(focus, text))
+}
+
+function isMarked(line: string = ''): boolean {
+  return /^[+-] /.test(line) && line !== '+ actual - expected'
 }

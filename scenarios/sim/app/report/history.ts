@@ -80,10 +80,6 @@ function attemptLine(one: Attempt): string {
 
 function runText(run: Run): string {
   const { path, status, reason, steps } = run
-  const listed = (title: string, some: Run['steps']): string =>
-    some.length === 0
-      ? ''
-      : `; ${title} ${some.map(({ name, place }) => `"${name}"${placeText(place)}`).join(', ')}`
   if (status === 'running' || status === 'compensating')
     return `${path} is still ${status}${listed(
       'it waits for',
@@ -150,4 +146,9 @@ function sentText(one: Sent, isHandled: boolean): string {
   // The sender of an ask learns that it has failed, and may repeat it.
   if (kind === 'tell' && !isHandled) return `${request}, NEVER HANDLED`
   return `${request}${one.faultCode === undefined ? ', and gets no reply' : ` → ${one.faultCode}`}`
+}
+
+function listed(title: string, steps: Run['steps']): string {
+  const names = steps.map(({ name, place }) => `"${name}"${placeText(place)}`)
+  return names.length === 0 ? '' : `; ${title} ${names.join(', ')}`
 }

@@ -95,7 +95,10 @@ export class MessageRecorder implements Disposable {
     this.#observeState()
     this.#steps = this.#undo.use(new StepRecorder(() => this.#moment(this.#callingNode(), undefined)))
     this.#volatile = this.#undo.use(
-      new VolatileRecorder({ current: () => this.#current(), send: (...args) => this.#send(...args) }),
+      new VolatileRecorder({
+        current: (self) => this.#current(self),
+        send: (...args) => this.#send(...args),
+      }),
     )
   }
 
@@ -223,8 +226,10 @@ export class MessageRecorder implements Disposable {
     return running.map(({ node }) => node.runtime.host.current).find(Boolean) ?? contextMessage()
   }
 
-  #current(): Handled | undefined {
-    const envelope = this.#runningMessage()
+  /** @param self finds the message also on a node that is still starting */
+  #current(self?: ActorSelf): Handled | undefined {
+    const cell = (self?.ref as LocalRef | undefined)?.runningCell
+    const envelope = this.#runningMessage() ?? (cell && currentMessage(cell))
     return envelope && this.#byEnvelope.get(envelope)
   }
 

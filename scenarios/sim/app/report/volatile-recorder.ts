@@ -5,13 +5,12 @@ import { CallSite } from './call-site.ts'
 import { changesOf, digestOf, fieldsOf } from './fields.ts'
 import { messageOf } from './recording.ts'
 import type { TaskOptions } from '../../../../runtime/handler-api.ts'
-import type { Callable } from '../../determinism-guard.ts'
 import type { Fields } from './fields.ts'
 import type { Handled, Message, Sent } from './recording.ts'
 
 export interface Recorder {
   /** The message whose handler is running. */
-  current(): Handled | undefined
+  current(self: ActorSelf): Handled | undefined
   send(kind: Sent['kind'], message: Message, own: Partial<Sent>): Sent
 }
 
@@ -51,9 +50,9 @@ export class VolatileRecorder implements Disposable {
 
   #observeTasks(): void {
     const recorder = this.#recorder
-    const original = Reflect.get(ActorSelf.prototype, 'task') as Callable
+    const original = Reflect.get(ActorSelf.prototype, 'task')
     function task(this: ActorSelf, run: (signal: AbortSignal) => unknown, options?: TaskOptions): unknown {
-      if (typeof run !== 'function' || recorder.current()?.actor === 'built-in')
+      if (typeof run !== 'function' || recorder.current(this)?.actor === 'built-in')
         return Reflect.apply(original, this, [run, options])
       const observed = (signal: AbortSignal): unknown => {
         const end = (): void => void (sent.isAnswered = !signal.aborted)
@@ -67,7 +66,7 @@ export class VolatileRecorder implements Disposable {
           else end()
         }
       }
-      const key = Reflect.apply(original, this, [observed, options]) as string
+      const key = Reflect.apply(original, this, [observed, options])
       const sent = recorder.send('task', messageOf(this.path, 'task', options?.context), {
         key,
         incarnation: this,
@@ -80,10 +79,10 @@ export class VolatileRecorder implements Disposable {
 
   #observeStash(): void {
     const recorder = this.#recorder
-    const original = Reflect.get(ActorSelf.prototype, 'stash') as Callable
+    const original = Reflect.get(ActorSelf.prototype, 'stash')
     function stash(this: ActorSelf): void {
       Reflect.apply(original, this, [])
-      const handled = recorder.current()
+      const handled = recorder.current(this)
       if (handled === undefined || handled.actor === 'built-in') return
       const { to, name, text, payload, digest } = handled
       recorder.send('stash', { to, name, text, payload, digest }, { incarnation: this })
@@ -94,8 +93,8 @@ export class VolatileRecorder implements Disposable {
   #observeTransient(): void {
     const { prototype } = ActorSelf
     const original = Object.getOwnPropertyDescriptor(prototype, 'transient') ?? {}
-    const note = (value: unknown, isAssigned: boolean): void => {
-      const handled = this.#recorder.current()
+    const note = (self: ActorSelf, value: unknown, isAssigned: boolean): void => {
+      const handled = this.#recorder.current(self)
       if (handled?.outcome !== 'running') return
       const used = this.#transients.get(handled)
       if (used !== undefined) used.value = value
@@ -110,12 +109,12 @@ export class VolatileRecorder implements Disposable {
       ...original,
       get(this: ActorSelf): unknown {
         const value: unknown = original.get?.call(this)
-        note(value, false)
+        note(this, value, false)
         return value
       },
       set(this: ActorSelf, value: unknown): void {
         original.set?.call(this, value)
-        note(value, true)
+        note(this, value, true)
       },
     })
     this.#undo.defer(() => void Object.defineProperty(prototype, 'transient', original))
