@@ -14,6 +14,18 @@ async function post(path: string) {
   if (!response.ok) throw new Error('The shop has failed')
 }
 const trip = defineWorkflow('trip', async (flow, kind: string) => {
+  if (kind === 'refused')
+    await flow.transact(
+      'move',
+      [
+        [oven, 'a'],
+        [oven, 'b'],
+      ],
+      async (first) => {
+        await first.ask('store', 5)
+        throw new Fault('trip-refused', 'No room')
+      },
+    )
   if (kind === 'bare') await flow.step('pay', () => post('pay')) // bare
   else
     await flow.step('book', () => post('book'), {
@@ -35,7 +47,7 @@ const oven = defineEntity('oven', {
     heat: (self) => ++self.transient.heat, // transient
     store: ({ state }, n: number) => void (state.n += n),
     add: ({ state }, n: number) => void (state.n += n + 1), // wrong sum
-    async pay() {
+    async pay(_self, _cents: number) {
       await fetch('https://shop.test/broken', { method: 'POST' }) // unchecked
     },
     read: ({ state }) => state,
@@ -91,8 +103,25 @@ test('a swallowed error names the compensation, and then its helper', async () =
   expect(report).toContain('had failed (status 503)')
 })
 
-test('a handler that ignores a failed call', async () => {
-  expect(await reportOf(({ as }) => as('ada').entity('oven', 'o').ask('pay'))).toMatch(causeAt('unchecked'))
+test('a handler that ignores a failed call, with the example whose amount is missing', async () => {
+  const report = await reportOf(
+    async ({ as }) => {
+      for (const cents of [3, 7, 20]) await as('ada').entity('oven', 'o').ask('pay', cents)
+    },
+    { check: () => assert.equal(23, 30) },
+  )
+  expect(report).toMatch(causeAt('unchecked'))
+  expect(report).toMatch(/^.*the handler of pay\(7\).*and 2 more like it/)
+})
+
+test('the change of a refused transaction is only undone', async () => {
+  const report = await reportOf(async ({ as, sleep }) => {
+    await as('ada').entity('trip', 't1').ask('start', 'refused')
+    await sleep(2_000)
+    await as('ada').entity('oven', 'a').ask('store', 1)
+  })
+  expect(report).toMatch(/handles store\(5\).*, undone/)
+  expect(report).not.toMatch(/NOT STORED|NEVER HANDLED/)
 })
 
 test('the run that the assertion names is the example, with its end and its step without compensation', async () => {

@@ -6,7 +6,7 @@ import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { FailedSeed } from '../../failed-seed.ts'
 import { eventText, hintsOf, startMsOf, timelineOf } from '../timeline.ts'
 import { clusterScreenOf, firstScreenOf } from './first-screen.ts'
-import { focusOf } from './focus.ts'
+import { focusOf, mentions } from './focus.ts'
 import { historyOf } from './history.ts'
 import { historyPage } from './history-page.ts'
 import { lastChangesOf, lastChangeText } from './last-changes.ts'
@@ -21,7 +21,7 @@ const screenLines = 40
 /** The failure and the causes leave at least this many to the timeline. */
 const timelineLinesLeast = 8
 const [suspicionsShown, hintsShown] = [3, 3]
-/** Without a first cause of this weight, the report also lists the last changes of what has failed. */
+/** Unless the first cause has this weight and concerns the failure, the report also lists the last changes of what has failed. */
 const explainingWeight = 2.5
 
 export interface Replayed {
@@ -46,7 +46,13 @@ export function failureReport(
   const suspicions = isTroupesOwn ? [] : suspicionsOf(recording, focus, time)
   const history = historyOf(outcome, recording, { startMs, suspicions })
   const lastChanges = isTroupesOwn ? [] : lastChangesOf(recording, focus)
-  const isExplained = (suspicions[0]?.weight ?? 0) >= explainingWeight
+  const isExplained = suspicions
+    .slice(0, 1)
+    .some(
+      ({ weight, actors, text }) =>
+        weight >= explainingWeight &&
+        (mentions(focus, text) || actors.some((one) => focus.subjects.has(one))),
+    )
   const pointers = isExplained
     ? []
     : lastChanges.map((one) => `  ${escapeText(lastChangeText(one, time), 220)}`)

@@ -52,7 +52,9 @@ export function firstScreenOf(
     source !== undefined && 'payload' in source ? carries(focus, source) : mentions(focus, text)
   const suspects = new Set(suspicions[0]?.actors)
   const matters = (line: HistoryLine): boolean => {
-    const { source } = line
+    const { source, text } = line
+    // An error of any actor may explain the failure.
+    if (source === undefined && text.startsWith('Cannot ')) return true
     if (isNamed(line))
       return source === undefined || !('changes' in source) || source.sent?.isFromCheck !== true
     if (source && 'changes' in source && source.changes.length === 0 && source.outcome === 'returned')
