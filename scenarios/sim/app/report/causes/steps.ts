@@ -63,7 +63,7 @@ function* missingCompensations({ runs, sent, handled }: Recording, time: TimeTex
         actors: [run.path, ...own.filter(({ kind }) => kind !== 'call').map(({ to }) => to)],
         evidence: [...own.slice(-1).map((one) => effects.get(one) ?? one), run],
         // The run may have sent a notice, or the step may only have read.
-        weight: own.length > 0 ? 1.75 : 0,
+        weight: own.length > 0 ? 1.75 : -0.5,
       }
     }
 }
@@ -83,7 +83,7 @@ function* failedSteps({ runs, attempts }: Recording): Generator<Suspicion> {
         actors: [run.path],
         evidence: [...(last ? [last] : []), run],
         // Correct runs fail too.
-        weight: isCompensation ? 2.5 : run.status === 'completed' ? 1.5 : 0.5,
+        weight: isCompensation ? 2.5 : run.status === 'completed' ? 1.5 : -0.5,
       }
     }
 }
