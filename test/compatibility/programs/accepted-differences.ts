@@ -58,6 +58,10 @@ const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.3.0': [
     journalReads('queries'),
     [
+      'test/runtime/durable/many-peers.test.ts: 300 peers, three times over',
+      'No wrong result: it reads an internal field of a cell, which has been renamed.',
+    ],
+    [
       'test/actors/agents/upgrade.long.test.ts: 0.2.0 reads all',
       "No wrong result: it compares a conversation's view with that of 0.2.0, and the view has gained fields.",
     ],
