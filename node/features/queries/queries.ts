@@ -13,6 +13,7 @@ import {
 import { decodeKey } from '../../../runtime/entity-key.ts'
 import { mayPass, ownerRetryMs } from './owner-changes.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { searchField } from '../../../runtime/durable/state/index-fields.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { queryTooLarge } from './indexes/index-reader.ts'
 import { typeOfKey } from './sort-key.ts'
@@ -214,6 +215,15 @@ export function isConclusive(type: string, plan: QueryPlan, parts: readonly Matc
   } catch {
     return false
   }
+}
+
+/** The fields whose conditions `checkTypes` cannot judge yet, because no entity has a value of them. */
+export function untypedFields({ conditions }: QueryPlan, parts: readonly Matches[]): string[] {
+  if (parts.some(({ rows, total, tallies = [] }) => rows.length + total + tallies.length > 0)) return []
+  return conditions
+    .filter(({ keys: [key] }) => key !== undefined && typeOfKey(key) !== undefined)
+    .filter((condition) => parts.every(({ types }) => types?.[conditions.indexOf(condition)]?.length === 0))
+    .flatMap(({ field }) => (field === searchField ? [] : field))
 }
 
 /** If no entity has been indexed and the initial state has no fields, none can be called unknown. */

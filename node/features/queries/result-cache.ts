@@ -20,6 +20,8 @@ export interface Cached {
   readonly tallies?: readonly unknown[] | undefined
   /** The entities that it depends on besides those of its rows. Undefined if it may depend on any. */
   readonly counted?: readonly string[] | undefined
+  /** Compared fields that no entity has a value of. The first value can show that a condition does not fit. */
+  readonly untyped?: readonly string[] | undefined
   /** It must not be kept. */
   readonly isProvisional?: boolean
 }
@@ -38,6 +40,8 @@ interface Entry<Result> {
 interface Reading {
   readonly matcher: PlanMatcher
   readonly changed: Set<string>
+  /** The fields to which those writes gave a value. */
+  readonly typed: Set<string>
   isAffected: boolean
 }
 
@@ -51,6 +55,8 @@ export class ResultCache<Result extends Cached> {
   /** The entries without `keys`, by the paths that they depend on. Built at the first `dropDependents`. */
   #dependents: Map<string, Set<Entry<Result>>> | undefined = undefined
   readonly #unkeyed = new Set<Entry<Result>>()
+  /** By each of their `untyped` fields. */
+  readonly #untyped = new Map<string, Set<Entry<Result>>>()
   #bytes = 0
   #largeCounts = 0
 
@@ -75,14 +81,16 @@ export class ResultCache<Result extends Cached> {
     const reading: Reading = {
       matcher: new PlanMatcher(plan),
       changed: new Set(),
+      typed: new Set(),
       isAffected: false,
     }
     this.#readings.add(reading)
     try {
       const result = await read()
-      const { matcher, changed } = reading
+      const { matcher, changed, typed } = reading
       const isOutdated =
         reading.isAffected ||
+        result.untyped?.some((field) => typed.has(field)) === true ||
         (changed.size > 0 && (plan.paths ?? dependenciesOf(result)).some((path) => changed.has(path)))
       if (!isOutdated && result.isProvisional !== true && !this.#entries.has(key))
         this.#add(key, matcher, result)
@@ -137,6 +145,7 @@ export class ResultCache<Result extends Cached> {
     extend?: (result: Result, plan: QueryPlan) => Result | undefined,
   ): void {
     const row = new MatchedRow(path, fields, compared)
+    this.#dropUntyped(fields)
     this.#affectReadings(row)
     for (const entry of new Set(this.#matchers.including(row))) {
       const { key, matcher, result, unreadAdditions } = entry
@@ -159,6 +168,7 @@ export class ResultCache<Result extends Cached> {
     compared: readonly string[],
   ): void {
     const [before, after] = versions
+    if (after !== null) this.#dropUntyped(after)
     const moved =
       before && after && new Set(compared.filter((field) => textOf(before[field]) !== textOf(after[field])))
     for (const row of versions.flatMap((fields) =>
@@ -181,7 +191,17 @@ export class ResultCache<Result extends Cached> {
     this.#bytes = this.#largeCounts = 0
     this.#dependents = undefined
     this.#unkeyed.clear()
+    this.#untyped.clear()
     for (const reading of this.#readings) reading.isAffected = true
+  }
+
+  #dropUntyped(fields: IndexFields): void {
+    if (this.#untyped.size + this.#readings.size === 0) return
+    for (const [field, value] of Object.entries(fields)) {
+      if (value === undefined || value === null) continue
+      for (const { typed } of this.#readings) typed.add(field)
+      for (const entry of this.#untyped.get(field) ?? []) this.#remove(entry)
+    }
   }
 
   #affectReadings(row: MatchedRow): void {
@@ -215,6 +235,7 @@ export class ResultCache<Result extends Cached> {
     this.#entries.set(key, entry)
     this.#matchers.add(entry)
     this.#bytes += entry.bytes
+    for (const field of result.untyped ?? []) addTo(this.#untyped, field, entry)
     if (matcher.plan.paths === undefined) {
       this.#unkeyed.add(entry)
       if (result.counted === undefined) this.#largeCounts++
@@ -230,20 +251,26 @@ export class ResultCache<Result extends Cached> {
     if (!this.#entries.delete(entry.key)) return
     this.#matchers.delete(entry)
     this.#bytes -= entry.bytes
+    for (const field of entry.result.untyped ?? []) deleteFrom(this.#untyped, field, entry)
     if (!this.#unkeyed.delete(entry)) return
     if (entry.result.counted === undefined) this.#largeCounts--
     if (this.#dependents === undefined) return
-    for (const path of dependenciesOf(entry.result)) {
-      const entries = this.#dependents.get(path)
-      if (entries?.delete(entry) === true && entries.size === 0) this.#dependents.delete(path)
-    }
+    for (const path of dependenciesOf(entry.result)) deleteFrom(this.#dependents, path, entry)
   }
 
   #addDependent(entry: Entry<Result>): void {
     if (this.#dependents === undefined) return
-    for (const path of dependenciesOf(entry.result))
-      this.#dependents.set(path, (this.#dependents.get(path) ?? new Set<Entry<Result>>()).add(entry))
+    for (const path of dependenciesOf(entry.result)) addTo(this.#dependents, path, entry)
   }
+}
+
+function addTo<T>(sets: Map<string, Set<T>>, key: string, item: T): void {
+  sets.set(key, (sets.get(key) ?? new Set<T>()).add(item))
+}
+
+function deleteFrom<T>(sets: Map<string, Set<T>>, key: string, item: T): void {
+  const set = sets.get(key)
+  if (set?.delete(item) === true && set.size === 0) sets.delete(key)
 }
 
 function dependenciesOf({ rows, counted }: Cached): string[] {

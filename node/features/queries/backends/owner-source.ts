@@ -7,7 +7,7 @@ import type { ClusterSource } from './cluster-queries.ts'
 export function ownerSource(owners: OwnerQueries): ClusterSource {
   const read: ClusterSource['readFollowed'] = async (type, plan) => {
     const { parts, isSettled } = await owners.read(type, plan)
-    return clusterResult(parts, isSettled && isConclusive(type, plan, parts))
+    return clusterResult(plan, parts, isSettled && isConclusive(type, plan, parts))
   }
   // An owner brings its own table up to date, so a check is needed only to use a cached result.
   return {

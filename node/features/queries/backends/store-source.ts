@@ -52,7 +52,10 @@ export class StoreSource implements ClusterSource {
   async read(type: string, plan: QueryPlan, isChecked: boolean): Promise<ClusterResult> {
     const { parts, isSettled } = await this.#readTable(type, plan, isChecked)
     const precedesReportedWrites = this.follower.afterRead?.()
-    return { ...clusterResult(parts, isSettled && isConclusive(type, plan, parts)), precedesReportedWrites }
+    return {
+      ...clusterResult(plan, parts, isSettled && isConclusive(type, plan, parts)),
+      precedesReportedWrites,
+    }
   }
 
   async readFollowed(type: string, plan: QueryPlan): Promise<ClusterResult> {

@@ -1,5 +1,6 @@
 // The results of one type's queries that a node of a cluster keeps, and the check before each use of them.
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
+import { untypedFields } from '../queries.ts'
 import { queryRowsMax } from '../query-plan.ts'
 import { ResultCache } from '../result-cache.ts'
 import { withNewRow } from '../new-rows.ts'
@@ -110,7 +111,7 @@ export class ClusterCache implements WriteListener {
 }
 
 /** Copies the rows, which may be slices of much larger network buffers. */
-export function clusterResult(parts: readonly Matches[], isExact: boolean): ClusterResult {
+export function clusterResult(plan: QueryPlan, parts: readonly Matches[], isExact: boolean): ClusterResult {
   const copies = parts.map((part) => ({
     ...part,
     rows: part.rows.map(({ id, sort, data }) => ({
@@ -131,6 +132,7 @@ export function clusterResult(parts: readonly Matches[], isExact: boolean): Clus
     counted: parts.every(({ counted }) => counted !== undefined)
       ? parts.flatMap(({ counted = [] }) => counted)
       : undefined,
+    untyped: untypedFields(plan, parts),
     isProvisional: !isExact || parts.some(({ isProvisional }) => isProvisional === true),
   }
 }

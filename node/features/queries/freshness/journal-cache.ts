@@ -11,7 +11,7 @@ import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
 import { withNewRow } from '../new-rows.ts'
-import { isConclusive } from '../queries.ts'
+import { isConclusive, untypedFields } from '../queries.ts'
 import { queryRowsMax } from '../query-plan.ts'
 import { ResultCache, resultKey } from '../result-cache.ts'
 import { ShardSet } from '../shard-set.ts'
@@ -50,6 +50,7 @@ export interface JournalCacheDeps extends IndexStore {
 
 interface ShardMatches extends Matches {
   readonly shards: ShardSet
+  readonly untyped: readonly string[]
   /** No record from this position on has had an effect on it. */
   readonly end: number
 }
@@ -194,7 +195,8 @@ export class JournalCache implements IndexListener {
       // The table may be ahead of memory.
       const isCurrent = this.catchUp(shards) && !reading.hadPending
       const mayKeep = isCurrent && isConclusive(this.#deps.index.definition.name, plan, [matches])
-      const found = { ...matches, shards, end: this.#deps.durability.journal.tip }
+      const untyped = untypedFields(plan, [matches])
+      const found = { ...matches, shards, untyped, end: this.#deps.durability.journal.tip }
       return mayKeep ? found : { ...found, isProvisional: true }
     } finally {
       this.#readings.delete(reading)
