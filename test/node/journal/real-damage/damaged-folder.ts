@@ -79,13 +79,7 @@ export const damages = {
   remove: (file) => fs.rmSync(file),
 }
 
-/** Damages one file of a copy. @returns what the entities answer at once, and after a scrub, a compaction and a restart */
-export async function afterDamage(original: string, damage: (folder: string) => void, isRunning = false) {
-  using copy = fs.mkdtempDisposableSync(`${original}-`)
-  fs.cpSync(original, copy.path, { recursive: true })
-  return await examine(copy.path, damage, isRunning)
-}
-
+/** @returns what the entities answer at once, and after a scrub, a compaction and a restart */
 export async function examine(folder: string, damage, isRunning: boolean, onAudit = (_) => {}) {
   if (!isRunning) damage(folder)
   const first = await open(folder)

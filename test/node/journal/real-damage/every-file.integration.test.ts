@@ -2,8 +2,8 @@
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { afterDamage, audit, damages, filesIn, open, stock, unharmed } from './damaged-folder.ts'
-import { seededRandom } from '../../../../runtime/contracts/random.ts'
+import { audit, damages, filesIn, open, stock } from './damaged-folder.ts'
+import { expectingNoHarm } from './supervised.ts'
 import { temporaryFolder } from '../../../actors/ledger/support.ts'
 import { openLevelTable, LevelTable } from '../../../../node/journal/index/level-table.ts'
 import { headKey } from '../../../../node/journal/index/keys.ts'
@@ -21,10 +21,8 @@ test.each(Object.keys(damages))('each file of the log and the index: %s', async 
   const folder = await stocked()
   const files = filesIn(folder, /^(log|index)\/(?!.*LOG)/)
   expect(files.length).toBeGreaterThan(10)
-  for (const file of files) {
-    const damage = (copy) => damages[kind](join(copy, file), seededRandom(`${seed} ${file}`))
-    expect.soft(await afterDamage(folder, damage), file).toEqual(unharmed)
-  }
+  const expectNoHarm = expectingNoHarm(folder)
+  for (const file of files) await expectNoHarm({ kind, file, seed: `${seed} ${file}` })
 })
 
 test('a page that is zeroed while the node runs fails one verification, which rebuilds the index', async () => {
