@@ -92,9 +92,6 @@ export class DiskJournal implements Journal, JournalMaintenance {
   readonly #purging = new Mutex()
   readonly #repairedFiles: string[] = []
   readonly #recent = new RecentRecords()
-  /** The last positions that were appended: of all records, and of each type given to `endOf`. */
-  #lastPosition = 0
-  readonly #lastOfType = new Map<string, number>()
   #pastStates: PastStateExpiry | undefined = undefined
   #nextPurge: Promise<void> | undefined = undefined
   #closing: Promise<void> | undefined = undefined
@@ -206,7 +203,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
     record.position = position === 0 ? Infinity : position
     // The rejection is reported later, but the sequence number must be reusable now.
     if (position === 0) owner.undo(record, 'known')
-    else this.#noteAppend(append, position)
+    else this.#recent.add(append, position)
   }
 
   whenIndexed(): Promise<void> | undefined {
@@ -219,21 +216,11 @@ export class DiskJournal implements Journal, JournalMaintenance {
   }
 
   endOf(type: string): number {
-    if (!this.#lastOfType.has(type)) this.#lastOfType.set(type, Math.max(this.#lastPosition, this.tip - 1))
-    return (this.#lastOfType.get(type) ?? 0) + 1
+    return this.#recent.endOf(type, this.tip)
   }
 
   recent(type: string, from: number): readonly RecentRecord[] | undefined {
-    return this.#recent.between(type, from, this.tip, this.endOf(type))
-  }
-
-  #noteAppend(append: Append, position: number): void {
-    const { id } = append
-    this.#lastPosition = position
-    if (this.#lastOfType.size === 0) return
-    const type = id.slice(0, id.indexOf('/'))
-    if (this.#lastOfType.has(type)) this.#lastOfType.set(type, position)
-    this.#recent.add(type, append, position)
+    return this.#recent.since(type, from, this.tip)
   }
 
   release(id: string, epoch: number): void {

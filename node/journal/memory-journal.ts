@@ -2,6 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
 import { MemoryRecords } from './memory-records.ts'
+import { RecentRecords } from './recent-records.ts'
 import { claimFenced, closed, fenced, describeRecord, tooLarge } from './append-faults.ts'
 import { markAsTroupes } from '../../runtime/faults/fault-source.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -13,6 +14,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  RecentRecord,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
 
@@ -42,6 +44,7 @@ export class MemoryJournal implements Journal {
   readonly #wakes = new Map<string, number>()
   readonly #listeners = new Set<() => void>()
   readonly #failures: Failure[] = []
+  readonly #recent = new RecentRecords()
   #queue: (() => void)[] = []
   /** Cached sorted ids; undefined when stale. */
   #names: readonly string[] | undefined = undefined
@@ -171,6 +174,14 @@ export class MemoryJournal implements Journal {
     return { records, next }
   }
 
+  endOf(type: string): number {
+    return this.#recent.endOf(type, this.#tip)
+  }
+
+  recent(type: string, from: number): readonly RecentRecord[] | undefined {
+    return this.#recent.since(type, from, this.#tip)
+  }
+
   onTip(listener: () => void): () => void {
     // Wrap, so that the same function can subscribe twice.
     const own = (): void => listener()
@@ -272,6 +283,7 @@ export class MemoryJournal implements Journal {
       isCopy: owner === undefined ? undefined : true,
     }
     this.#byPosition.set(record.position, record)
+    this.#recent.add(append, record.position)
     this.#keptBytes += recordBytes(record)
     for (const one of dropped) {
       this.#byPosition.delete(one.position)

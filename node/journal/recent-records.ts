@@ -14,8 +14,15 @@ interface Recent {
 
 export class RecentRecords {
   readonly #byType = new Map<string, Recent>()
+  /** The last positions that were added: of all records, and of each type given to `endOf`. */
+  #lastPosition = 0
+  readonly #lastOfType = new Map<string, number>()
 
-  add(type: string, { id, seq, kind, body }: Append, position: number): void {
+  add({ id, seq, kind, body }: Append, position: number): void {
+    this.#lastPosition = position
+    if (this.#lastOfType.size === 0) return
+    const type = id.slice(0, id.indexOf('/'))
+    if (this.#lastOfType.has(type)) this.#lastOfType.set(type, position)
     const recent = this.#byType.get(type)
     if (recent === undefined) return
     const isKept = body.byteLength <= bodyBytesMost
@@ -28,13 +35,19 @@ export class RecentRecords {
     }
   }
 
-  /** @param end a position after all of the type's records so far */
-  between(type: string, from: number, to: number, end: number): RecentRecord[] | undefined {
-    const recent = this.#byType.get(type) ?? { from: end, records: [], bytes: 0 }
+  /** See `Journal.endOf`. */
+  endOf(type: string, tip: number): number {
+    if (!this.#lastOfType.has(type)) this.#lastOfType.set(type, Math.max(this.#lastPosition, tip - 1))
+    return (this.#lastOfType.get(type) ?? 0) + 1
+  }
+
+  /** See `Journal.recent`. */
+  since(type: string, from: number, tip: number): RecentRecord[] | undefined {
+    const recent = this.#byType.get(type) ?? { from: this.endOf(type, tip), records: [], bytes: 0 }
     this.#byType.set(type, recent)
     if (from < recent.from) return undefined
     const first = recent.records.findLastIndex(({ position }) => position < from) + 1
-    return recent.records.slice(first).filter(({ position }) => position < to)
+    return recent.records.slice(first).filter(({ position }) => position < tip)
   }
 
   /** Call when an append fails, since its position may be used again. */

@@ -79,7 +79,7 @@ export interface IndexListener {
 export class EntityIndex {
   readonly definition: ActorDefinition
   listener: IndexListener | undefined = undefined
-  /** Rises after the background or a catch-up has stored rows. */
+  /** Rises after the background or a catch-up has stored rows, and at `forgetResults`. */
   tableVersion = 0
   readonly #deps: EntityIndexDeps
   readonly #source: TableSource
@@ -114,6 +114,7 @@ export class EntityIndex {
   /** Call after the table has changed in another way than through this class. */
   forgetResults(): void {
     this.#isClean = false
+    this.tableVersion++
     this.listener?.reset()
   }
 

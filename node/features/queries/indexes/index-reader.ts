@@ -57,6 +57,11 @@ export class IndexReader {
     this.#deps = deps
   }
 
+  /** Whether the table is known to have every write. That is never so on a shared store. */
+  get isCurrent(): boolean {
+    return this.index.isCompleteAt(this.#lastPosition)
+  }
+
   /** The writes of other types do not matter. */
   get #lastPosition(): number {
     const { journal } = this.#deps.durability
@@ -138,7 +143,7 @@ export class IndexReader {
   ): Promise<Backlog | null> {
     const { clock, durability } = this.#deps
     const { staleMs, paths } = plan
-    const [atMs, key] = [clock.now(), keyOf(shards)]
+    const [atMs, key] = [clock.now(), keyOfShards(shards)]
     const checked = this.#checked?.shards === key && this.#checked.table === table ? this.#checked : undefined
     if (checked !== undefined && atMs - checked.atMs < staleMs) return null
     const { journal } = durability
@@ -192,7 +197,7 @@ export class IndexReader {
   }
 }
 
-function keyOf(shards: readonly number[]): string {
+export function keyOfShards(shards: readonly number[]): string {
   return shards.length === shardCount ? 'all' : String.fromCharCode(...shards)
 }
 

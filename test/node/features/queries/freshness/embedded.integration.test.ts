@@ -13,8 +13,8 @@ import { useDefaultsBefore } from '../../../../support/defaults.ts'
 const options = { apps: [app] }
 const stateOf = (rank) => ({ rank, tags: [`t${rank}`], text: 't' })
 
-async function start(type = 'card', mirrors = 1) {
-  const cluster = new TestCluster({ journal: 'disk' })
+async function start(type = 'card', mirrors = 1, journal = 'disk') {
+  const cluster = new TestCluster({ journal })
   onTestFinished(() => (vi.restoreAllMocks(), cluster[Symbol.asyncDispose]()))
   const nodes = await cluster.startAll(['a', 'b', 'c'], { ...options, mirrors })
   await cluster.advance(3_000)
@@ -27,8 +27,8 @@ async function start(type = 'card', mirrors = 1) {
   return { cluster, nodes, model, clients, ownerOf }
 }
 
-async function runThroughFaults(type) {
-  const { cluster, model, clients } = await start(type)
+async function runThroughFaults(type, journal = 'disk') {
+  const { cluster, model, clients } = await start(type, 1, journal)
   const run = (steps) => cluster.through(model.run(clients(), steps), 600_000)
   await run(15)
   await cluster.start('d', options)
@@ -43,12 +43,13 @@ async function runThroughFaults(type) {
   }
 }
 
-test.each(['card', 'logged'])(
-  '"%s" agrees with a map through erasures, shard moves and failovers',
-  async (type) => {
-    await expect(runThroughFaults(type)).resolves.toBeUndefined()
-  },
-)
+test.each([
+  ['card', 'disk'],
+  ['logged', 'disk'],
+  ['card', 'memory'],
+])('"%s" on %s agrees with a map through erasures, shard moves and failovers', async (type, journal) => {
+  await expect(runThroughFaults(type, journal)).resolves.toBeUndefined()
+})
 
 test.each([
   ['dropDependents', ResultCache],

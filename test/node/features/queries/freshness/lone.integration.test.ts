@@ -5,7 +5,9 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineApp, defineEntity, defineRead, startNode } from 'troupe'
+import { startTestNode } from 'troupe/testing'
 import { LocalQueries } from '../../../../../node/features/queries/backends/local-queries.ts'
+import { MatchFinder } from '../../../../../node/features/queries/find-matches.ts'
 import { RowMemory } from '../../../../../node/features/queries/freshness/row-memory.ts'
 import { runQuery } from '../../../../../node/features/queries/queries.ts'
 import { allShards } from '../../../../../node/features/queries/shard-owners.ts'
@@ -125,6 +127,14 @@ test.each([
     }
   },
 )
+
+test.each(['card', 'logged'])('%s in a memory journal agrees with its table', async (type) => {
+  await using node = await startTestNode({ apps: [app] })
+  await play(node, type)
+  using finds = vi.spyOn(MatchFinder.prototype, 'find')
+  await node.query(types[type], { count: true, limit: 0 })
+  expect(finds, 'a repeated count').not.toHaveBeenCalled()
+})
 
 test.each(['card', 'logged'])('queries and gets of %s agree with a model', async (type) => {
   await using node = await startNode({ journal: folder(), threads: 0, apps: [app] })

@@ -69,6 +69,20 @@ test.each([
   },
 )
 
+test('during a build, a repeated count reads the table only after a write', async () => {
+  const { model, release } = await filled()
+  holdBuilds()
+  const client = await release(releases.added)
+  const count = async () => (await client.query({ where: { id: { gte: 0 } }, count: true, limit: 0 })).total
+  for (let round = 0; round < 2; round++) {
+    await model.create(client, 1)
+    for (let turn = 0; turn < 2; turn++) expect(await count()).toBe(model.sent.length)
+    using finds = vi.spyOn(MatchFinder.prototype, 'find')
+    expect(await count()).toBe(model.sent.length)
+    expect(finds).not.toHaveBeenCalled()
+  }
+})
+
 test('an added field that throws for one entity fails only the queries that compare it', async () => {
   const { model, release } = await filled()
   for (let start = 0; start < 2; start++) {
