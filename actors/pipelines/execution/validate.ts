@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { changeColumn, nameList, quoteName } from '../data/columns.ts'
 import { sourcesOf, taskOrder } from '../definition/graph.ts'
-import { parseDefinition } from '../definition/parse.ts'
+import { nextScheduled, parseDefinition } from '../definition/parse.ts'
 import { kindOf } from '../definition/pipeline.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
 import { evaluate } from './dry-run.ts'
@@ -51,6 +51,12 @@ export async function validateDefinition(
   const variables = variablesOf(pipeline, resolveParams(pipeline, options.params), 0, Date.now())
   const scope = { environment, variables, connections: pipeline.connections }
   const issues = environment.isConfined ? credentialIssues(pipeline) : []
+  if (pipeline.schedule !== undefined && nextScheduled(pipeline, Date.now()) === undefined)
+    issues.push({
+      severity: 'warning',
+      path: 'schedule',
+      message: 'No future date fits, so it never starts a run',
+    })
   const evaluated = await evaluate(pipeline, 'validate', options).catch((error: unknown) => {
     if (options.allowUnreadable !== true || !Fault.is(error) || error.code !== 'inspection-expired')
       throw error

@@ -53,6 +53,15 @@ test.each([
   expect(await validatePipeline(text)).toMatchObject({ isValid: false, pipeline: undefined })
 })
 
+test.each([
+  ['0 0 30 2 *', [{ severity: 'warning', line: 2, message: expect.stringContaining('never') }]],
+  ['0 0 29 2 *', []],
+])('the schedule %s has the issues %j', async (cron, issues) => {
+  expect(
+    await validatePipeline(`name: p\nschedule: { cron: ${cron} }\ntasks: { a: { waitMs: 0 } }`),
+  ).toMatchObject({ isValid: true, issues })
+})
+
 test('publishes the current schema', async () => {
   const published = await import('../../../actors/pipelines/assets/pipeline.schema.json', {
     with: { type: 'json' },
