@@ -109,7 +109,10 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'actors/pipelines/completeness/apis.integration.test.ts',
     'fails a pipeline that was created strict',
   ],
-  alertsOnceOfFiles: ['actors/pipelines/completeness/series.integration.test.ts', 'lost files come first'],
+  alertsOnceOfFiles: [
+    'actors/pipelines/completeness/lenient.integration.test.ts',
+    'files that are known to overlap',
+  ],
   backsUpAppFolders: [
     'actors/agents/reports.integration.test.ts',
     'a backup and its restore say what they leave out',

@@ -1,4 +1,4 @@
-// A pipeline that was made before '0.7' is not strict, so the compatibility decides how it treats a busy or limited API.
+// A pipeline that was made before '0.7' is not strict, so the compatibility decides how it treats odd APIs and files.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { busyPipeline, limitedPipeline } from '../../../differential/programs/busy-apis.ts'
 import { project } from '../fixtures.ts'
@@ -32,5 +32,27 @@ test.for([
     choose(compatibility)
     pipeline.spend()
     expect(await pipeline.run()).toBe(status)
+  },
+)
+
+test.for([
+  ['0.6', 1],
+  ['0.7', 0],
+] as const)(
+  'with %s, files that are known to overlap give %i further alerts',
+  async ([compatibility, alerts]) => {
+    const common = Array.from({ length: 40 }, (_, row) => `item${row},1\n`).join('')
+    const { run } = project({
+      's_10.csv': `item,n\n${common}last,10\n`,
+      's_11.csv': `item,n\n${common}last,11\n`,
+    })
+    const tasks = {
+      a: { read: { path: 's_*.csv', series: true } },
+      load: { inputs: ['a'], write: { path: 'out.sqlite', table: 't', mode: 'replace' } },
+    }
+    choose('0.6')
+    expect((await run({ tasks })).anomalies).toHaveLength(1)
+    choose(compatibility)
+    expect((await run({ tasks })).anomalies).toHaveLength(alerts)
   },
 )
