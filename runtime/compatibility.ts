@@ -220,6 +220,8 @@ const table = {
   shortensRequestSlices: { since: '0.8' },
   /** A mirror reads its copy under a lease of 200 ms, so dropping a live replica waits that long. */
   leasesCopies: { since: '0.8' },
+  /** After a failover, reads wait until the replicas have the records that the new owner has inherited, instead of at most 1 s. */
+  awaitsInheritedRecords: { since: '0.8' },
   /** When no other node stays up, a stopping node refuses the new requests of WebSocket clients that cannot move. */
   refusesStragglersInFullStop: { since: '0.8' },
   /** The records of a per-node actor are mirrored, so that the next node of that name continues from them. */

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const copies = 'test/node/features/queries/replica-reads/replica-reads.integration.test.ts'
 const leases = 'test/node/features/queries/replica-reads/read-leases.integration.test.ts'
+const inherited = 'test/node/features/queries/replica-reads/inherited-records.integration.test.ts'
 
 export const copyReadMutants: readonly Mutant[] = [
   {
@@ -108,5 +109,45 @@ export const copyReadMutants: readonly Mutant[] = [
     plant: 'false &&',
     tests: [copies],
     testName: 'a write in flight',
+  },
+  {
+    name: "a new owner's query shows an inherited record at once",
+    file: 'node/features/queries/owner-queries.ts',
+    find: 'inherited.beforeShowing({ type, paths }, timeoutMs)',
+    plant: 'inherited.beforeShowing({ type, paths: [] }, timeoutMs)',
+    tests: [inherited],
+    testName: 'a watched query',
+  },
+  {
+    name: "a new owner's memory shows an inherited record at once",
+    file: 'node/features/queries/replica-reads/held-copies.ts',
+    find: 'inherited.areCommitted(scope) === false',
+    plant: 'inherited.areCommitted(scope) === undefined',
+    tests: [inherited],
+    testName: 'a query by key',
+  },
+  {
+    name: "a new owner's get shows an inherited record at once",
+    file: 'node/cluster/commit-feed/committed-records.ts',
+    find: '(await areInheritedCommitted(cluster, ids)) &&',
+    plant: '',
+    tests: [inherited],
+    testName: 'a get',
+  },
+  {
+    name: 'a baseline covers a write in flight',
+    file: 'node/cluster/mirrors/catch-up/committed-shards.ts',
+    find: 'keys.filter((key) => !inFlight.has(key))',
+    plant: 'keys',
+    tests: [inherited],
+    testName: 'a baseline does not hide a write in flight',
+  },
+  {
+    name: 'a baseline covers an inherited record',
+    file: 'node/cluster/mirrors/catch-up/committed-shards.ts',
+    find: 'if (shared.size === 0) return committed',
+    plant: 'if (shared.size >= 0) return committed',
+    tests: [inherited],
+    testName: 'a baseline does not hide an inherited',
   },
 ]

@@ -305,6 +305,10 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
   generatesFullDefinitions: ['actors/agents/loop.integration.test.ts', 'repairs a query from its real error'],
   shortensRequestSlices: ['node/server/http/limits/request-slices.test.ts', 'a burst starts in slices'],
   leasesCopies: ['node/features/queries/replica-reads/read-leases.integration.test.ts', 'ten reads by key'],
+  awaitsInheritedRecords: [
+    'node/features/queries/replica-reads/inherited-records.integration.test.ts',
+    'a stalled replica',
+  ],
   refusesStragglersInFullStop: [
     'scenarios/sim/full-stop.integration.test.ts',
     'a busy client does not prolong',

@@ -3,7 +3,9 @@
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
+import { typeIn } from '../mirrors/uncommitted-records.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { InheritedRecords } from '../mirrors/failover/inherited-records.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 const pageRecords = 256
@@ -14,6 +16,7 @@ export interface EventCluster {
   readonly facts: ClusterFacts
   readonly member: number
   readonly mayAct: boolean
+  readonly mirrors?: { readonly inherited: InheritedRecords } | undefined
   isEntity(path: string): boolean
   call(member: number, method: string, input: unknown): Promise<unknown>
 }
@@ -78,6 +81,7 @@ export async function readCommitted(
     cluster === undefined ||
     journal.isShared === true ||
     ((await journal.settled?.(ids)) !== false &&
+      (await areInheritedCommitted(cluster, ids)) &&
       cluster.mayAct &&
       ids.every((id) => (ownerOf(cluster, id) ?? cluster.member) === cluster.member))
   // A mirror can report a record before it is readable here.
@@ -87,6 +91,13 @@ export async function readCommitted(
   for (const request of requests) if (budget.bytes >= 0) pages.push(await readPage(journal, request, budget))
   // A record that is not replicated yet could be replaced after a failover.
   return (await isConfirmed()) ? pages : undefined
+}
+
+async function areInheritedCommitted({ mirrors }: EventCluster, ids: readonly string[]): Promise<boolean> {
+  const waits = Array.from(Map.groupBy(ids, typeIn), ([type, paths]) =>
+    mirrors?.inherited.beforeShowing({ type, paths }),
+  )
+  return (await Promise.allSettled(waits)).every(({ status }) => status === 'fulfilled')
 }
 
 async function readPage(

@@ -8,6 +8,7 @@ import {
 } from './replication-protocol.ts'
 import { DamagedCopies } from './failover/damaged-copies.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
+import { InheritedRecords } from './failover/inherited-records.ts'
 import { JournalRegistration } from './in-sync/journal-registration.ts'
 import { actorPages, listActors } from './list-records.ts'
 import { MirrorMonitor } from './mirror-monitor.ts'
@@ -51,6 +52,7 @@ export class Mirrors implements Mirroring {
   readonly pool: ReplicatorPool
   readonly sets: ReplicaSets
   readonly fetcher: RecordFetcher
+  readonly inherited: InheritedRecords
   readonly server: ReplicationServer
   readonly baselines: BaselineRenewal
   readonly upgrade: RollingUpgrade
@@ -87,8 +89,16 @@ export class Mirrors implements Mirroring {
       acceptsFirst: () =>
         !this.upgrade.isActive && (deps.facts().member(peer)?.supportedLevel ?? 0) >= firstRecordVersion,
     }))
+    this.inherited = new InheritedRecords({
+      ...this.#context,
+      commit: async (id, seq) => {
+        await this.#commitStored(id, seq)
+        if (!this.#running.has(id)) this.#forget(id)
+      },
+    })
     const shared = {
       ...this.#context,
+      inherited: this.inherited,
       pool: this.pool,
       updates: new UpdateQueue(this.#context),
       query: new ReplicaQuery(this.#context),
@@ -188,7 +198,9 @@ export class Mirrors implements Mirroring {
 
   mayDiffer(id: string): void {
     const key = this.ownership.keyOf(id) ?? ''
-    if (shardIn(key) !== undefined) this.baselines.matches.appendFailed(key)
+    if (shardIn(key) === undefined) return
+    this.baselines.matches.appendFailed(key)
+    this.inherited.add(key, id)
   }
 
   keep(append: Append, settle: Settle): void {
@@ -214,10 +226,9 @@ export class Mirrors implements Mirroring {
     const claim = await this.#claim(id, take)
     // Recovery may find unacknowledged records. They must survive a failover once they have been read.
     if (claim.seq > 0 && this.isWanted(id)) {
-      const fault = await new Promise<Error | undefined>((settle) =>
-        this.#writes.add({ id, seq: claim.seq, settle }),
-      )
+      const fault = await this.#commitStored(id, claim.seq)
       if (fault !== undefined) throw fault
+      this.inherited.delete(id)
     }
     this.#running.set(id, claim.epoch)
     return claim
@@ -226,7 +237,7 @@ export class Mirrors implements Mirroring {
   released(id: string, epoch: number): void {
     if (this.#running.get(id) !== epoch) return
     this.#running.delete(id)
-    for (const replicator of this.pool.shared.values()) replicator.forget(id)
+    this.#forget(id)
   }
 
   /** Handles a replication message. */
@@ -243,6 +254,7 @@ export class Mirrors implements Mirroring {
   /** Called while a change is applied. */
   changed(change: ClusterChange): void {
     this.sets.leases.changed(change)
+    this.inherited.changed(change)
     if (change.type !== 'load-changed') this.copies.stateChanged()
     if (change.type === 'replicas-changed') this.#stopped.review(change.key)
     if (change.type === 'home-changed') {
@@ -342,6 +354,15 @@ export class Mirrors implements Mirroring {
       },
       refused: () => this.malformed++,
     })
+  }
+
+  /** Waits until the replicas have a stream up to a stored record. @returns a fault if this node no longer owns it */
+  #commitStored(id: string, seq: number): Promise<Error | undefined> {
+    return new Promise((settle) => this.#writes.add({ id, seq, settle }))
+  }
+
+  #forget(id: string): void {
+    for (const replicator of this.pool.shared.values()) replicator.forget(id)
   }
 
   #peersOf(id: string): readonly number[] {

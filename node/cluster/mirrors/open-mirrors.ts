@@ -68,6 +68,7 @@ export function openMirrors(
   const folder = storage.folder.replace(/[^/\\]*$/, 'diverged')
   const mirrors: Mirrors = new Mirrors({
     ...local,
+    appends: journal,
     count,
     rejoin: deps.rejoin,
     isRestored: deps.isRestored,
@@ -78,6 +79,7 @@ export function openMirrors(
     holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
     waitsForMirrorRemoval: () => behaviourOf(runtime.host).waitsForMirrorRemoval,
     keepsCopiesAfterCrash: () => behaviourOf(runtime.host).keepsCopiesAfterTornWrite,
+    awaitsInheritedRecords: () => behaviourOf(runtime.host).awaitsInheritedRecords,
     hasReadLeases: () =>
       councilClient.facts.formatLevel >= formatLevels.replicaReads &&
       behaviourOf({ compatibility: () => clusterCompatibility(councilClient.facts) }).leasesCopies,
@@ -107,6 +109,7 @@ export function openMirrors(
     (change) => mirrors.changed(change),
     () => {
       mirrors.sets.leases.changed()
+      mirrors.inherited.changed()
       mirrors.renewed()
     },
   )

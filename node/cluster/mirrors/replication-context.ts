@@ -4,12 +4,15 @@ import type { Command } from '../../../runtime/cluster/commands/command.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { MirroredJournal } from './mirrored-journal.ts'
 import type { Ownership, OwnershipDeps } from './ownership.ts'
 
 export interface MirrorsDeps extends OwnershipDeps {
   readonly clock: Clock
   /** The local journal. */
   readonly journal: Journal
+  /** The appends of this node's actors that have not ended. */
+  readonly appends?: Pick<MirroredJournal, 'uncommitted' | 'settled'> | undefined
   /** Desired number of mirrors. */
   readonly count: number
   /** See `ClusterDeps`. */
@@ -26,6 +29,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   waitsForMirrorRemoval?(): boolean
   /** Whether the cluster's stored compatibility, which is the same on all nodes, has read leases. */
   hasReadLeases?(): boolean
+  /** Whether a read fails instead of showing an inherited record that a stalled replica lacks. */
+  awaitsInheritedRecords?(): boolean
   /** The number of the council's voters. */
   voters?(): number
   /** Resolves after the command is applied locally. */

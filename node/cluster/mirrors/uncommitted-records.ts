@@ -14,7 +14,7 @@ export class UncommittedRecords {
 
   /** @returns a function to call when the append has ended */
   add({ id, seq }: Append, from: number): () => void {
-    const type = id.slice(0, Math.max(0, id.indexOf('/')))
+    const type = typeIn(id)
     const record = { id, seq, from }
     const records = this.#byType.get(type) ?? new Set<UncommittedRecord>()
     if (records.add(record).size === 1) this.#byType.set(type, records)
@@ -26,4 +26,13 @@ export class UncommittedRecords {
   of(type: string): ReadonlySet<UncommittedRecord> {
     return this.#byType.get(type) ?? none
   }
+
+  ids(): string[] {
+    return [...this.#byType.values()].flatMap((records) => Array.from(records, ({ id }) => id))
+  }
+}
+
+/** The first segment of a stream's path. */
+export function typeIn(id: string): string {
+  return id.slice(0, Math.max(0, id.indexOf('/')))
 }

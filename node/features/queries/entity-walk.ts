@@ -69,7 +69,12 @@ export class EntityWalk {
   }
 
   ownPage(request: ShardWalk): Promise<EntityPage> {
-    return whileServing(this.#deps.cluster(), request, () => this.#localPage(request))
+    const cluster = this.#deps.cluster()
+    return whileServing(cluster, request, async () => {
+      const page = await this.#localPage(request)
+      await cluster?.mirrors?.inherited.beforeShowing(request)
+      return page
+    })
   }
 
   async #mergedPage(request: WalkRequest): Promise<EntityPage> {

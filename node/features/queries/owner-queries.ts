@@ -32,7 +32,7 @@ export interface OwnerQueriesDeps {
   readonly mirrored: MirroredJournal | undefined
   readonly local: LocalQueries
   readonly reader: CopyReader
-  /** Reads the table, which has only committed records of this node's own shards. */
+  /** Reads the table, which has no record that this node is still replicating. */
   readLocal(request: ShardQuery): Promise<Matches>
 }
 
@@ -64,9 +64,13 @@ export class OwnerQueries {
     }
   }
 
-  /** @throws {Fault} `shard-moved` */
+  /** @throws {Fault} `shard-moved` `records-unreachable` */
   readShards(request: ShardQuery): Promise<Matches> {
-    return whileServing(this.#deps.cluster, request, () => this.#deps.readLocal(request))
+    return whileServing(this.#deps.cluster, request, async () => {
+      const matches = await this.#deps.readLocal(request)
+      await this.#commitInherited(request.type, request.plan)
+      return matches
+    })
   }
 
   /** @returns null if this node cannot vouch for the shards that the caller expects here */
@@ -81,7 +85,12 @@ export class OwnerQueries {
       : local.find(type, plan, shards))
     const uncommitted = matches.isFromTable === true ? [] : (own?.visible(type, plan.paths) ?? [])
     if (uncommitted.length > 0 && (await own?.committed(uncommitted)) !== true) return null
+    await this.#commitInherited(type, plan)
     return follower.confirm(tenure) === undefined ? null : { ...matches, tip: Math.max(1, journal.tip) }
+  }
+
+  #commitInherited(type: string, { paths, timeoutMs }: QueryPlan): Promise<void> | undefined {
+    return this.#deps.cluster.mirrors?.inherited.beforeShowing({ type, paths }, timeoutMs)
   }
 
   async #readSettled(type: string, plan: QueryPlan): Promise<readonly Matches[] | undefined> {

@@ -30,6 +30,12 @@ export class BaselineTable {
     return found?.logs.find((log) => log.node === node)?.position
   }
 
+  /** The highest position that any baseline of the shard has in the node's log. */
+  newestPositionOf(shard: number, node: string): number | undefined {
+    const logs = this.#byShard.get(shard)?.flatMap((one) => one.logs.filter((log) => log.node === node)) ?? []
+    return logs.length === 0 ? undefined : Math.max(...logs.map(({ position }) => position))
+  }
+
   put(baseline: Baseline): void {
     const { shard, logs } = baseline
     const others = this.#byShard.get(shard)?.filter((one) => logs.some(({ node }) => !involves(one, node)))

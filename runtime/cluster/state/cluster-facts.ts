@@ -64,6 +64,8 @@ export interface ClusterFacts extends ReplicaFacts {
   wasUnmirrored(rootPath: string): boolean
   /** The position in the log of `node` at which its copy of a shard equalled that of `other`. @internal */
   baselineOf(shard: number, node: string, other: string): number | undefined
+  /** The highest such position, with any other node. */
+  newestBaselineOf(shard: number, node: string): number | undefined
   member(number: number): Member | undefined
   memberByPeer(peer: string): Member | undefined
   memberByName(name: string): Member | undefined

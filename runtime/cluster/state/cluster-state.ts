@@ -112,6 +112,10 @@ export class ClusterState implements ClusterFacts {
     return this.#tables.baselines.positionOf(shard, node, other)
   }
 
+  newestBaselineOf(shard: number, node: string): number | undefined {
+    return this.#tables.baselines.newestPositionOf(shard, node)
+  }
+
   member(number: number): Member | undefined {
     return this.#tables.members.get(number)
   }

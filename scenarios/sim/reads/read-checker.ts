@@ -2,9 +2,6 @@
 //
 // C-FRESH: a read shows every item that was acknowledged or shown before it, and none that was erased or never written.
 // C-COMMITTED: every in-sync replica has synced each item that a read shows.
-//
-// A new owner shows the unacknowledged records that it has inherited before it has replicated them. Such an item must be
-// on the disk of the owner, and must stay visible for as long as that owner does.
 import { unitAt } from '../../../node/cluster/mirrors/ownership.ts'
 import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import type { Unit } from '../../../node/cluster/mirrors/ownership.ts'
@@ -16,8 +13,6 @@ interface Entity {
   readonly written: Set<string>
   /** In the order in which they were acknowledged or shown. */
   readonly lasting: Set<string>
-  /** Shown before they were replicated, each with the first epoch of the owner at that time. */
-  readonly inherited: Map<string, number>
   erasure: 'none' | 'begun' | 'done'
 }
 
@@ -26,7 +21,6 @@ interface Expected {
   readonly path: string
   readonly entity: Entity
   readonly lasting: readonly string[]
-  readonly inherited: ReadonlyMap<string, number>
   readonly isErased: boolean
 }
 
@@ -70,12 +64,11 @@ export class ReadChecker {
   begin(name: string, isSelected: (path: string) => boolean): Reading {
     const expected = this.paths.filter(isSelected).map((path): Expected => {
       const entity = this.#entityAt(path)
-      const { lasting, inherited, erasure } = entity
+      const { lasting, erasure } = entity
       return {
         path,
         entity,
         lasting: [...lasting],
-        inherited: new Map(inherited),
         isErased: erasure === 'done',
       }
     })
@@ -100,15 +93,13 @@ export class ReadChecker {
   }
 
   #checkFresh(
-    { path, entity, lasting, inherited, isErased }: Expected,
+    { path, entity, lasting, isErased }: Expected,
     items: readonly string[],
     flaw: (check: string, what: string) => void,
   ): void {
     if (isErased && items.length > 0) flaw('C-FRESH', `showed "${path}" after its erasure`)
     if (entity.erasure !== 'none') return
-    const firstEpoch = inherited.size === 0 ? 0 : this.#placeOf(path)?.unit.firstEpoch
-    const stillInherited = [...inherited].flatMap(([item, epoch]) => (epoch === firstEpoch ? item : []))
-    const missing = [...lasting, ...stillInherited].filter((item) => !items.includes(item))
+    const missing = lasting.filter((item) => !items.includes(item))
     if (missing.length > 0) flaw('C-FRESH', `lacked ${missing.join(' ')} of "${path}"`)
   }
 
@@ -120,10 +111,7 @@ export class ReadChecker {
     const { unit, facts } = place
     const { inSync } = facts.replicas(unit.key)
     const lacking = inSync.filter((node) => !this.#stored.isOn(node, item))
-    const owner = facts.member(unit.member)?.name ?? ''
     if (lacking.length === 0 && inSync.length > 0) entity.lasting.add(item)
-    else if (this.#stored.isInterrupted(item, unit.firstEpoch) && !lacking.includes(owner))
-      entity.inherited.set(item, unit.firstEpoch)
     else flaw('C-COMMITTED', `showed ${item} of "${path}" before ${lacking.join(' and ')} had it`)
   }
 
@@ -142,7 +130,6 @@ export class ReadChecker {
     const entity = this.#entities.get(path) ?? {
       written: new Set(),
       lasting: new Set(),
-      inherited: new Map(),
       erasure: 'none',
     }
     this.#entities.set(path, entity)

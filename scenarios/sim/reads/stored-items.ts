@@ -8,9 +8,6 @@ export class StoredItems {
   readonly #synced = new Map<string, Set<string>>()
   /** By node, the items whose appends have not ended. */
   readonly #unsynced = new Map<string, Set<string>>()
-  /** The epoch of the record with which each item was first written. */
-  readonly #epochs = new Map<string, number>()
-  readonly #failed = new Set<string>()
 
   /** Call for each process of a node. */
   follow(node: string, journal: Journal): Journal {
@@ -24,15 +21,9 @@ export class StoredItems {
     journal.append = (record, done, written) => {
       const found = Buffer.from(record.body).toString('latin1').match(itemPattern) ?? []
       const items = found.filter((item) => !synced.has(item))
-      for (const item of items) {
-        unsynced.add(item)
-        if (record.owner === undefined && !this.#epochs.has(item)) this.#epochs.set(item, record.epoch)
-      }
+      for (const item of items) unsynced.add(item)
       const ended: typeof done = (fault) => {
-        for (const item of items) {
-          if (fault === undefined) synced.add(item)
-          else if (record.owner === undefined) this.#failed.add(item)
-        }
+        if (fault === undefined) for (const item of items) synced.add(item)
         done(fault)
       }
       append(record, ended, written)
@@ -42,10 +33,5 @@ export class StoredItems {
 
   isOn(node: string, item: string): boolean {
     return this.#synced.get(node)?.has(item) === true
-  }
-
-  /** Whether the item's write has failed, or began under an earlier owner than the one with this first epoch. */
-  isInterrupted(item: string, firstEpoch: number): boolean {
-    return this.#failed.has(item) || (this.#epochs.get(item) ?? 0) < firstEpoch
   }
 }

@@ -5,8 +5,7 @@ import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { comparisonGroups, ShardComparison } from './shard-comparison.ts'
-import type { ReplicationContext } from '../replication-context.ts'
-import type { ReplicatorPool } from '../replicator-pool.ts'
+import type { ComparisonDeps } from './shard-comparison.ts'
 
 /** Delay before a failed copy starts again. */
 export const catchUpRetryMs = 2_000
@@ -23,8 +22,7 @@ export interface CatchUp {
   readonly missed: Set<string>
 }
 
-export interface CatchUpRunnerDeps extends ReplicationContext {
-  readonly pool: ReplicatorPool
+export interface CatchUpRunnerDeps extends ComparisonDeps {
   phaseChanged(catchUp: CatchUp): void
 }
 

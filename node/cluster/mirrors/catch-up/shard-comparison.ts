@@ -3,7 +3,7 @@
 // 1. Note the tips of both logs.
 // 2. List the streams that either node has logged since the previous baseline, or all streams if there is none.
 // 3. Transfer each stream whose last records differ.
-// 4. Commit the tips of step 1.
+// 4. Commit the tips of step 1, for the shards whose records before them are committed.
 //
 // A stream without a record from those tips on has not changed since step 1. So it was either equal at the previous
 // baseline, or found equal in step 3. Writes in flight need no care: they land after a tip, and are compared next time.
@@ -15,6 +15,8 @@ import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { scanGroups } from '../list-records.ts'
 import { notOwnerFault } from '../ownership.ts'
+import { watchCommits } from './committed-shards.ts'
+import type { CommittedShardsDeps } from './committed-shards.ts'
 import type { Listing, StreamPage } from './stream-listing.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
@@ -23,7 +25,7 @@ import type { ReplicatorPool } from '../replicator-pool.ts'
 const unmatchedMax = 20_000
 const listingMsMax = 15_000
 
-export interface ComparisonDeps extends ReplicationContext {
+export interface ComparisonDeps extends CommittedShardsDeps {
   readonly pool: ReplicatorPool
 }
 
@@ -72,12 +74,16 @@ export class ShardComparison {
       version: facts().replicas(key).version,
     }))
     const { tip: position } = await this.#list('peer', { type: 'tip' })
+    const committedShards = watchCommits(this.#deps, keys, peer)
     if (!(await this.#visitChanged())) {
       await this.#visitAll('peer')
       await this.#visitAll('own')
     }
+    const committed = await committedShards()
     const { tip: reached } = await this.#list('peer', { type: 'tip' })
-    const equal = shards.filter(({ key }) => this.#isActive(key) && !this.extraStreams.has(key))
+    const equal = shards.filter(
+      ({ key }) => this.#isActive(key) && !this.extraStreams.has(key) && committed.has(key),
+    )
     if (equal.length === 0) return
     // The copy does not wait for this. If it fails, the previous baseline still holds.
     propose({

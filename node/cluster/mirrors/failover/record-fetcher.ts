@@ -18,6 +18,7 @@ import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.
 import { findInAncestors } from '../../../../runtime/path.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
+import type { InheritedRecords } from './inherited-records.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { ReplicaQuery } from './replica-query.ts'
 import type { ReplicaSet } from '../../../../runtime/cluster/state/replica-set.ts'
@@ -32,6 +33,7 @@ export const fetchRetryMs = 250
 const mergeRetryMs = 2_000
 
 export interface RecordFetcherDeps extends ReplicationContext {
+  readonly inherited: InheritedRecords
   readonly query: ReplicaQuery
   readonly sets: ReplicaSets
   readonly updates: UpdateQueue
@@ -190,7 +192,7 @@ export class RecordFetcher {
   }
 
   async #fetch(fetches: readonly Fetch[]): Promise<void> {
-    const { facts, sets, updates } = this.#deps
+    const { facts, inherited, sets, updates } = this.#deps
     const pulls = await Promise.all(
       fetches.map(async (fetch) =>
         (await this.#sourcesOf(fetch)).map((source) => ({ source, key: fetch.key })),
@@ -206,7 +208,9 @@ export class RecordFetcher {
     const submitted = fetches.map((fetch) => {
       const { key, epoch, set } = fetch
       // An unused shard has no records, so the mirrors are in sync already.
-      const add = shardIn(key) !== undefined && holdersOf(set).length === 0 ? sets.mirrorsOf(fetch) : []
+      const isUnused = shardIn(key) !== undefined && holdersOf(set).length === 0
+      const add = isUnused ? sets.mirrorsOf(fetch) : []
+      if (isUnused) inherited.hasNone(fetch)
       return updates.submit({ key, epoch, version: set.version, add, remove: [] })
     })
     await Promise.all(submitted)

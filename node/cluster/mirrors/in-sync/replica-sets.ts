@@ -16,16 +16,14 @@ import {
 import { hasFloor } from '../../../../runtime/cluster/state/redundancy.ts'
 import { prefixesOf } from '../../../../runtime/path.ts'
 import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
-import type { ReplicationContext } from '../replication-context.ts'
-import type { ReplicatorPool } from '../replicator-pool.ts'
+import type { ComparisonDeps } from '../catch-up/shard-comparison.ts'
 import type { CatchUp } from '../catch-up/catch-up.ts'
 import type { ReplicaState } from './replica-policy.ts'
 import type { Unit } from '../ownership.ts'
 import type { UpdateQueue } from './update-queue.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 
-export interface ReplicaSetsDeps extends ReplicationContext {
-  readonly pool: ReplicatorPool
+export interface ReplicaSetsDeps extends ComparisonDeps {
   readonly updates: UpdateQueue
   isLate(member: number): boolean
   canHaveMirror(self: Member): boolean

@@ -125,7 +125,7 @@ export class HeldCopies {
       .ownersOf(type, undefined)
       ?.every((member) =>
         member === cluster.member
-          ? this.#own.visible(type, undefined).length === 0
+          ? this.#own.visible(type, undefined).length === 0 && !this.#hasInherited(scope)
           : this.isLeased(member, scope),
       )
     return isConfirmed === true ? this.#holdingOf(type).shards : undefined
@@ -142,6 +142,7 @@ export class HeldCopies {
     const own = held.includes(cluster.member) ? this.#own.visible(type, paths, end) : []
     const committing = own.length === 0 ? undefined : this.#own.committed(own)
     if (this.#holdings.get(type) !== holding) return false
+    if (held.includes(cluster.member) && this.#hasInherited(read)) return false
     let waiting = held.filter((member) => member !== cluster.member && !this.isLeased(member, read, end))
     for (let checks = 1, untilMs = 0; waiting.length > 0; checks++) {
       for (const checked of waiting.map(check)) await checked
@@ -201,9 +202,15 @@ export class HeldCopies {
     return found
   }
 
+  /** A read through the owners commits those records. */
+  #hasInherited(scope: Scope): boolean {
+    return this.#deps.cluster.mirrors?.inherited.areCommitted(scope) === false
+  }
+
   #isOverdue(read: LocalRead, member: number): boolean {
     const { clock, cluster } = this.#deps
-    if (member === cluster.member) return this.#own.ageMs(read.type, read.paths, clock) >= commitWaitMs
+    if (member === cluster.member)
+      return this.#own.ageMs(read.type, read.paths, clock) >= commitWaitMs || this.#hasInherited(read)
     const hasRecords = (this.#owners.get(member)?.unconfirmedOf(read.type)?.size ?? 0) > 0
     return hasRecords && this.#unconfirmed(read, member, Infinity).some(({ isOverdue }) => isOverdue)
   }

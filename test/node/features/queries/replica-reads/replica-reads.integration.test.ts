@@ -4,23 +4,9 @@ import { clusterFinalize } from '../../../../../node/commands/built-in/cluster/r
 import { readLeaseMs } from '../../../../../node/cluster/mirrors/in-sync/read-leases.ts'
 import { SqliteFile } from '../../../../../node/features/queries/sqlite/sqlite-file.ts'
 import { numberingSpan } from '../../../../../runtime/contracts/journal.ts'
-import { keys, ShelfCluster } from './shelf-cluster.ts'
+import { journalOf, keys, ShelfCluster } from './shelf-cluster.ts'
 
 const paths = ['shelf/r-0', 'rack/r-0']
-const journalOf = ({ node }) => node.runtime.host.durability.journal
-
-/** Leaves a record on one mirror alone: the owner's disk loses it, and the other mirror never gets it. */
-async function strandRecord(cluster: ShelfCluster, path: string, [owner, holder, other]) {
-  const { seq = 0 } = (await cluster.through(journalOf(holder).head(path))) ?? {}
-  const restore = cluster.remainsOf(owner.name).imageOfJournal()
-  const heal = cluster.cutOff([owner.name], 'drop', [other.name])
-  void cluster.add(owner, path, 'stranded').catch(() => undefined)
-  await cluster.advance(30)
-  expect((await cluster.through(journalOf(holder).head(path))).seq).toBe(seq + 1)
-  cluster.kill(owner.name)
-  restore()
-  heal()
-}
 
 test('with two mirrors, no node asks another for rows or records', async () => {
   const cluster = await ShelfCluster.open()
@@ -167,7 +153,7 @@ test.each(['shelf/r-0', 'shelf/r-new'])(
       const cluster = await ShelfCluster.open()
       const before = await cluster.shown(path)
       const nodes = order.map((place) => cluster.nodesOf(path)[place])
-      await strandRecord(cluster, path, nodes)
+      await cluster.strandRecord(path, nodes)
       await cluster.advance(5_000)
       if (cluster.nodesOf(path)[0] !== nodes[2]) continue
       stranded++

@@ -1,5 +1,5 @@
 // Three simulated nodes with the entities of the simulator's reads.
-import { onTestFinished, vi } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
 import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
 import { refAt } from '../../../../../runtime/messaging/ref.ts'
@@ -11,6 +11,7 @@ const moduleOf = (release: number): string =>
 const types = ['shelf', 'rack']
 export const keys = Array.from({ length: 9 }, (_, number) => `r-${number}`)
 const allPaths = types.flatMap((type) => keys.map((key) => `${type}/${key}`))
+export const journalOf = ({ node }) => node.runtime.host.durability.journal
 
 export class ShelfCluster extends TestCluster {
   #options = {}
@@ -85,6 +86,19 @@ export class ShelfCluster extends TestCluster {
 
   inSyncOf({ cluster: { facts } }, path: string): readonly string[] {
     return facts.replicas(shardKey(facts.shardOf(path).shard)).inSync
+  }
+
+  /** Kills the owner, and leaves a record on one mirror alone: the owner's disk loses it, and the other node never gets it. */
+  async strandRecord(path: string, [owner, holder, other]): Promise<void> {
+    const { seq = 0 } = (await this.through(journalOf(holder).head(path))) ?? {}
+    const restore = this.remainsOf(owner.name).imageOfJournal()
+    const heal = this.cutOff([owner.name], 'drop', [other.name])
+    void this.add(owner, path, 'stranded').catch(() => undefined)
+    await this.advance(30)
+    expect((await this.through(journalOf(holder).head(path))).seq).toBe(seq + 1)
+    this.kill(owner.name)
+    restore()
+    heal()
   }
 
   /** Delays the syncs of a node's journal. @returns a function that ends the fault */
