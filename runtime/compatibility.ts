@@ -218,7 +218,7 @@ const table = {
   beginsReportWithCauses: { since: '0.8' },
   /** Requests start in slices of 2 ms instead of 10, so writes wait less, and busy actors get more of the thread. */
   shortensRequestSlices: { since: '0.8' },
-  /** A mirror reads its copy under a lease of 200 ms, so dropping a live replica waits that long. */
+  /** A mirror reads its own copy, under a lease of 200 ms. A read can wait for a commit, and dropping a live replica for the lease. */
   leasesCopies: { since: '0.8' },
   /** After a failover, reads wait until the replicas have the records that the new owner has inherited, instead of at most 1 s. */
   awaitsInheritedRecords: { since: '0.8' },

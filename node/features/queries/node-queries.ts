@@ -119,7 +119,10 @@ export class NodeQueries {
     if (mirrored !== undefined && mirrors !== undefined) {
       const signatureOf = (type: string): string => this.#signatureOf(type)
       const store = (update: IndexUpdate): void => this.indexes?.update(update)
+      const areCopiesRead = (): boolean =>
+        cluster.facts.formatLevel >= formatLevels.replicaReads && behaviourOf(this.#deps.host).leasesCopies
       this.#replica = {
+        areCopiesRead,
         journal: mirrored,
         signatureOf,
         grants: new CopyGrants({ clock, cluster, mirrors, journal: mirrored, signatureOf }),
@@ -146,9 +149,9 @@ export class NodeQueries {
   /** Takes the fields that a local entity has computed for a committed record. */
   update(update: IndexUpdate, version: number): void {
     this.indexes?.update(update, version)
-    if (this.owners() === undefined) return
+    if (this.owners() === undefined || this.#replica?.areCopiesRead() !== true) return
     if (this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
-      this.#replica?.rows.send(update)
+      this.#replica.rows.send(update)
   }
 
   /** Takes the rows of another node's commits. */

@@ -65,7 +65,7 @@ export class ReadWorkload implements Story {
   }
 
   nodeOptions(): ClusterNodeOptions {
-    const earlier = { foundingLevel: formatLevels.replicaReads - 1, compatibility: '0.7' } as const
+    const earlier = { foundingLevel: formatLevels.replicaReads - 1 }
     return { mirrors: this.#mirrors, ...(this.#startsUnfinalized && earlier) }
   }
 

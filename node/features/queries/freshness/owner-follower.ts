@@ -51,6 +51,8 @@ export interface Replica {
   readonly journal: MirroredJournal
   readonly grants: CopyGrants
   readonly rows: CommittedRows
+  /** Otherwise each node reads only its own shards, and sends no rows. */
+  areCopiesRead(): boolean
   /** Two nodes index a type in the same way if its signatures are equal. */
   signatureOf(type: string): string
 }
@@ -233,6 +235,7 @@ export class OwnerFollower implements ChangeFollower {
         cluster,
         layout,
         journal: replica.journal,
+        areCopiesRead: replica.areCopiesRead,
         signatureOf: replica.signatureOf,
         check: (member) => this.#checkOf(view, member).wait(),
         isCurrent: () => this.#currentView() === view,

@@ -3,7 +3,6 @@
 // Rows travel with the answer to a replica's next check, or else in a batch. A lost row only costs that replay.
 import { inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { typeOf } from '../freshness/change-follower.ts'
 import { decodedRecordBytes } from '../freshness/record-writes.ts'
 import { decodeFields, encodeWithWords } from '../indexes/row-data.ts'
@@ -50,7 +49,7 @@ export class CommittedRows {
   send([path, seq, fields]: IndexUpdate): void {
     const { cluster, codec, signatureOf } = this.#deps
     const { facts } = cluster
-    const shard = facts.formatLevel < formatLevels.replicaReads ? undefined : facts.shardOf(path)
+    const shard = facts.shardOf(path)
     const replicas = shard === undefined ? [] : inSyncMembers(facts, facts.replicas(shardKey(shard.shard)))
     if (replicas.length < 2 || this.#isClosed) return
     let data: Uint8Array | null

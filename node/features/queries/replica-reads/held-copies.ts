@@ -9,7 +9,6 @@
 // A read lease stands in for the first. A read then needs a check only if records have arrived since the last one.
 //
 // One instance belongs to one shard layout. docs/internals/queries.md explains the protocol.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { within } from '../../../../runtime/scheduling/timeout.ts'
 import { ShardSet } from '../shard-set.ts'
@@ -35,6 +34,7 @@ export interface HeldCopiesDeps {
   readonly cluster: Cluster
   readonly journal: MirroredJournal
   readonly layout: ShardLayout
+  areCopiesRead(): boolean
   signatureOf(type: string): string
   /** Resolves after a check of the owner that began after the call. Never rejects. */
   check(member: number): Promise<void>
@@ -217,10 +217,8 @@ export class HeldCopies {
 
   /** A read from the owners need not make a check, so nothing else may bring a grant or a confirmation. */
   #askSoon(member: number): void {
-    const { clock, cluster, journal, layout, check } = this.#deps
-    const { facts } = cluster
-    if (facts.formatLevel < formatLevels.replicaReads) return
-    if (facts.member(member)?.mirrors.includes(cluster.member) !== true) return
+    const { clock, cluster, journal, layout, check, areCopiesRead } = this.#deps
+    if (!areCopiesRead() || cluster.facts.member(member)?.mirrors.includes(cluster.member) !== true) return
     const owner =
       this.#owners.get(member) ??
       new MirroredOwner({ clock, journal, owns: (path) => layout.ownerOf(path) === member })

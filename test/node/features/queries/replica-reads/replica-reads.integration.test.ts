@@ -1,7 +1,7 @@
 // A node of an embedded cluster reads from its own copies, and only when that is exact.
 import { expect, test, vi } from 'vitest'
 import { clusterFinalize } from '../../../../../node/commands/built-in/cluster/releases/cluster-finalize.ts'
-import { readLeaseMs } from '../../../../../node/cluster/mirrors/in-sync/read-leases.ts'
+import { readLeaseMs, ReadLeases } from '../../../../../node/cluster/mirrors/in-sync/read-leases.ts'
 import { SqliteFile } from '../../../../../node/features/queries/sqlite/sqlite-file.ts'
 import { numberingSpan } from '../../../../../runtime/contracts/journal.ts'
 import { journalOf, keys, ShelfCluster } from './shelf-cluster.ts'
@@ -23,13 +23,33 @@ test('with one mirror, a node asks only the owner whose copy it lacks', async ()
 })
 
 test('the owners answer until the cluster is finalized', async () => {
-  const cluster = await ShelfCluster.open({ foundingLevel: 8, compatibility: '0.7' })
+  const cluster = await ShelfCluster.open({ foundingLevel: 8 })
   const [a, b] = cluster.running
   expect(await cluster.remoteReadsOf(a)).not.toEqual([])
   await cluster.through(clusterFinalize.run({}, { node: a.node }))
   await cluster.warmUp()
   expect(await cluster.remoteReadsOf(b)).toEqual([])
 })
+
+test.each([1, 2])(
+  'before 0.8, with %i mirrors, a mirror reads from the owner and waits for no slow disk there',
+  async (mirrors) => {
+    const cluster = await ShelfCluster.open({ compatibility: '0.7', mirrors })
+    const [owner, mirror] = cluster.holdersOf('shelf/r-0')
+    await cluster.shown('shelf/r-0')
+    const calls = cluster.running.map((one) => vi.spyOn(one.cluster, 'call'))
+    const heal = cluster.slowSyncs(owner, 300)
+    const adding = cluster.add(owner, 'shelf/r-0', 'second')
+    await cluster.advance(20)
+    const items = await cluster.through(Promise.all(cluster.itemsOn(mirror, 'shelf/r-0')), 10)
+    expect(items).toEqual(['first', 'first', 'first'])
+    await cluster.through(adding)
+    heal()
+    await cluster.advance(1_000)
+    expect(calls.flatMap(({ mock }) => mock.calls.map(([, method]) => method))).not.toContain('committedRows')
+    expect(await cluster.remoteReadsOf(mirror)).toContain(owner.name)
+  },
+)
 
 test.each(paths)('no node shows a write to "%s" while one mirror lacks it', async (path) => {
   const cluster = await ShelfCluster.open()
@@ -117,7 +137,8 @@ test.each(paths)(
 
 test('the cache of get follows a node from its copy to the owner and back', async () => {
   // Without leases, each read makes a check.
-  const cluster = await ShelfCluster.open({ compatibility: '0.7', mirrors: 1 })
+  vi.spyOn(ReadLeases.prototype, 'grant').mockReturnValue(false)
+  const cluster = await ShelfCluster.open({ mirrors: 1 })
   const path = 'shelf/r-0'
   const [owner, mirror] = cluster.holdersOf(path)
   const { baselines } = owner.cluster.mirrors
