@@ -4,6 +4,8 @@ import { AcknowledgedWrites } from './acknowledged-writes.ts'
 import { failureOf, identityStub, workloadOvertimeMs } from '../../testing/app/app-test.ts'
 import { problemsOf, unexpected, watchTransactions } from '../../testing/app/node-work.ts'
 import { anyVersionNode } from './any-version-node.ts'
+import { AwaitedWork } from './awaited-work.ts'
+import { observeCommands } from './command-runs.ts'
 import { BadReleases } from './bad-release.ts'
 import { checkKeys, checkQueries, checkStates, checkWatches } from './data-checks.ts'
 import { watchQueues, settleRuns } from './run-checks.ts'
@@ -35,6 +37,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   /** Known once the nodes have started. */
   behaviour: ClusterNode['node']['behaviour'] | undefined = undefined
   readonly #app: A
+  readonly #awaitedWork = new AwaitedWork()
   readonly #crashLoops = new CrashLoops()
   #isRecorded = false
   #messages: MessageRecorder | undefined = undefined
@@ -80,6 +83,9 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     this.#arena = arena
     this.#undo.use(watchRejections(arena))
     if (this.#isRecorded) this.#messages = this.#undo.use(new MessageRecorder(arena, this.#app.definitions))
+    const { newer, badRelease } = this.#options
+    const releases = [this.#app, newer, badRelease].filter((one) => typeof one === 'object')
+    this.#undo.use(observeCommands(releases, [this.#awaitedWork.observeCommand]))
     this.#surroundings = surroundingsOf(arena, this.#options.allowStuck, this.#messages)
     if (arena.plan.mishaps.some(({ kind }) => kind === 'bad-release')) this.#releases = new BadReleases(arena)
     return this.#surroundings.substitutes
@@ -90,6 +96,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     const { durability } = node.runtime.host
     this.#releases?.install(member)
     this.#messages?.follow(node)
+    void this.#awaitedWork.watch(this.#arena, member)
     this.#crashLoops.watch(this.#arena, node)
     watchTransactions(node, (problem) => this.#arena.flaw(problem))
     watchHandlerErrors(this.#arena, node, this.#options.allowStuck)

@@ -10,6 +10,8 @@ export const pauseBorneMsMax = 500
  * failure, or a restart following a disk fault.
  */
 export const aftermathMsMax = 15_000
+/** The kind of a note that says for how many milliseconds a stopping node has waited for one handler, task or command. */
+export const awaitedWorkNote = 'stop-awaits-work'
 /** A join logged this soon after a process exits may belong to that process. */
 const lateMs = 1_000
 
@@ -66,7 +68,8 @@ export function accuracyOf(log: RunLog): readonly AccuracyEvent[] {
 
 /** Prefilter: a long run has millions of lines and hundreds of members. */
 function isMark(line: RunLine): boolean {
-  return line.type === 'fault' || line.type === 'gone' || (line.type === 'note' && line.kind === 'node-still')
+  if (line.type === 'note') return line.kind === 'node-still' || line.kind === awaitedWorkNote
+  return line.type === 'fault' || line.type === 'gone'
 }
 
 interface Membership {
@@ -131,13 +134,24 @@ function faultIn(
   const { fault: what, on, atMs: fromMs } = line
   if (singleNodeFaults.has(what) && !on.includes(name)) return []
   const end = marks.find((one) => one.type === 'fault' && one.phase === 'end' && one.number === line.number)
-  // A stop may wait for long work until its timeout. If no node serves meanwhile, that is an outage and no excuse.
-  const isStopping =
-    what === 'stop-many' &&
-    on.includes(name) &&
-    leftSuccessor === true &&
-    goneMs <= fromMs + stopTimeoutMsDefault
-  const untilMs = end && (isStopping ? Math.max(end.atMs, goneMs) : end.atMs)
+  const isStopping = what === 'stop-many' && on.includes(name)
+  // While another node serves, a stop may take its whole timeout. Otherwise only the app's own work justifies the wait.
+  const stoppedMs =
+    leftSuccessor === true && goneMs <= fromMs + stopTimeoutMsDefault
+      ? goneMs
+      : fromMs + awaitedWorkMs(line, marks)
+  const untilMs = end && (isStopping ? Math.max(end.atMs, stoppedMs) : end.atMs)
   const isShort = (what === 'pause' || what === 'freeze') && (untilMs ?? Infinity) - fromMs <= pauseBorneMsMax
   return [{ type: 'fault', member, what, fromMs, untilMs, isBorne: toleratedFaults.has(what) || isShort }]
+}
+
+/** Nodes that stop together wait for each other, so the longest work on any of them counts. */
+function awaitedWorkMs({ on, atMs: fromMs }: FaultLine & RunLine, marks: RunLog): number {
+  const lengths = marks.flatMap((line) => {
+    if (line.type !== 'note' || line.kind !== awaitedWorkNote) return []
+    const lengthMs = Number(line.why)
+    const isOfStop = line.atMs - lengthMs >= fromMs && line.atMs <= fromMs + stopTimeoutMsDefault
+    return isOfStop && on.some((name) => line.node.startsWith(`${name}.`)) ? lengthMs : []
+  })
+  return Math.max(0, ...lengths)
 }

@@ -1,22 +1,36 @@
 // Graceful stops under clients that are never idle, and how a failure of Troupe's own checks is reported.
-import { expect, test } from 'vitest'
-import { defineApp, defineEntity } from 'troupe'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { Shutdown } from '../../../node/cluster/shutdown/shutdown.ts'
 import { useDefaultsBefore } from '../../support/defaults.ts'
 
+const wait = (ms: number) => new Promise((resolve) => void setTimeout(resolve, ms))
 const jar = defineEntity('jar', {
   state: () => ({ coins: 0 }),
   on: {
     async add({ state }, ms: number) {
-      await new Promise((resolve) => void setTimeout(resolve, ms))
+      await wait(ms)
       return ++state.coins
     },
+    polish: (self, ms: number) => void self.task(() => wait(ms)),
   },
+})
+const job = defineWorkflow('job', (flow, ms: number) =>
+  flow.step('work', () => wait(ms), { timeoutMs: 100_000 }),
+)
+const count = defineCommand({
+  name: 'jars count',
+  summary: 'Count slowly.',
+  role: 'user',
+  parameters: { ms: param.number('how long') },
+  run: ({ ms }) => wait(ms),
 })
 const app = defineApp({
   name: 'jars',
-  entities: [jar],
-  access: { jar: { role: 'user', messages: ['add'] } },
+  entities: [jar, job],
+  commands: [count],
+  access: { jar: { role: 'user', messages: ['add', 'polish'] }, job: { role: 'user', messages: ['start'] } },
 })
 /** Faults of seed 3. */
 const [stopOfSome, stopOfAll] = [1, 19]
@@ -64,4 +78,47 @@ test("a long outage fails as Troupe's own guarantee, with the node's name", asyn
   expect(report).toMatch(/Troupe's own guarantees has failed.*C-ACCURACY: node [abc] .*15000 ms are allowed/)
   expect(report).toMatch(/ms {2}node [abc] has stopped/)
   expect(report).not.toMatch(/possible cause|handles add/)
+})
+
+const patiently = { retry: { forMs: 200_000 }, timeoutMs: 60_000 }
+
+/** The work begins three seconds before all nodes stop. */
+function stopDuring(work): Promise<void> {
+  return simulateApp(app, {
+    from: 3,
+    seeds: 1,
+    only: [stopOfAll],
+    shrinkMs: 0,
+    async workload({ as, sleep }) {
+      await sleep(11_000)
+      await Promise.all([work(as('ada')), sleep(40_000)])
+    },
+  })
+}
+
+test.for([
+  ['a handler', (ada) => ada.entity('jar', 'j').ask('add', 20_000, patiently)],
+  ['a handler that outlasts the timeout', (ada) => ada.entity('jar', 'j').ask('add', 50_000, patiently)],
+  ['a task', (ada) => ada.entity('jar', 'j').ask('polish', 20_000, patiently)],
+  ['a step', (ada) => ada.entity('job', 'j').ask('start', 20_000, patiently)],
+  ['a command', (ada) => ada.call('jars count', { ms: 20_000 }, patiently)],
+  [
+    'a mailbox of short messages',
+    (ada) =>
+      Promise.all(Array.from({ length: 22 }, () => ada.entity('jar', 'j').ask('add', 1_000, patiently))),
+  ],
+] as const)('a stop of all nodes may wait for %s', async ([, work]) => {
+  await expect(stopDuring(work)).resolves.toBeUndefined()
+})
+
+test('a stop of all nodes that goes on after its work has ended is an outage', async () => {
+  const stopNode = Reflect.get(Shutdown.prototype, 'stopNode')
+  const spy = vi.spyOn(Shutdown.prototype, 'stopNode').mockImplementation(async function (...args) {
+    await wait(19_000)
+    return stopNode.apply(this, args)
+  })
+  onTestFinished(() => spy.mockRestore())
+  await expect(stopDuring((ada) => ada.entity('jar', 'j').ask('add', 5_000, patiently))).rejects.toThrow(
+    /C-ACCURACY: node [abc] .*15000 ms are allowed/,
+  )
 })
