@@ -11,7 +11,7 @@ import { childStep } from './child.ts'
 import { checkWorkflowName, workflowFull, workflowInvalid, workflowStepsMax } from './faults.ts'
 import { checkQueued } from './tickets.ts'
 import { watchRaces } from './races.ts'
-import { stepObservers } from './steps/step-failpoint.ts'
+import { failureObservers, stepObservers } from './steps/step-failpoint.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { Owner } from '../../../runtime/context.ts'
@@ -160,6 +160,7 @@ export class Execution {
     try {
       this.#end({ result: await body(flow) })
     } catch (error) {
+      for (const observe of failureObservers) observe(error)
       this.#end({ error })
     }
   }

@@ -39,7 +39,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   readonly #app: A
   readonly #awaitedWork = new AwaitedWork()
   readonly #crashLoops = new CrashLoops()
-  #isRecorded = false
+  #detail: 'messages' | 'assignments' | undefined = undefined
   #messages: MessageRecorder | undefined = undefined
   readonly #options: SimulateAppOptions<A, S>
   readonly #writes = new AcknowledgedWrites()
@@ -59,8 +59,8 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   }
 
   /** Call before the run. @returns a function that returns its messages afterwards */
-  record(): () => Recording {
-    this.#isRecorded = true
+  record(detail: 'messages' | 'assignments'): () => Recording {
+    this.#detail = detail
     return () => this.#messages?.read() ?? emptyRecording
   }
 
@@ -82,10 +82,19 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   substitutes(arena: Arena): Substitutes {
     this.#arena = arena
     this.#undo.use(watchRejections(arena))
-    if (this.#isRecorded) this.#messages = this.#undo.use(new MessageRecorder(arena, this.#app.definitions))
     const { newer, badRelease } = this.#options
     const releases = [this.#app, newer, badRelease].filter((one) => typeof one === 'object')
-    this.#undo.use(observeCommands(releases, [this.#awaitedWork.observeCommand]))
+    if (this.#detail !== undefined) {
+      const definitions = releases.flatMap((one) => one.definitions)
+      this.#messages = this.#undo.use(new MessageRecorder(arena, definitions, this.#detail === 'assignments'))
+    }
+    const observers = [this.#awaitedWork.observeCommand, this.#messages?.commands.observe]
+    this.#undo.use(
+      observeCommands(
+        releases,
+        observers.filter((one) => one !== undefined),
+      ),
+    )
     this.#surroundings = surroundingsOf(arena, this.#options.allowStuck, this.#messages)
     if (arena.plan.mishaps.some(({ kind }) => kind === 'bad-release')) this.#releases = new BadReleases(arena)
     return this.#surroundings.substitutes

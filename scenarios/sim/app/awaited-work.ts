@@ -43,7 +43,8 @@ export class AwaitedWork {
     const cells = [...node.runtime.cells()].filter(({ definition }) => !definition.name.startsWith('$'))
     return [
       ...this.#commands.values().filter(({ context }) => context.node === node),
-      ...cells.flatMap((cell) => [...messagesOf(cell), ...(isEntity(cell) ? tasksOf(cell) : [])]),
+      ...cells.flatMap(messagesOf),
+      ...cells.filter(isEntity).flatMap(tasksOf),
     ]
   }
 }

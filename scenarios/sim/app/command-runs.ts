@@ -1,7 +1,7 @@
 // Lets a simulation observe each run of an app's commands.
 import { replaceMember } from '../determinism-guard.ts'
 import type { App } from '../../../node/apps/app.ts'
-import type { AppCommand, AppCommandContext } from '../../../node/apps/app-command.ts'
+import type { AppCommandContext } from '../../../node/apps/app-command.ts'
 
 export interface CommandRun {
   readonly name: string
@@ -20,7 +20,7 @@ export function observeCommands(apps: readonly App[], observers: readonly Comman
   for (const command of new Set(apps.flatMap(({ spec }) => spec.commands ?? []))) {
     // An app may have frozen it.
     if (!Object.isExtensible(command)) continue
-    const run = Reflect.get(command, 'run') as AppCommand['run']
+    const run = Reflect.get(command, 'run')
     const observed = (input: never, context: AppCommandContext): unknown => {
       const ends = observers.map((observe) => observe({ name: command.name, input, context, run }))
       const succeed = (value: unknown): void => ends.forEach((end) => end('returned', value))

@@ -56,6 +56,7 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     [app, options.newer, options.badRelease].filter((one) => typeof one === 'object'),
   )
   const { failureReport, unrepeatableReport } = await import('./report/failure-report.ts')
+  const { takeAssignments } = await import('./report/assignment-tracer.ts')
   const warned = new Set<string>()
   const play = async (plan: Plan): Promise<Outcome> => {
     using story = new AppStory(app, options, required)
@@ -67,9 +68,9 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     return outcome
   }
   // Only a failed seed pays for the recording.
-  const replay = async (plan: Plan): Promise<Replayed> => {
+  const replay = async (plan: Plan, detail: 'messages' | 'assignments' = 'messages'): Promise<Replayed> => {
     using story = new AppStory(app, options, required)
-    const read = story.record()
+    const read = story.record(detail)
     const outcome = await runSimulation(plan, story)
     return { outcome, recording: read(), beginsWithCauses: story.behaviour?.beginsReportWithCauses === true }
   }
@@ -90,7 +91,11 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     const endMs = performance.now() + shrinkMs
     let isCutShort = false
     const least = await shrinkRun(outcome, play, () => (isCutShort = performance.now() >= endMs))
-    throw new Error(failureReport({ drawn, least, isCutShort }, await replay(least.plan)))
+    const replayed = await replay(least.plan)
+    // Tracing may change the run, and its failure must not replace the seed's.
+    const traced = await replay(least.plan, 'assignments').catch(() => undefined)
+    if (traced !== undefined) takeAssignments(replayed.recording, traced.recording)
+    throw new Error(failureReport({ drawn, least, isCutShort }, replayed))
   }
 }
 

@@ -1,8 +1,9 @@
 // A report leads to the line of a mistake: a lost piece of work, a swallowed error, or the last change.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { isProxy } from 'node:util/types'
 import { expect, test } from 'vitest'
-import { defineActor, defineApp, defineEntity, defineWorkflow, Fault } from 'troupe'
+import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
 const source = readFileSync(import.meta.filename, 'utf8').split('\n')
@@ -182,7 +183,7 @@ test('a message that stays in a stash', async () => {
   expect(report).toMatch(causeAt('stash'))
 })
 
-test('without a cause, the last change of the named entity is shown, and no message with its name', async () => {
+test('without a cause, the wrong change of the named entity is shown, and no message with its name', async () => {
   const report = await reportOf(
     async ({ as }) => {
       await as('ada').entity('oven', 'store').ask('add', 2)
@@ -193,6 +194,98 @@ test('without a cause, the last change of the named entity is shown, and no mess
         assert.equal((await node.entity(oven, 'store').ask('read')).n, 2, 'Loaves in store'),
     },
   )
-  expect(report).toMatch(new RegExp(`last change: ${at('wrong sum')}: add\\(2\\) in oven/store`))
+  expect(report).toMatch(
+    new RegExp(`first wrong change, probably: ${at('wrong sum')}: add\\(2\\) in oven/store`),
+  )
   expect(report).not.toMatch(/possible cause|oven\/other/)
+})
+
+/** Runs the handlers in order on one entity, and returns the report with the history. */
+async function shelfReportOf(on, names: readonly string[], check = () => assert.fail('on purpose')) {
+  const state = () => ({
+    count: 0,
+    items: [{ id: 'x', n: 0 }],
+    tags: new Set(),
+    byId: new Map([['x', { n: 0 }]]),
+  })
+  const shelf = defineEntity('shelf', { state, on })
+  const app = defineApp({
+    name: 'shelves',
+    entities: [shelf],
+    access: { shelf: { role: 'user', messages: names } },
+  })
+  const workload = async ({ as }) => {
+    for (const name of names) await as('ada').entity('shelf', 's').ask(name, '/etc/hostname:1')
+  }
+  const report = await reportOf(workload, { check }, app)
+  return readFileSync(/history: (.*)/.exec(report)?.[1] ?? '', 'utf8')
+}
+
+test('each change has the line of its assignment', async () => {
+  const change = (self) => {
+    const { state } = self
+    const item = state.items.find(({ id }) => id === 'x')
+    item.n = structuredClone(state).count + 1 // item
+    state.items.push({ ...item, id: 'y' }) // push
+    state.tags.add('new') // set
+    for (const entry of state.byId.values()) entry.n++ // map
+    delete state.count // delete
+    return state
+  }
+  const replace = (self) => {
+    const items = self.state.items.filter(({ id }) => id !== 'x')
+    self.state = { ...self.state, items } // replace
+  }
+  const history = await shelfReportOf({ change, replace }, ['change', 'replace'])
+  for (const [text, mark] of [
+    ['items[0].n 0 → 1', 'item'],
+    ['items[1].n none → 1', 'push'],
+    ["tags[0] none → 'new'", 'set'],
+    ["byId['x'].n 0 → 1", 'map'],
+    ['count 0 → none', 'delete'],
+    [": items[0].id 'x' → none, items[0].n 1 → none", 'replace'],
+  ])
+    expect(history).toMatch(new RegExp(`${RegExp.escape(text)} \\(${at(mark)}\\)`))
+  expect(history).not.toMatch(/^\/etc\/hostname$/m)
+})
+
+test('a handler that behaves differently when it is traced is reported as it really ran', async () => {
+  const count = ({ state }) => void (state.count += isProxy(state) ? 100 : 1) // noticing
+  const history = await shelfReportOf({ count }, ['count'])
+  expect(history).toMatch(new RegExp(`count 0 → 1 \\(handler: ${at('noticing')}\\)`))
+  expect(history).not.toContain('→ 100')
+})
+
+test('two runs that share a child', async () => {
+  const label = defineWorkflow('label', (flow) => flow.step('print', () => post('print')))
+  const parcel = defineWorkflow('parcel', (flow) => flow.child(label, 'label')) // shared child
+  const access = { parcel: { role: 'user', messages: ['start'] } } as const
+  const report = await reportOf(
+    ({ as }) => Promise.all(['p1', 'p2'].map((id) => as('ada').entity('parcel', id).ask('start'))),
+    {},
+    defineApp({ name: 'parcels', entities: [label, parcel], access }),
+  )
+  expect(report).toMatch(causeAt('shared child'))
+  expect(report).toContain('so it ran once for both calls')
+})
+
+test('a command that undoes its work before it fails is not half done', async () => {
+  const lend = defineCommand({
+    name: 'bakery lend',
+    summary: 'Lend loaves.',
+    role: 'user',
+    async run(_, { node }) {
+      for (const n of [5, -5]) await node.entity(oven, 'o').ask('store', n)
+      throw new Fault('loan-refused', 'No loans today') // refusal
+    },
+  })
+  const report = await reportOf(
+    ({ as }) => as('ada').call('bakery lend', {}),
+    {},
+    defineApp({ ...parts, commands: [lend] }),
+  )
+  expect(report).not.toContain('half done')
+  expect(report).toMatch(
+    new RegExp(`"bakery lend" .* fails with loan-refused: No loans today \\(${at('refusal')}\\)`),
+  )
 })

@@ -8,6 +8,9 @@ export const stepFailpoints: WeakMap<Host, (path: string, request: StepRequest) 
 /** Called within the workflow's own call of `flow`, also in a replay. */
 export const stepObservers: Set<(request: StepRequest) => void> = new Set()
 
+/** Called with what the function of a workflow has thrown, also in a replay. */
+export const failureObservers: Set<(error: unknown) => void> = new Set()
+
 /** Called within each attempt of a step or compensation. It returns the function to call at the attempt's end. */
 export const attemptObserver: {
   begins?:

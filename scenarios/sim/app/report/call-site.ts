@@ -1,6 +1,6 @@
 // Finds the line of the app or its test that has led to a call.
-import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { lineText } from './source-lines.ts'
 
 const framesKept = 32
 
@@ -53,36 +53,4 @@ export class CallSite {
     if (step !== undefined && !isWithinStep) lines.unshift(step)
     return [...lines.slice(0, 1), ...lines.slice(1).slice(-2)].join(' via ') || undefined
   }
-}
-
-/** Where a function begins. Only the debugger knows that, and a build of Node.js may lack it. */
-export function functionLine(run: unknown): string | undefined {
-  if (!process.features.inspector) return undefined
-  const session = new (process.getBuiltinModule('node:inspector').Session)()
-  const urls = new Map<string, string>()
-  let line: string | undefined
-  Reflect.set(globalThis, Symbol.for('troupe.located'), run)
-  session.connect()
-  // A session in the same thread answers synchronously.
-  session.on('Debugger.scriptParsed', ({ params }) => void urls.set(params.scriptId, params.url))
-  session.post('Debugger.enable')
-  session.post('Runtime.evaluate', { expression: "globalThis[Symbol.for('troupe.located')]" }, (_, found) => {
-    session.post('Runtime.getProperties', { objectId: found?.result.objectId ?? '' }, (__, properties) => {
-      const location = properties?.internalProperties?.find(({ name }) => name === '[[FunctionLocation]]')
-      const { scriptId = '', lineNumber = 0 } = (location?.value?.value ?? {}) as {
-        scriptId?: string
-        lineNumber?: number
-      }
-      const url = urls.get(scriptId)
-      if (url?.startsWith('file:') === true) line = lineText(fileURLToPath(url), lineNumber + 1)
-    })
-  })
-  session.disconnect()
-  Reflect.deleteProperty(globalThis, Symbol.for('troupe.located'))
-  return line
-}
-
-function lineText(file: string, line: number): string {
-  const near = relative(process.cwd(), file)
-  return `${near.startsWith('..') ? file : near}:${line}`
 }

@@ -6,23 +6,21 @@ import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { FailedSeed } from '../../failed-seed.ts'
 import { eventText, hintsOf, startMsOf, timelineOf } from '../timeline.ts'
 import { clusterScreenOf, firstScreenOf } from './first-screen.ts'
-import { focusOf, mentions } from './focus.ts'
+import { findingsOf, noFindings, suspicionLines } from './findings.ts'
+import { focusOf } from './focus.ts'
 import { historyOf } from './history.ts'
 import { historyPage } from './history-page.ts'
-import { lastChangesOf, lastChangeText } from './last-changes.ts'
-import { suspicionsOf } from './suspicions.ts'
-import { functionLine } from './call-site.ts'
+import { sourceExcerpts } from './source-lines.ts'
 import type { Plan } from '../../plan.ts'
 import type { Outcome } from '../../simulation.ts'
 import type { Recording } from './recording.ts'
-import type { Suspicion } from './causes/suspicion.ts'
 
 const screenLines = 40
 /** The failure and the causes leave at least this many to the timeline. */
 const timelineLinesLeast = 8
 const [suspicionsShown, hintsShown] = [3, 3]
-/** Unless the first cause has this weight and concerns the failure, the report also lists the last changes of what has failed. */
-const explainingWeight = 2.5
+/** How many lines of code the files quote before and after a line that they name. */
+const codeAround = { cause: 5, event: 2 }
 
 export interface Replayed {
   readonly outcome: Outcome
@@ -43,19 +41,10 @@ export function failureReport(
   const { flaws, brokenGuarantees = [] } = least
   const isTroupesOwn = flaws.every((flaw) => brokenGuarantees.includes(flaw))
   const focus = focusOf(flaws, recording)
-  const suspicions = isTroupesOwn ? [] : suspicionsOf(recording, focus, time)
-  const history = historyOf(outcome, recording, { startMs, suspicions })
-  const lastChanges = isTroupesOwn ? [] : lastChangesOf(recording, focus)
-  const isExplained = suspicions
-    .slice(0, 1)
-    .some(
-      ({ weight, actors, text }) =>
-        weight >= explainingWeight &&
-        (mentions(focus, text) || actors.some((one) => focus.subjects.has(one))),
-    )
-  const pointers = isExplained
-    ? []
-    : lastChanges.map((one) => `  ${escapeText(lastChangeText(one, time), 220)}`)
+  const findings = isTroupesOwn ? noFindings : findingsOf(recording, focus, time)
+  const { suspicions, wrongChange, lastChanges } = findings
+  const pointers = indented(findings.pointers)
+  const history = historyOf(outcome, recording, { startMs, suspicions, wrongChange })
   const failure = String(
     new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),
   )
@@ -71,9 +60,17 @@ export function failureReport(
     [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints],
     [failure, ...pointers, ...doubt],
   ).join('\n')
-  writeFileSync(file, `${[...history.map(eventText), '', summary].join('\n')}\n`)
-  const evidence = new Set(suspicions.flatMap((one) => one.evidence))
-  writeFileSync(page, historyPage({ summary, nodes: drawn.nodes, history, evidence }))
+  const lines = history.map(eventText)
+  const source = sourceExcerpts([
+    [summary, codeAround.cause],
+    [lines.join('\n'), codeAround.event],
+  ]).join('\n')
+  writeFileSync(file, `${[...lines, '', summary, source].join('\n')}\n`)
+  const evidence = new Set([
+    ...suspicions.flatMap((one) => one.evidence),
+    ...(wrongChange ? [wrongChange] : []),
+  ])
+  writeFileSync(page, historyPage({ summary, source, nodes: drawn.nodes, history, evidence }))
 
   const shownSuspicions = suspicions.slice(0, suspicionsShown)
   const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
@@ -83,7 +80,7 @@ export function failureReport(
   const count = screenLines - head.length - 1
   const shown = isTroupesOwn
     ? clusterScreenOf(history, count)
-    : firstScreenOf(history, { suspicions: shownSuspicions, lastChanges, focus, count })
+    : firstScreenOf(history, { suspicions: shownSuspicions, lastChanges, wrongChange, focus, count })
   const timeline = [
     `timeline (${shown.length} of the history's ${history.length} lines):`,
     ...shown.map(eventText),
@@ -100,7 +97,7 @@ export function unrepeatableReport(
   const [first = [], second = []] = [one, other].map(timelineOf)
   const at = first.findIndex((line, index) => line !== second[index])
   const handler = recording.handled.find(({ to, name }) => first[at]?.includes(`${to} ${name}(`))
-  const place = handler && (functionLine(handler.handler) ?? handler.place)
+  const place = handler?.place
   const save = (timeline: readonly string[]): string => {
     const file = newFile(one.plan)
     writeFileSync(file, `${timeline.join('\n')}\n`)
@@ -129,10 +126,6 @@ function guaranteeLines([first]: readonly string[], startMs: number): string[] {
     `  Its times count from the cluster's start, which is ${Math.round(startMs)} ms before the timeline's zero.`,
     `  Please report it with this output. See "When Troupe's own check fails" in docs/reference/simulation.md.`,
   ]
-}
-
-function suspicionLines({ place, text, advice }: Suspicion): string[] {
-  return [escapeText(`possible cause: ${place === undefined ? '' : `${place}: `}${text}`, 500), `  ${advice}`]
 }
 
 /** Drops lines from the middle of the longest parts, such as the difference of a failed assertion. */

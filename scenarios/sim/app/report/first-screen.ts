@@ -32,6 +32,7 @@ const tiers = {
 export interface Screen {
   readonly suspicions: readonly Suspicion[]
   readonly lastChanges: readonly Handled[]
+  readonly wrongChange: Handled | undefined
   readonly focus: Focus
   readonly count: number
 }
@@ -39,13 +40,14 @@ export interface Screen {
 /** The evidence of the suspicions, the events of what the failure names, and the faults. */
 export function firstScreenOf(
   history: readonly HistoryLine[],
-  { suspicions, lastChanges, focus, count }: Screen,
+  { suspicions, lastChanges, wrongChange, focus, count }: Screen,
 ): HistoryLine[] {
   const withInputs = suspicions.map((suspicion) => [
     suspicion,
     ...suspicion.evidence.flatMap((one) => [...inputsOf(one, history), one]),
   ])
   const [evidence, first] = [new Set<unknown>(withInputs.flat()), new Set<unknown>(withInputs[0])]
+  if (wrongChange !== undefined) for (const own of [evidence, first]) own.add(wrongChange)
   const isKept = (line: HistoryLine): boolean =>
     isFailure(line) || line.fault !== undefined || evidence.has(line.source ?? line.lossOf)
   const isNamed = ({ source, text }: HistoryLine): boolean =>
@@ -55,6 +57,8 @@ export function firstScreenOf(
     const { source, text } = line
     // An error of any actor may explain the failure.
     if (source === undefined && text.startsWith('Cannot ')) return true
+    // The lines of its messages show what a successful command has done.
+    if (source && !('payload' in source) && 'command' in source && source.outcome === 'returned') return false
     if (isNamed(line))
       return source === undefined || !('changes' in source) || source.sent?.isFromCheck !== true
     if (source && 'changes' in source && source.changes.length === 0 && source.outcome === 'returned')

@@ -2,6 +2,8 @@
 import { typeOf } from './causes/suspicion.ts'
 import type { Handled, Recording, Sent } from './recording.ts'
 
+const commonValues: ReadonlySet<string> = new Set(['0', '1', '2', 'true', 'false', 'null'])
+
 export interface Focus {
   /** The actors that the failure names and their receivers, or else those that the check has asked or whose key it names. */
   readonly actors: ReadonlySet<string>
@@ -9,10 +11,15 @@ export interface Focus {
   readonly subjects: ReadonlySet<string>
   /** The strings in which an assertion's values differ, such as `run7`, or else the keys and values that it names. */
   readonly names: ReadonlySet<string>
+  /** The message whose reply has the values that the assertion has found. */
+  readonly source: Handled | undefined
   /** The properties in which they differ. */
   readonly fields: ReadonlySet<string>
-  /** By how much two numbers differ. */
-  readonly amount: number | undefined
+  /** The values that an assertion has found and expected instead, as `inspect` prints them. */
+  readonly actual: ReadonlySet<string>
+  readonly expected: ReadonlySet<string>
+  /** By how much the number that it has found exceeds the expected number. */
+  readonly excess: number | undefined
 }
 
 export function focusOf(flaws: readonly string[], { sent, handled }: Recording): Focus {
@@ -36,12 +43,12 @@ export function focusOf(flaws: readonly string[], { sent, handled }: Recording):
   const details = {
     names,
     fields: new Set(differing.flatMap((line) => /^[+-]\s+(\w+):/.exec(line)?.[1] ?? [])),
-    amount: amountOf(lines, differing),
+    ...valuesOf(lines, differing),
   }
   const named = paths.filter((path) => words.has(path))
   const theirs = sent.filter(({ from, kind }) => kind !== 'call' && named.includes(from)).map(({ to }) => to)
   if (named.length > 0)
-    return { ...details, actors: new Set([...named, ...theirs]), subjects: new Set(named) }
+    return { ...details, source: undefined, actors: new Set([...named, ...theirs]), subjects: new Set(named) }
   const asked = sent.filter(({ isFromCheck, to }) => isFromCheck && to !== '').map(({ to }) => to)
   const keyed = paths.filter(
     (path) => names.has(keyOf(path)) || `${text} `.includes(` ${typeOf(path)} ${keyOf(path)} `),
@@ -49,25 +56,48 @@ export function focusOf(flaws: readonly string[], { sent, handled }: Recording):
   const askedLast = asked.slice(
     asked.findLastIndex((path) => typeOf(path) !== typeOf(asked.at(-1) ?? '')) + 1,
   )
+  const source = sourceOf(details.actual, handled, asked.length > 0)
+  const read = source === undefined ? askedLast : [source.to]
   return {
     ...details,
-    actors: new Set([...asked, ...keyed]),
-    subjects: new Set(keyed.length > 0 ? keyed : askedLast),
+    source,
+    actors: new Set([...asked, ...keyed, ...read]),
+    subjects: new Set(keyed.length > 0 ? keyed : read),
   }
+}
+
+/** The check's last request, or else any request of the workload. A common value could come from anywhere. */
+function sourceOf(
+  actual: Focus['actual'],
+  handled: readonly Handled[],
+  hasCheckAsked: boolean,
+): Handled | undefined {
+  if (actual.isSubsetOf(commonValues)) return undefined
+  const candidates = hasCheckAsked
+    ? handled.filter(({ sent }) => sent?.isFromCheck === true).slice(-1)
+    : handled.filter(({ sent }) => sent?.isFromTest === true || sent?.command !== undefined)
+  return candidates.findLast(({ replyValues }) => actual.isSubsetOf(replyValues))
 }
 
 function keyOf(path: string): string {
   return path.slice(path.indexOf('/') + 1)
 }
 
-function amountOf(lines: readonly string[], differing: readonly string[]): number | undefined {
-  const compared = /(-?[\d.]+) (?:!==?|to (?:be|equal)) (-?[\d.]+)/.exec(lines.join('\n'))?.slice(1)
-  const marked = (sign: string): string | undefined =>
-    differing
-      .map((line) => (line.startsWith(sign) ? / (-?[\d.]+),?$/.exec(line)?.[1] : undefined))
-      .find(Boolean)
-  const [actual, expected] = compared ?? [marked('+'), marked('-')]
-  return Math.abs(Number(actual) - Number(expected)) || undefined
+function valuesOf(
+  lines: readonly string[],
+  differing: readonly string[],
+): Pick<Focus, 'actual' | 'expected' | 'excess'> {
+  const value = String.raw`(-?\d[\d.]*|NaN|'[^']*'|true|false|null)`
+  const compared = new RegExp(`${value} (?:!==?|to (?:be|equal)) ${value}`).exec(lines.join('\n'))
+  const marked = (sign: string): string[] =>
+    differing.flatMap((line) =>
+      line.startsWith(sign) ? (new RegExp(` ${value},?$`).exec(line)?.[1] ?? []) : [],
+    )
+  const [actual, expected] = compared ? [compared.slice(1, 2), compared.slice(2)] : [marked('+'), marked('-')]
+  const [found = NaN, wanted = NaN] = [actual, expected].map((values) =>
+    values.map(Number).find(Number.isFinite),
+  )
+  return { actual: new Set(actual), expected: new Set(expected), excess: found - wanted || undefined }
 }
 
 /** The words in the strings and the keys of a text. The name of a message or property is none. */

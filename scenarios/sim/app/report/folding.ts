@@ -41,7 +41,7 @@ function shapeOf(line: HistoryLine): string {
   const one = handledOf(line)
   if (line.source === undefined || !('payload' in line.source)) return withoutDueTime(line.text)
   if (one === undefined) return `${messageKey(line.source)} ${line.text}`
-  const changes = one.changes.map(({ field }) => ({ field, before: '', after: '' }))
+  const changes = one.changes.map(({ field, place }) => ({ field, place, before: '', after: '' }))
   return `${messageKey(one)} ${one.node} ${handledText({ ...one, changes })}`
 }
 

@@ -24,12 +24,14 @@ document.querySelector('select').addEventListener('change', ({ target: { value }
 
 export interface PageContent {
   readonly summary: string
+  /** The lines of the app that the page names. */
+  readonly source: string
   readonly nodes: readonly string[]
   readonly history: readonly HistoryLine[]
   readonly evidence: ReadonlySet<unknown>
 }
 
-export function historyPage({ summary, nodes, history, evidence }: PageContent): string {
+export function historyPage({ summary, source: code, nodes, history, evidence }: PageContent): string {
   const actors = new Set(history.flatMap(({ source }) => (source && 'changes' in source ? source.to : [])))
   const lanes = [undefined, ...nodes]
   const faults = new Map<number, readonly (string | undefined)[]>()
@@ -60,6 +62,6 @@ export function historyPage({ summary, nodes, history, evidence }: PageContent):
 Red bands are faults. The events of a possible cause have an orange frame.
 <table><thead><tr><th>Time</th>${headings.join('')}</tr></thead><tbody>
 ${rows.join('\n')}
-</tbody></table></main><script>${script}</script></html>
+</tbody></table><h2>The code of these lines</h2><pre>${escapeMarkup(code)}</pre></main><script>${script}</script></html>
 `
 }

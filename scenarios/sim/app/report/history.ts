@@ -5,7 +5,9 @@ import { changesText } from './fields.ts'
 import {
   attemptText,
   callText,
+  conversionText,
   hasLeft,
+  invocationText,
   messageKey,
   messageText,
   placeText,
@@ -15,7 +17,7 @@ import {
 import type { Outcome } from '../../simulation.ts'
 import type { TimelineEvent } from '../timeline.ts'
 import type { Suspicion } from './causes/suspicion.ts'
-import type { Attempt, Handled, Recorded, Recording, Run, Sent } from './recording.ts'
+import type { Attempt, Handled, Invocation, Recorded, Recording, Run, Sent } from './recording.ts'
 
 export interface HistoryLine extends TimelineEvent {
   readonly node?: string | undefined
@@ -29,18 +31,27 @@ export interface HistoryLine extends TimelineEvent {
 /** @param startMs the time of the workload's start */
 export function historyOf(
   outcome: Outcome,
-  { sent, handled, attempts, runs }: Recording,
-  { startMs, suspicions }: { startMs: number; suspicions: readonly Suspicion[] },
+  { sent, handled, attempts, runs, commands }: Recording,
+  {
+    startMs,
+    suspicions,
+    wrongChange,
+  }: { startMs: number; suspicions: readonly Suspicion[]; wrongChange: Handled | undefined },
 ): HistoryLine[] {
+  const requestsOf = Map.groupBy(sent, ({ command }) => command)
   const lineOf = (source: Recorded, text: string): HistoryLine => ({
     atMs: source.atMs - startMs,
     // Between the lines of the log that came before and after it.
     logged: source.logged - 0.5,
-    text: escapeText(`${source.node === undefined ? '' : `[${source.node}] `}${text}`, 2_000),
+    text: escapeText(
+      `${source.node === undefined ? '' : `[${source.node}] `}${source === wrongChange ? 'FIRST WRONG CHANGE? ' : ''}${text}`,
+      2_000,
+    ),
     node: source.node,
-    actors: actorsOf(source).filter((path) => path !== '' && !path.includes(' ')),
+    actors: actorsOf(source, requestsOf).filter((path) => path !== '' && !path.includes(' ')),
     source,
   })
+  const evidence = new Set(suspicions.flatMap((one) => one.evidence))
   const reached = new Set(handled.map((one) => one.sent))
   const lastStored = new Map(
     handled.filter(({ isLost }) => !isLost).map((one) => [messageKey(one), one.order]),
@@ -48,13 +59,19 @@ export function historyOf(
   const isRedone = (one: Handled): boolean => (lastStored.get(messageKey(one)) ?? 0) > one.order
   const messages = [
     ...attempts.map((one) => lineOf(one, attemptLine(one))),
+    ...commands.map((one) => lineOf(one, invocationLine(one))),
     ...runs.map((one) => lineOf(one, runText(one))),
     ...handled
       .filter(({ actor }) => actor !== 'built-in')
       .map((one) => lineOf(one, handledText(one) + lossText(one, isRedone(one)))),
     // The line of its handler shows any other.
     ...sent
-      .filter((one) => hasLeft(one) && isWorthALine(one, reached.has(one)))
+      .filter(
+        (one) =>
+          hasLeft(one) &&
+          (isWorthALine(one, reached.has(one)) ||
+            (evidence.has(one) && one.kind === 'ask' && !reached.has(one))),
+      )
       .map((one) => lineOf(one, sentText(one, reached.has(one)))),
   ].toSorted((a, b) => (a.source?.order ?? 0) - (b.source?.order ?? 0))
   const losses = suspicions.flatMap((lossOf): HistoryLine[] => {
@@ -68,8 +85,9 @@ export function historyOf(
   )
 }
 
-function actorsOf(source: Recorded): string[] {
+function actorsOf(source: Recorded, requestsOf: ReadonlyMap<unknown, readonly Sent[]>): string[] {
   if ('payload' in source) return [source.to, source.from ?? '']
+  if ('command' in source) return (requestsOf.get(source) ?? []).map(({ to }) => to)
   return ['run' in source ? source.run : source.path]
 }
 
@@ -78,14 +96,27 @@ function attemptLine(one: Attempt): string {
   return `${attemptText(one)} ${result[one.outcome]}`
 }
 
+function invocationLine(one: Invocation): string {
+  const { outcome, reply, faultCode, thrownAt, place } = one
+  const result = {
+    running: 'begins, and never ends',
+    returned: `returns ${reply || 'nothing'}`,
+    refused: `fails with ${faultCode}: ${reply}`,
+    threw: `throws ${reply}`,
+  }
+  return `${invocationText(one)}${placeText(place)} ${result[outcome]}${placeText(thrownAt)}`
+}
+
 function runText(run: Run): string {
-  const { path, status, reason, steps } = run
+  const { path, status, reason, steps, faultCode, thrownAt } = run
   if (status === 'running' || status === 'compensating')
     return `${path} is still ${status}${listed(
       'it waits for',
       steps.filter((one) => one.status === 'running' || one.status === 'waiting'),
     )}`
-  return `${path} ends as ${status}${listed('no compensation for', uncompensated(run))}${reason === undefined ? '' : `; reason: ${reason}`}`
+  const failedAt =
+    thrownAt ?? steps.findLast((one) => one.status === 'failed' && one.faultCode === faultCode)?.place
+  return `${path} ends as ${status}${listed('no compensation for', uncompensated(run))}${reason === undefined ? '' : `; reason${placeText(failedAt)}: ${reason}`}`
 }
 
 /** Only a change that nobody repeats or hears of is alarming. An ask is answered after its change is stored. */
@@ -109,25 +140,27 @@ function exitsOf({ log }: Outcome, startMs: number): HistoryLine[] {
 function isWorthALine({ kind, isAnswered, isFromTest, timer }: Sent, isHandled: boolean): boolean {
   if (kind === 'tell') return !isHandled
   if (kind === 'ask') return !isAnswered && !isFromTest
-  return ['call', 'every', 'task', 'stash'].includes(kind) || timer?.isDurable === false
+  return ['call', 'every', 'cancel', 'task', 'stash'].includes(kind) || timer?.isDurable === false
 }
 
 export function handledText(one: Handled): string {
-  const { to, sent, from = sent?.from, changes, reply, outcome, place } = one
-  const sender = from === undefined || (from === to && sent === undefined) ? '' : ` from ${from}`
+  const { to, sent, from = sent?.from, changes, reply, outcome, place, thrownAt } = one
+  if (one.versions !== undefined)
+    return `${conversionText(one)}${placeText(place)}: ${changesText(changes, 20, true)}`
+  const source = one.timer === undefined ? from : `a timer${placeText(one.timer.place)}`
+  const sender = source === undefined || (source === to && sent === undefined) ? '' : ` from ${source}`
   const result = {
     running: ' → never ended',
     returned: reply === '' ? '' : ` → ${reply}`,
-    refused: ` → refused: ${reply}`,
+    refused: ` → refused: ${reply}${thrownAt === place ? '' : placeText(thrownAt)}`,
     threw: ` → threw: ${reply}`,
   }
-  return [
-    `${to} handles ${messageText(one)}${sender}${sent?.place === undefined ? '' : ` (${sent.place})`}`,
-    changes.length === 0
-      ? result[outcome]
-      : `: ${changesText(changes, 20)}${outcome === 'returned' ? '' : result[outcome]}`,
-    place === undefined || (changes.length === 0 && outcome === 'returned') ? '' : ` (handler: ${place})`,
-  ].join('')
+  const isPlaced =
+    place === undefined || (changes.length > 0 && changes.every((change) => change.place !== undefined))
+  const handler = isPlaced ? '' : ` (handler: ${place})`
+  const message = `${to} handles ${messageText(one)}${sender}${placeText(sent?.place)}`
+  if (changes.length === 0) return `${message}${handler}${result[outcome]}`
+  return `${message}: ${changesText(changes, 20, true)}${outcome === 'returned' ? '' : result[outcome]}${handler}`
 }
 
 function sentText(one: Sent, isHandled: boolean): string {
@@ -135,6 +168,7 @@ function sentText(one: Sent, isHandled: boolean): string {
   const where = placeText(place)
   if (timer !== undefined)
     return `${to} calls ${kind}(${timer.ms}, '${name}'${one.text && `, ${one.text}`})${where}${timer.isDurable ? '' : ', not durable'}`
+  if (kind === 'cancel') return `${to} calls cancel('${name}')${where}`
   if (kind === 'task') return `${to} starts a task${where}`
   if (kind === 'stash') return `${to} stashes ${messageText(one)}${where}`
   if (kind === 'call') {
@@ -145,6 +179,8 @@ function sentText(one: Sent, isHandled: boolean): string {
   if (wasRefused(one)) return `${request} → refused: ${one.faultCode}`
   // The sender of an ask learns that it has failed, and may repeat it.
   if (kind === 'tell' && !isHandled) return `${request}, NEVER HANDLED`
+  if (one.isAnswered && one.failure === undefined)
+    return `${request} → the stored reply of its key '${one.key}'`
   return `${request}${one.faultCode === undefined ? ', and gets no reply' : ` → ${one.faultCode}`}`
 }
 

@@ -8,10 +8,6 @@ import { Cell } from '../../../../runtime/cell.ts'
 import { contextErrand, contextMessage, contextOwner } from '../../../../runtime/context.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { isBug } from '../../../../runtime/faults/app-faults.ts'
-import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
-import { isOutage } from '../../../../runtime/messaging/outage.ts'
-import { thrownLine } from '../../../../runtime/diagnostics/stack-head.ts'
 import { LocalRef } from '../../../../runtime/messaging/ref.ts'
 import { ActorSelf } from '../../../../runtime/self.ts'
 import { currentMessage } from '../../../../runtime/work/activities.ts'
@@ -20,9 +16,21 @@ import { isWorkflow } from '../../../testing/app/node-work.ts'
 import { replaceMember } from '../../determinism-guard.ts'
 import { callingClock, describeCaller } from '../../substitutes/calling-code.ts'
 import { brief } from '../timeline.ts'
+import { AssignmentTracer } from './assignment-tracer.ts'
 import { CallSite } from './call-site.ts'
-import { changesOf, digestOf, fieldsOf } from './fields.ts'
-import { emptyRecording, linkToSenders, markLostChanges, messageOf } from './recording.ts'
+import { CommandRecorder } from './command-recorder.ts'
+import { ConversionRecorder } from './conversion-recorder.ts'
+import { FunctionLines } from './source-lines.ts'
+import { changesOf, digestOf, fieldsOf, valuesOf } from './fields.ts'
+import {
+  emptyRecording,
+  linkToSenders,
+  linkToTimers,
+  markLostChanges,
+  markUndoneTransactions,
+  messageOf,
+  thrownKindOf,
+} from './recording.ts'
 import { StepRecorder } from './step-recorder.ts'
 import { VolatileRecorder } from './volatile-recorder.ts'
 import { runningResource } from '../../../../runtime/lifecycle/resource-owner.ts'
@@ -38,16 +46,22 @@ import type { Node } from '../../../../node/node.ts'
 import type { AppSimulation } from '../../../testing/app/app-test.ts'
 import type { Callable } from '../../determinism-guard.ts'
 import type { Arena } from '../../workloads/story.ts'
-import type { Handled, Message, Moment, Recording, Sent } from './recording.ts'
+import type { Handled, Invocation, Message, Moment, Recording, Sent } from './recording.ts'
 
 type Observer = (self: never, args: never, result: unknown) => void
 
 export class MessageRecorder implements Disposable {
+  readonly commands: CommandRecorder = new CommandRecorder((node, errand) =>
+    this.#moment(node, errand?.metadata),
+  )
   readonly #arena: Arena
   readonly #undo = new DisposableStack()
   readonly #sent: Sent[] = []
   readonly #handled: Handled[] = []
-  readonly #sites = new Map<Sent | Handled, CallSite>()
+  readonly #sites = new Map<Sent, CallSite>()
+  readonly #throws = new Map<Handled, CallSite>()
+  readonly #conversions = this.#undo.use(new ConversionRecorder())
+  readonly #assignments: AssignmentTracer | undefined
   readonly #steps: StepRecorder
   readonly #volatile: VolatileRecorder
   readonly #replies = new Map<Sent, unknown>()
@@ -57,8 +71,12 @@ export class MessageRecorder implements Disposable {
   #end: Recording['end'] | undefined = undefined
   #isInCheck = false
 
-  constructor(arena: Arena, definitions: readonly ActorDefinition[]) {
+  /** @param tracesAssignments finds the line of each change, which may change the run */
+  constructor(arena: Arena, definitions: readonly ActorDefinition[], tracesAssignments: boolean) {
     this.#arena = arena
+    this.#assignments = tracesAssignments
+      ? this.#undo.use(new AssignmentTracer((self) => this.#current(self)))
+      : undefined
     for (const definition of definitions) this.#wrapHandlers(definition)
     this.#observe(
       LocalRef.prototype,
@@ -92,7 +110,6 @@ export class MessageRecorder implements Disposable {
       this.#send('cancel', messageOf(self.path, key, undefined), { key }),
     )
     this.#observeTransactions()
-    this.#observeState()
     this.#steps = this.#undo.use(new StepRecorder(() => this.#moment(this.#callingNode(), undefined)))
     this.#volatile = this.#undo.use(
       new VolatileRecorder({
@@ -184,8 +201,12 @@ export class MessageRecorder implements Disposable {
   /** Call after the run. */
   read(): Recording {
     const steps = this.#steps.read()
+    const commands = this.commands.read()
     for (const [one, site] of this.#sites)
-      one.place = ('kind' in one && !one.isFromTest ? site.chain(one.step?.place) : site.line()) ?? one.place
+      one.place = (one.isFromTest ? site.line() : site.chain(one.step?.place)) ?? one.place
+    for (const [one, site] of this.#throws) one.thrownAt = site.line()
+    if (this.#assignments === undefined) placeFunctions(this.#handled, commands)
+    else this.#assignments.read()
     for (const [one, reply] of this.#replies) {
       const text = inspect(reply, { depth: 1 })
       one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(text)
@@ -198,12 +219,15 @@ export class MessageRecorder implements Disposable {
     // The others are Troupe's own, or repeat a user's request.
     const sent = this.#sent
       .filter(({ place, name, kind }) => (place !== undefined || kind === 'call') && !name.startsWith('$'))
+      .filter(({ step }) => step?.isChild !== true)
       .toSorted((a, b) => a.order - b.order)
     const handled = this.#handled
     markLostChanges(handled)
     linkToSenders({ sent, handled })
+    linkToTimers({ sent, handled })
+    markUndoneTransactions(handled)
     this.noteEnd()
-    return { sent, handled, ...steps, end: this.#end ?? emptyRecording.end }
+    return { sent, handled, commands, ...steps, end: this.#end ?? emptyRecording.end }
   }
 
   [Symbol.dispose](): void {
@@ -254,6 +278,7 @@ export class MessageRecorder implements Disposable {
       place: step,
       parent,
       step: this.#steps.current,
+      command: actor === undefined ? this.commands.current : undefined,
       work:
         step ??
         envelope?.origin?.receipt?.id.concat(actor ?? '') ??
@@ -287,40 +312,30 @@ export class MessageRecorder implements Disposable {
 
   #observeTransactions(): void {
     bodyObserver.wrap = (body): Body => {
-      const asCaller = AsyncResource.bind((message: Message) => this.#send('ask', message))
-      const observed = (entity: Parameters<Body>[number]): typeof entity =>
-        observing(entity, (_, [name, payload], reply) => {
-          asCaller(messageOf(entity.path, String(name), payload))
-          return reply
-        })
-      return (...entities) => body(...entities.map(observed))
+      const asCaller = AsyncResource.bind((message: Message, own: Partial<Sent>) =>
+        this.#send('ask', message, own),
+      )
+      return (...entities) => {
+        const transaction = { hasThrown: false }
+        const observed = (entity: Parameters<Body>[number]): typeof entity =>
+          observing(entity, (_, [name, payload], reply) => {
+            asCaller(messageOf(entity.path, String(name), payload), { transaction })
+            return reply
+          })
+        const result = body(...entities.map(observed))
+        // The runtime awaits this promise too.
+        if (result instanceof Promise) result.catch(() => (transaction.hasThrown = true))
+        return result
+      }
     }
     this.#undo.defer(() => void (bodyObserver.wrap = undefined))
-  }
-
-  /** A function does not know its own line, but most handlers begin by reading the state or persisting an event. */
-  #observeState(): void {
-    const { prototype } = ActorSelf
-    const original = Object.getOwnPropertyDescriptor(prototype, 'state') ?? {}
-    const noteSite = (): void => {
-      const handled = this.#current()
-      if (handled !== undefined && handled.actor !== 'built-in' && !this.#sites.has(handled))
-        this.#sites.set(handled, new CallSite())
-    }
-    this.#observe(prototype, 'persist', noteSite)
-    Object.defineProperty(prototype, 'state', {
-      ...original,
-      get(this: ActorSelf): unknown {
-        noteSite()
-        return original.get?.call(this)
-      },
-    })
-    this.#undo.defer(() => void Object.defineProperty(prototype, 'state', original))
   }
 
   #wrapHandlers(definition: ActorDefinition): void {
     if (this.#definitions.has(definition) || this.#undo.disposed) return
     this.#definitions.add(definition)
+    this.#conversions.observe(definition)
+    if (actorKindOf(definition) !== 'built-in') this.#assignments?.traceEvents(definition)
     for (const { handlers } of new Set([definition.on, ...definition.behaviours.values()]))
       for (const [name, handler] of handlers) {
         const { run } = handler
@@ -355,11 +370,16 @@ export class MessageRecorder implements Disposable {
       stateAfter: digestOf(before),
       changes: [],
       reply: '',
+      replyValues: new Map(),
       outcome: 'running',
       isLost: false,
       sent: undefined,
     }
-    this.#handled.push(handled)
+    const { definition } = cell
+    const conversion =
+      actor === 'built-in' ? undefined : this.#conversions.before(handled, definition, before)
+    this.#handled.push(...(conversion ? [conversion] : []), handled)
+    this.#conversions.noteState(cell.path, definition, before)
     if (isWorkflow(cell.definition))
       this.#steps.noteRun(cell.path, cell.state as History, this.#moment(cell.host.name, undefined))
     if (envelope !== undefined) this.#byEnvelope.set(envelope, handled)
@@ -367,16 +387,14 @@ export class MessageRecorder implements Disposable {
       handled.outcome = outcome
       this.#volatile.noteHandled(handled)
       handled.reply = brief(value)
+      if (outcome === 'returned' && actor !== 'built-in') handled.replyValues = valuesOf(value, before)
       if (outcome !== 'returned') handled.thrown = thrownKindOf(value)
-      if (handled.thrown === 'misuse') this.#sites.set(handled, new CallSite(value as Error))
-      if (outcome === 'threw') {
-        this.#sites.delete(handled)
-        handled.place = thrownLine(value)
-      }
+      if (outcome !== 'returned' && value instanceof Error) this.#throws.set(handled, new CallSite(value))
       if (isReadOnly || cell.self !== self || (actor === 'entity' && outcome !== 'returned')) return
       const after = state()
       handled.changes = changesOf(before, after)
       handled.stateAfter = digestOf(after)
+      this.#conversions.noteState(cell.path, definition, after)
     }
     const fail = (error: unknown): void => end(Fault.is(error) ? 'refused' : 'threw', error)
     try {
@@ -384,10 +402,25 @@ export class MessageRecorder implements Disposable {
       // The runtime awaits this promise too.
       if (result instanceof Promise) result.then((reply) => end('returned', reply), fail)
       else end('returned', result)
-      return result
+      return this.#assignments === undefined ? result : this.#assignments.unwrapped(result)
     } catch (error) {
       fail(error)
       throw error
+    }
+  }
+}
+
+function placeFunctions(handled: readonly Handled[], commands: readonly Invocation[]): void {
+  const own = handled.filter(({ actor }) => actor !== 'built-in')
+  const lines = new FunctionLines([...own, ...commands].map(({ handler }) => handler))
+  for (const one of commands) one.place = lines.of(one.handler)
+  for (const one of own) {
+    const isMistake = one.outcome === 'threw' || one.thrown === 'misuse'
+    one.place = (isMistake ? one.thrownAt : undefined) ?? lines.of(one.handler)
+    if (one.versions === undefined) continue
+    for (const change of one.changes) {
+      const [name = ''] = change.field.split(/\W/, 1)
+      if (change.after !== undefined) change.place = lines.ofProperty(one.handler, name)
     }
   }
 }
@@ -401,13 +434,6 @@ function actorKindOf(definition: ActorDefinition): Handled['actor'] {
   if (isBuiltIn || (definition.pool ?? definition.childList) !== undefined) return 'built-in'
   if (definition.isAtomic) return 'entity'
   return definition.isDurable ? 'durable' : 'volatile'
-}
-
-function thrownKindOf(error: unknown): NonNullable<Handled['thrown']> {
-  if (!Fault.is(error)) return isBug(error) ? 'bug' : 'deliberate'
-  const { code } = error
-  if (isOutage(error)) return 'outage'
-  return faultRowOf(code) === undefined ? 'deliberate' : 'misuse'
 }
 
 /** Passes the result of each method through `observe`. */

@@ -1,4 +1,7 @@
 // What a recorded run of an app has sent and handled.
+import { Fault } from '../../../../runtime/fault.ts'
+import { isBug } from '../../../../runtime/faults/app-faults.ts'
+import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
 import { brief } from '../timeline.ts'
 import { digestOf, fieldsOf } from './fields.ts'
@@ -50,6 +53,10 @@ export interface Sent extends Moment, Message {
   readonly parent?: Handled | undefined
   /** The attempt of a workflow's step that has sent it. */
   readonly step?: Attempt | undefined
+  /** The run of a command that has sent it. */
+  readonly command?: Invocation | undefined
+  /** The attempt of a transaction to which it belongs. */
+  readonly transaction?: { hasThrown: boolean }
   /** Of the actor that holds a task or stash. */
   readonly incarnation?: unknown
   /** Equal in all attempts at one piece of work, such as a command with its key. */
@@ -78,25 +85,50 @@ export interface Sent extends Moment, Message {
   readonly isFromCheck: boolean
 }
 
+/** `misuse` is a fault of Troupe's that is no outage, and `deliberate` is the app's own error. */
+export type ThrownKind = 'bug' | 'misuse' | 'outage' | 'deliberate'
+
+/** One run of a command's function. Its moment is its end, if it has one. */
+export interface Invocation extends Moment {
+  /** Its name and input. */
+  readonly command: string
+  /** Equal in the retries of one request. */
+  readonly key: string | undefined
+  readonly handler: unknown
+  /** Where its function begins. */
+  place: string | undefined
+  outcome: Handled['outcome']
+  reply: string
+  thrown?: ThrownKind
+  thrownAt?: string | undefined
+  faultCode?: string
+}
+
 export interface Handled extends Moment, Message {
   readonly from: string | undefined
   readonly wallMs: number
   readonly actor: 'entity' | 'durable' | 'volatile' | 'built-in'
   /** Differs after each restart and failover. */
   readonly incarnation: unknown
-  /** Where its handler has first used the state, or has thrown. */
+  /** Where its handler begins, or has thrown an error that is no refusal. */
   place: string | undefined
+  thrownAt?: string | undefined
+  /** Present if it is no message, but a conversion of the state from one version to another. */
+  readonly versions?: readonly [from: number, to: number]
   readonly handler: unknown
   readonly stateBefore: number
   stateAfter: number
   changes: readonly Change[]
   reply: string
+  /** The first values in its reply, and whether the state had each of them. */
+  replyValues: ReadonlyMap<string, 'stored' | 'computed'>
   outcome: 'running' | 'returned' | 'refused' | 'threw'
-  /** What it has thrown. `misuse` is a fault of Troupe's that is no outage, and `deliberate` is the app's own error. */
-  thrown?: 'bug' | 'misuse' | 'outage' | 'deliberate'
+  thrown?: ThrownKind
   /** Its change is missing from the actor's later states. */
   isLost: boolean
   sent: Sent | undefined
+  /** The call of `after` or `every`, if a timer has sent it. */
+  timer?: Sent | undefined
   /** Present if its handler has used the transient state. */
   transient?: {
     readonly before: number
@@ -113,31 +145,47 @@ export interface Attempt extends Moment {
   readonly step: string
   readonly name: string
   readonly isCompensation: boolean
+  readonly isChild: boolean
   /** The call of `flow`. */
   place: string | undefined
   outcome: 'running' | 'returned' | 'threw'
   error: string
 }
 
-/** The last state of a workflow's run. Its moment is its end, or else its last message. */
-export interface Run extends Moment {
-  readonly path: string
-  readonly status: History['status']
+/** Why a run or step has failed. */
+export interface Failed {
+  readonly faultCode: string | undefined
   readonly reason: string | undefined
-  readonly steps: readonly (Pick<StepRecord, 'key' | 'name' | 'kind' | 'status'> & {
-    readonly reason: string | undefined
-    readonly place: string | undefined
-    readonly canUndo: boolean
-  })[]
+  readonly hint: string | undefined
 }
 
-export type Recorded = Sent | Handled | Attempt | Run
+export interface Step extends Failed, Pick<StepRecord, 'key' | 'name' | 'kind' | 'status'> {
+  readonly place: string | undefined
+  readonly canUndo: boolean
+  readonly isChild: boolean
+  /** The path of the run that it has called. */
+  readonly child: string | undefined
+}
+
+/** The last state of a workflow's run. Its moment is its end, or else its last message. */
+export interface Run extends Moment, Failed {
+  readonly path: string
+  readonly status: History['status']
+  /** Undefined after `continueAsNew`. */
+  readonly input: Message | undefined
+  /** Where its function has thrown. */
+  readonly thrownAt: string | undefined
+  readonly steps: readonly Step[]
+}
+
+export type Recorded = Sent | Handled | Attempt | Run | Invocation
 
 export interface Recording {
   readonly sent: readonly Sent[]
   readonly handled: readonly Handled[]
   readonly attempts: readonly Attempt[]
   readonly runs: readonly Run[]
+  readonly commands: readonly Invocation[]
   /** When the built-in checks and the test's check began, and which incarnations were alive then. */
   readonly end: { readonly atMs: number; readonly wallMs: number; readonly alive: ReadonlySet<unknown> }
 }
@@ -147,6 +195,7 @@ export const emptyRecording: Recording = {
   handled: [],
   attempts: [],
   runs: [],
+  commands: [],
   end: { atMs: 0, wallMs: 0, alive: new Set() },
 }
 
@@ -165,6 +214,31 @@ export function isRead({ kind, name }: Sent): boolean {
 
 export function attemptText({ run, name, isCompensation, place }: Attempt): string {
   return `${isCompensation ? 'the compensation of ' : ''}${run} step "${name}"${placeText(place)}`
+}
+
+export function invocationText({ command, caller }: Invocation): string {
+  return `the command ${command}${caller === undefined ? '' : ` of ${caller}`}`
+}
+
+export function conversionText({ name, to, versions: [from, next] = [0, 0] }: Handled): string {
+  return `the ${name} of ${to} ${from === next ? 'by another release' : `from version ${from} to ${next}`}`
+}
+
+export function changeCauseText(one: Handled): string {
+  return one.versions === undefined ? `${messageText(one)} in ${one.to}` : conversionText(one)
+}
+
+/** Empty unless the app has sent it. */
+export function senderText({ sent, timer }: Handled): string {
+  if (timer?.place !== undefined) return `, from the timer set at ${timer.place}`
+  return sent?.place === undefined || sent.isFromTest ? '' : `, sent at ${sent.place}`
+}
+
+export function thrownKindOf(error: unknown): ThrownKind {
+  if (!Fault.is(error)) return isBug(error) ? 'bug' : 'deliberate'
+  const { code } = error
+  if (isOutage(error)) return 'outage'
+  return faultRowOf(code) === undefined ? 'deliberate' : 'misuse'
 }
 
 export function placeText(place: string | undefined): string {
@@ -195,8 +269,9 @@ export function tookEffect({ changes, isLost }: Handled): boolean {
   return changes.length > 0 && !isLost
 }
 
-/** An entity sends nothing for a message that does not commit. */
-export function hasLeft({ parent }: Sent): boolean {
+/** If an entity's message does not commit, only its handler's asks and outside calls have left. */
+export function hasLeft({ parent, kind }: Sent): boolean {
+  if (kind === 'ask' || kind === 'call') return true
   return parent?.actor !== 'entity' || (parent.outcome === 'returned' && !parent.isLost)
 }
 
@@ -216,6 +291,23 @@ export function markLostChanges(handled: readonly Handled[]): void {
       else next = one
     }
   }
+}
+
+/** Marks the changes of transactions that a throw has ended, also where no later message shows the earlier state. */
+export function markUndoneTransactions(handled: readonly Handled[]): void {
+  for (const [transaction, own] of Map.groupBy(handled, ({ sent }) => sent?.transaction))
+    if (transaction?.hasThrown === true || (transaction && own.some(({ thrown }) => thrown !== undefined)))
+      for (const one of own) one.isLost = one.changes.length > 0
+}
+
+export function linkToTimers({ sent, handled }: Pick<Recording, 'sent' | 'handled'>): void {
+  const timers = Map.groupBy(
+    sent.filter((one) => one.timer !== undefined && hasLeft(one)),
+    messageKey,
+  )
+  for (const one of handled)
+    if (one.sent === undefined)
+      one.timer = timers.get(messageKey(one))?.findLast(({ order }) => order < one.order)
 }
 
 function keyOf({ to, name, caller, key }: Sent): string {

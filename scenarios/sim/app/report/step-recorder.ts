@@ -1,36 +1,58 @@
 // Records the attempts of workflow steps, and how each run has ended. Like the message recorder, it only observes.
 import { contextOwner } from '../../../../runtime/context.ts'
-import { attemptObserver, stepObservers } from '../../../../node/features/workflows/steps/step-failpoint.ts'
+import {
+  attemptObserver,
+  failureObservers,
+  stepObservers,
+} from '../../../../node/features/workflows/steps/step-failpoint.ts'
 import { hasCompensation } from '../../../../node/features/workflows/steps/step-request.ts'
 import { brief } from '../timeline.ts'
 import { CallSite } from './call-site.ts'
+import { messageOf } from './recording.ts'
 import type { Owner } from '../../../../runtime/context.ts'
 import type { History } from '../../../../node/features/workflows/history.ts'
 import type { StepRequest } from '../../../../node/features/workflows/steps/step-request.ts'
-import type { Attempt, Moment, Recording, Run } from './recording.ts'
+import type { Attempt, Failed, Moment, Recording, Run } from './recording.ts'
+
+interface Call {
+  readonly site: CallSite
+  readonly canUndo: boolean
+  readonly child: string | undefined
+}
 
 export class StepRecorder implements Disposable {
   readonly #attempts: Attempt[] = []
   readonly #byOwner = new WeakMap<Owner, Attempt>()
   /** By run and key. An attempt starts later than the call of `flow`, from a stack without the workflow. */
-  readonly #calls = new Map<string, { readonly site: CallSite; readonly canUndo: boolean }>()
+  readonly #calls = new Map<string, Call>()
+  readonly #throws = new Map<string | undefined, CallSite>()
   readonly #runs = new Map<string, { readonly moment: Moment; readonly history: History }>()
 
   readonly #noteCall = (request: StepRequest): void => {
     const step = `${contextOwner()?.path} ${request.key}`
     if (!this.#calls.has(step))
-      this.#calls.set(step, { site: new CallSite(), canUndo: hasCompensation(request) })
+      this.#calls.set(step, {
+        site: new CallSite(),
+        canUndo: hasCompensation(request),
+        child: request.isChild === true ? request.target : undefined,
+      })
+  }
+
+  readonly #noteThrow = (error: unknown): void => {
+    if (error instanceof Error) this.#throws.set(contextOwner()?.path, new CallSite(error))
   }
 
   constructor(now: () => Moment) {
     stepObservers.add(this.#noteCall)
-    attemptObserver.begins = (run, { key, name, kind }) => {
+    failureObservers.add(this.#noteThrow)
+    attemptObserver.begins = (run, { key, name, kind, isChild = false }) => {
       const attempt: Attempt = {
         ...now(),
         run,
         step: key.replace(/^compensation:/, ''),
         name,
         isCompensation: kind === 'compensation',
+        isChild,
         place: undefined,
         outcome: 'running',
         error: '',
@@ -63,24 +85,38 @@ export class StepRecorder implements Disposable {
       ...moment,
       path,
       status: history.status,
-      reason: history.fault?.message,
-      steps: Array.from(history.steps.values(), ({ key, name, kind, status, fault }) => ({
-        key,
-        name,
-        kind,
-        status,
-        reason: fault?.message,
-        place: placeOf(path, key),
-        canUndo: this.#calls.get(`${path} ${key}`)?.canUndo === true,
-      })),
+      ...failureOf(history),
+      input: history.generation === undefined ? messageOf(path, 'start', history.input) : undefined,
+      thrownAt: this.#throws.get(path)?.line(),
+      steps: Array.from(history.steps.values(), (step) => {
+        const { key, name, kind, status } = step
+        const { canUndo = false, child } = this.#calls.get(`${path} ${key}`) ?? {}
+        const place = placeOf(path, key)
+        return {
+          key,
+          name,
+          kind,
+          status,
+          ...failureOf(step),
+          place,
+          canUndo,
+          isChild: child !== undefined,
+          child: step.child ?? child,
+        }
+      }),
     }))
     return { attempts: this.#attempts, runs: runs.filter(({ status }) => status !== 'new') }
   }
 
   [Symbol.dispose](): void {
     stepObservers.delete(this.#noteCall)
+    failureObservers.delete(this.#noteThrow)
     attemptObserver.begins = undefined
   }
+}
+
+function failureOf({ fault }: { readonly fault?: History['fault'] }): Failed {
+  return { faultCode: fault?.code, reason: fault?.message, hint: fault?.hint }
 }
 
 function hasEnded({ status }: History): boolean {

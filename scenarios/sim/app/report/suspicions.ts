@@ -1,4 +1,8 @@
 // Ranks the possible causes of a failed seed.
+import { conversionFinders } from './causes/conversions.ts'
+import { halfDoneFinders } from './causes/half-done.ts'
+import { keyFinders } from './causes/keys.ts'
+import { runFinders } from './causes/runs.ts'
 import { handlerFinders } from './causes/handlers.ts'
 import { lossFinders } from './causes/losses.ts'
 import { messageFinders } from './causes/messages.ts'
@@ -9,6 +13,18 @@ import { carries, mentions } from './focus.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
 import type { Recording } from './recording.ts'
+
+const finders = [
+  messageFinders,
+  timerFinders,
+  lossFinders,
+  runFinders,
+  stepFinders,
+  handlerFinders,
+  halfDoneFinders,
+  keyFinders,
+  conversionFinders,
+].flat()
 
 /** Added to the weight of a cause, by how closely the failure concerns it. */
 const bonus = { named: 2.25, subject: 1.75, concerned: 1.25, sameType: 1, amount: 0.25 }
@@ -23,7 +39,7 @@ export function suspicionsOf(recording: Recording, focus: Focus, time: TimeText)
     if (actors.some((one) => focus.actors.has(one))) return bonus.concerned
     return actors.some((one) => types.has(typeOf(one))) ? bonus.sameType : 0
   }
-  const all = [...messageFinders, ...timerFinders, ...lossFinders, ...stepFinders, ...handlerFinders]
+  const all = finders
     .flatMap((find) => find(recording, time).toArray())
     .map((one) => ({ one, rank: one.weight + bonusOf(one) }))
     .filter(({ rank }) => rank >= 1)
@@ -39,8 +55,9 @@ export function suspicionsOf(recording: Recording, focus: Focus, time: TimeText)
 }
 
 /** How much of the difference between an assertion's numbers one number of its messages explains, from 0 to 1. */
-function shareOf({ evidence }: Suspicion, { amount }: Focus): number {
-  if (amount === undefined) return 0
+function shareOf({ evidence }: Suspicion, { excess }: Focus): number {
+  if (excess === undefined) return 0
+  const amount = Math.abs(excess)
   const numbers = evidence.flatMap((one) => [
     ...('payload' in one ? (one.text.match(/\b\d+(\.\d+)?/g) ?? []).map(Number) : []),
     ...('changes' in one

@@ -93,6 +93,7 @@ function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generat
         advice: 'Give every attempt the same idempotencyKey.',
         actors: [second.to],
         evidence: [first.sent, first, again, second],
+        wrongChange: second,
         weight: 3,
       }
     }
@@ -153,6 +154,7 @@ function* overtakenReads({ handled }: Recording, time: TimeText): Generator<Susp
         advice: 'Read and write in one handler, or in a transaction.',
         actors: [write.to],
         evidence: [read, other, write],
+        wrongChange: write,
         weight: overwrites ? 3 : 2,
       }
     }
@@ -221,6 +223,7 @@ function* changedRetries({ sent, handled }: Recording, time: TimeText): Generato
           'Every attempt must send the same payload. Send the change itself, and let one handler read and write.',
         actors: [again.to],
         evidence: [effect, second ?? again],
+        wrongChange: second,
         weight: 3.5,
       }
     }

@@ -1,5 +1,5 @@
 // A possible cause of a failed seed: something that is allowed, but often explains a failure.
-import type { Recorded, Recording } from '../recording.ts'
+import type { Handled, Recorded, Recording } from '../recording.ts'
 
 export interface Suspicion {
   /** Where to look: a file and line, or a step. */
@@ -10,6 +10,8 @@ export interface Suspicion {
   readonly actors: readonly string[]
   /** Its events in the history. */
   readonly evidence: readonly Recorded[]
+  /** The change of state that should not have happened, or not like this. */
+  readonly wrongChange?: Handled | undefined
   /** A line for the history, since a loss leaves no event. Its time is when the loss first shows. */
   readonly loss?: { readonly atMs: number; readonly text: string }
   /** From 1, for what correct apps do too, to 3, for what is almost always a mistake. Below 1, it is listed only if the failure concerns its actor. */
