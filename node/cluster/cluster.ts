@@ -146,6 +146,7 @@ export class Cluster {
       facts,
       member,
       connectTo: ({ peer, uid, addresses }) => this.peerNetwork.peers.connectTo({ peer, uid, addresses }),
+      replaced: (number) => this.mirrors?.pool.closeWaiting(number),
     })
     this.peerNetwork = this.#makeNetwork(deps)
     this.#lifecycle = this.#makeLifecycle(deps)
@@ -304,6 +305,11 @@ export class Cluster {
   /** Returns the connection to a member. @internal */
   talk(member: number): PeerConnection | undefined {
     return this.#links.connection(member)
+  }
+
+  /** See `MemberLinks.sendCopies`. @internal */
+  sendCopies(member: number, bytes: Uint8Array, room: () => void): boolean {
+    return this.#links.sendCopies(member, bytes, room)
   }
 
   /** Whether the path belongs to an entity type that any node has registered. @internal */

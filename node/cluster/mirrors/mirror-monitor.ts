@@ -116,6 +116,9 @@ export class MirrorMonitor {
     const late = this.#stalledFor(() => replicaStallMsMax)
     // Requests may have been lost with a session. Once the stall has been acted on, start over with a new replicator.
     for (const member of late) if (this.late.has(member)) pool.close(pool.to(member))
+    // The responses to other requests hide a single lost one from that measure, for as long as they keep coming.
+    for (const replicator of pool.shared.values())
+      if (clock.now() - replicator.client.overtakenSinceMs >= replicaStallMsMax) pool.close(replicator)
     if (!isSame(late, [...this.late])) {
       this.late = new Set(late)
       latenessChanged()

@@ -21,15 +21,13 @@ import type { NodeMoves } from '../moves/moves.ts'
 import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ErasuresDeps } from './erasure/erasures.ts'
 import type { MirrorsDeps } from './replication-context.ts'
-import type { PeerConnection } from '../peers/peer-connection.ts'
 
 /** The cluster services that mirrors need. */
 export interface MirrorContext {
   readonly councilClient: CouncilClient
   /** This node's number; 0 until it may hold replicas. */
   readonly admittedMember: number
-  /** The connection to a member. */
-  talk(member: number): PeerConnection | undefined
+  sendCopies(member: number, bytes: Uint8Array, room: () => void): boolean
   call(member: number, method: string, input: unknown): Promise<unknown>
   warn(message: string): void
   onClosed(run: () => Promise<void>): void
@@ -92,7 +90,7 @@ export function openMirrors(
       if (problem !== undefined) throw problem.fault
       return await councilClient.proposals.propose(command)
     },
-    send: (to, bytes, room) => context.talk(to)?.wire.send('copies', bytes, room) === true,
+    send: (to, bytes, room) => context.sendCopies(to, bytes, room),
     call: (to, method, input) => context.call(to, method, input),
     catchUp: (run) => councilClient.applied.catchUp(run),
     warn: (message) => context.warn(message),

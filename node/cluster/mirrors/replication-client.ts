@@ -27,12 +27,20 @@ export interface ReplicationClientDeps {
 
 type Waiting = (answer: ReplicationResponse | undefined) => void
 
+interface OpenRequest {
+  readonly type: string
+  readonly atMs: number
+  readonly run: Waiting
+  /** When a later request of its type was first answered. */
+  overtakenMs: number | undefined
+}
+
 /** @typeParam M the caller's metadata per record */
 export class ReplicationClient<M> {
   readonly #deps: ReplicationClientDeps
   /** Called per batch with the indexes of rejected records, or undefined if the outcome is unknown. */
   readonly #answered: (marks: readonly M[], refused: readonly number[] | undefined) => void
-  readonly #open = new Map<number, { readonly type: string; readonly atMs: number; readonly run: Waiting }>()
+  readonly #open = new Map<number, OpenRequest>()
   /** Time of the last response, by request type. */
   readonly #answeredMs = new Map<string, number>()
   #nextOpen:
@@ -59,6 +67,13 @@ export class ReplicationClient<M> {
     let sinceMs = Infinity
     for (const { type, atMs } of this.#open.values())
       sinceMs = Math.min(sinceMs, Math.max(atMs, this.#answeredMs.get(type) ?? atMs))
+    return sinceMs
+  }
+
+  /** Since when a request has been waiting although a later one was answered, or Infinity. It may have been lost. */
+  get overtakenSinceMs(): number {
+    let sinceMs = Infinity
+    for (const { overtakenMs = Infinity } of this.#open.values()) sinceMs = Math.min(sinceMs, overtakenMs)
     return sinceMs
   }
 
@@ -119,9 +134,15 @@ export class ReplicationClient<M> {
 
   take(answer: ReplicationResponse): void {
     const waiting = this.#open.get(answer.number)
+    if (waiting === undefined) return
+    const nowMs = this.#deps.clock.now()
+    for (const earlier of this.#open.values()) {
+      if (earlier === waiting) break
+      if (earlier.type === waiting.type) earlier.overtakenMs ??= nowMs
+    }
     this.#open.delete(answer.number)
-    if (waiting !== undefined) this.#answeredMs.set(waiting.type, this.#deps.clock.now())
-    waiting?.run(answer)
+    this.#answeredMs.set(waiting.type, nowMs)
+    waiting.run(answer)
   }
 
   /** Fails all pending requests. */
@@ -141,7 +162,12 @@ export class ReplicationClient<M> {
   }
 
   #post(request: ReplicationRequest, run: Waiting): void {
-    this.#open.set(request.number, { type: request.type, atMs: this.#deps.clock.now(), run })
+    this.#open.set(request.number, {
+      type: request.type,
+      atMs: this.#deps.clock.now(),
+      run,
+      overtakenMs: undefined,
+    })
     this.#unsent.push(encodeReplicationMessage(request))
     if (this.#unsent.length === 1) this.#sendAll()
   }

@@ -69,6 +69,12 @@ export class ReplicatorPool {
     for (const [replicator, member] of this.#open) if (!this.#isReachable(member)) this.close(replicator)
   }
 
+  /** Closes the replicators that wait for a response from the member. Their writes are then sent again. */
+  closeWaiting(member: number): void {
+    for (const [replicator, peer] of this.#open)
+      if (peer === member && replicator.client.stalledSinceMs !== Infinity) this.close(replicator)
+  }
+
   closeAll(): void {
     for (const replicator of this.#open.keys()) this.close(replicator)
   }

@@ -25,11 +25,20 @@ export interface MemberLinksDeps {
   member(): number
   /** Returns the connection to a member's process. */
   connectTo(member: Member): PeerConnection
+  /** A new session has replaced one that closed. What was sent on that one, or in between, may be lost. */
+  replaced(member: number): void
+}
+
+interface MemberLink {
+  readonly link: Link
+  readonly connection: PeerConnection
+  /** The senders that wait for the replacement of a closed session. */
+  readonly waiting: (() => void)[]
 }
 
 export class MemberLinks {
   readonly #deps: MemberLinksDeps
-  readonly #links = new Map<number, { readonly link: Link; readonly connection: PeerConnection }>()
+  readonly #links = new Map<number, MemberLink>()
 
   /** When this node last held a lease or last failed its pending calls. */
   #actedMs = -Infinity
@@ -45,6 +54,14 @@ export class MemberLinks {
 
   connection(member: number): PeerConnection | undefined {
     return this.#links.get(member)?.connection
+  }
+
+  /** Sends a replication message. Returns false if that is not possible now, and calls `room` when it may be. */
+  sendCopies(member: number, bytes: Uint8Array, room: () => void): boolean {
+    const found = this.#links.get(member)
+    if (found?.connection.isOver === false) return found.connection.wire.send('copies', bytes, room)
+    found?.waiting.push(room)
+    return false
   }
 
   /** Marks subsequent messages as depending on the council log up to `index`. */
@@ -69,6 +86,7 @@ export class MemberLinks {
     this.#links.set(member.number, {
       link: endpoint.link(-member.number, connection.wire.wire, connection.bulk),
       connection,
+      waiting: [],
     })
   }
 
@@ -80,11 +98,14 @@ export class MemberLinks {
     // The old link stays registered until then, so a removal in the meantime is handled normally.
     clock.alarm(clock.now() + rebindMs, () => {
       const living = facts().member(member)
-      if (living === undefined || this.#isClosed || this.#links.get(member)?.connection !== connection) return
+      const old = this.#links.get(member)
+      if (living === undefined || this.#isClosed || old?.connection !== connection) return
       this.#links.delete(member)
       this.begin(living)
       // Termination notices may have been lost with the session.
       directory.watches.observeAgain(-member)
+      this.#deps.replaced(member)
+      for (const room of old.waiting) room()
     })
   }
 
