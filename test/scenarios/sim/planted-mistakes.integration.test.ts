@@ -39,6 +39,9 @@ test.for([
   ],
   ['handler', /hold\(.*\) in station\/north is half done: .* after pay\(7\)/],
   ['step', /step "enter" .* is half done: .* race-full, after pay\(17\)/],
+  ['sign', /did not undo its step: pay\(17\) .* refund\(17\)/],
+  ['receiver', /did not undo its step: .* in wallet\/ada, .* in wallet\/desk/],
+  ['signal', /waited in vain for the signal "paid", and has never taken the signal "ready"/],
   ['key', /the ask deposit\(20\) .* counted as a retry, .* its key 'ada-20'/],
   ['service-key', /the outside call POST .* counted as a retry, .* its key 'ada'/],
 ])('the possible cause of the mistake "%s"', async ([bug, expected]) => {
@@ -50,7 +53,6 @@ test.for([
 })
 
 test.for([
-  ['sign', 'With the other sign in this change'],
   ['branch', 'In 11 of 12 cases, "deposit" adds its payload instead'],
   ['event', `${lineOf('persist')} via ${lineOf('event')}: sell(11) in till/main`],
   ['index', "free[1] 'bike2' → none\n    It has removed 'bike2', which the check expects"],

@@ -100,7 +100,9 @@ export function rental(bug = '', version = 1) {
       if (bug === 'step') await ask(wallet, rider, 'pay', 17) // step
       throw new Fault('race-full', 'The race is full')
     }
-    if (bug !== 'step') await flow.ask(wallet, rider, 'pay', 17, { compensate: 'refund' })
+    const compensate = (_, { ask }) => ask(wallet, bug === 'receiver' ? 'desk' : rider, 'refund', 17) // receiver
+    if (bug !== 'step') await flow.ask(wallet, rider, 'pay', 17, { compensate })
+    await flow.waitFor(bug === 'signal' ? 'paid' : 'ready') // signal
     await flow.step('enter', enter, { retry: { attemptsMax: 1 } })
   })
   const command = (name: string, run) =>
@@ -137,7 +139,7 @@ export function rental(bug = '', version = 1) {
     commands,
     access: {
       station: { role: 'user', messages: ['hold', 'ride'] },
-      race: { role: 'user', messages: ['start'] },
+      race: { role: 'user', messages: ['start', 'signal'] },
     },
   })
   return { app, wallet, till, station }
@@ -177,6 +179,7 @@ export function dayOf(bug: string) {
         if (bug !== 'index') await hold().catch(refusal('bike-taken'))
         await call('tour', rider, index)
         await as(rider).entity('race', rider).ask('start', rider, patiently)
+        await as(rider).entity('race', rider).ask('signal', { name: 'ready', id: 'ready' }, patiently)
         own.cents -= 7 + 11 + 13 + 11
       }
       await Promise.all(riders.map(day))

@@ -289,3 +289,63 @@ test('a command that undoes its work before it fails is not half done', async ()
     new RegExp(`"bakery lend" .* fails with loan-refused: No loans today \\(${at('refusal')}\\)`),
   )
 })
+
+test('a command that swallows a failed call', async () => {
+  const order = defineCommand({
+    name: 'bakery order',
+    summary: 'Order flour.',
+    role: 'user',
+    async run() {
+      await fetch('https://shop.test/broken', { method: 'POST' }) // ignored by a command
+    },
+  })
+  const app = defineApp({ ...parts, commands: [order] })
+  const report = await reportOf(({ as }) => as('ada').call('bakery order', {}), {}, app)
+  expect(report).toMatch(causeAt('ignored by a command'))
+  expect(report).toMatch(/^.*the command "bakery order" .* succeeded although/)
+})
+
+test('the line whose changes account for the difference, in the entity whose reply has the wrong value', async () => {
+  const keys = Array.from({ length: 30 }, (_, index) => `oven${index}`)
+  const report = await reportOf(
+    async ({ as }) => {
+      for (const key of keys) await as('ada').entity('oven', key).ask('store', 10)
+      await as('ada').entity('oven', 'oven17').ask('add', 2)
+    },
+    {
+      async check({ node }) {
+        const states = await Promise.all(keys.map((key) => node.entity(oven, key).ask('read')))
+        const byKey = (stateOf) => Object.fromEntries(keys.map((key, index) => [key, stateOf(index)]))
+        assert.deepEqual(
+          byKey((index) => states[index]),
+          byKey(() => ({ done: [], n: 10 })),
+        )
+      },
+    },
+  )
+  expect(report).toMatch(new RegExp(`probably: ${at('wrong sum')}: add\\(2\\) in oven/oven17`))
+  expect(report).toContain('Without this change, the check would have found its number')
+  expect(report).not.toMatch(/oven\/oven(?!17)/)
+})
+
+test('the item that makes a list too long, and a durable timer that has not fired', async () => {
+  const queue = defineEntity('line-up', {
+    state: () => ({ guests: [] as number[] }),
+    on: {
+      join: ({ state }, id: number) => void state.guests.push(id), // surplus
+      close: (self) => void self.after(9e6, 'join', 0, { durable: true }), // late
+      read: ({ state }) => state,
+    },
+  })
+  const access = { 'line-up': { role: 'user', messages: ['join', 'close'] } } as const
+  const report = await reportOf(
+    async ({ as }) => {
+      for (const id of [11, 12, 13, 14]) await as('ada').entity('line-up', 'q').ask('join', id)
+      await as('ada').entity('line-up', 'q').ask('close')
+    },
+    { check: async ({ node }) => assert.equal((await node.entity(queue, 'q').ask('read')).guests.length, 2) },
+    defineApp({ name: 'doors', entities: [queue], access }),
+  )
+  expect(report).toMatch(new RegExp(`probably: ${at('surplus')}: join\\(13\\)`))
+  expect(report).toMatch(new RegExp(`\\(${at('late')}\\), which has not fired before the check`))
+})

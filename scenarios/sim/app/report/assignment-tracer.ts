@@ -13,9 +13,11 @@ import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Callable } from '../../determinism-guard.ts'
 import type { Handled, Recording } from './recording.ts'
 
-/** Of one handler. Further fields get the handler's line. */
+/** Of one handler. The fields of earlier writes get the handler's line. */
 const writesKept = 200
 const searchesByIdentity: ReadonlySet<unknown> = new Set(['includes', 'indexOf', 'lastIndexOf'])
+/** Each counts as one write to the whole list, because a call site for each moved item would be slow. */
+const itemMovers: ReadonlySet<unknown> = new Set(['shift', 'unshift', 'splice', 'sort', 'reverse'])
 
 interface Write {
   readonly site: CallSite
@@ -83,12 +85,12 @@ export class AssignmentTracer implements Disposable {
   /** Gives each change the line of the last write to its field or to an object around it. Call after the run. */
   read(): void {
     for (const [{ changes }, { writes }] of this.#traces) {
-      const latestFirst = [...writes].toReversed()
-      for (const change of changes) {
-        const [, write] = latestFirst.find(([path]) => contains(path, change.field)) ?? []
-        const lines = new Set([write?.persist?.line(), write?.site.chain(undefined)].filter(Boolean))
-        change.place = [...lines].join(' via ') || undefined
-      }
+      const latestFirst = Array.from(writes, ([path, { site, persist }]) => {
+        const lines = new Set([persist?.line(), site.chain(undefined)].filter(Boolean))
+        return { path, place: [...lines].join(' via ') || undefined }
+      }).toReversed()
+      for (const change of changes)
+        change.place = latestFirst.find(({ path }) => contains(path, change.field))?.place
     }
   }
 
@@ -155,7 +157,8 @@ export class AssignmentTracer implements Disposable {
   }
 
   #note(trace: Trace | undefined, path: string): void {
-    if (trace === undefined || (!trace.writes.delete(path) && trace.writes.size >= writesKept)) return
+    if (trace === undefined) return
+    if (!trace.writes.delete(path) && trace.writes.size >= writesKept) trace.writes.clear()
     trace.writes.set(path, { site: new CallSite(), persist: this.#persist?.site })
   }
 
@@ -177,10 +180,12 @@ export class AssignmentTracer implements Disposable {
     return {
       get: (target, key) => {
         const member: unknown = Reflect.get(target, key)
-        if (!Array.isArray(target) || !searchesByIdentity.has(key))
+        if (!Array.isArray(target) || !(searchesByIdentity.has(key) || itemMovers.has(key)))
           return this.#proxyOf(member, fieldOf(target, key), trace)
-        return (...args: unknown[]): unknown =>
-          Reflect.apply(member as Callable, target, this.unwrapped(args) as unknown[])
+        return (...args: unknown[]): unknown => {
+          if (itemMovers.has(key)) this.#note(trace, pathOf())
+          return Reflect.apply(member as Callable, target, this.unwrapped(args) as unknown[])
+        }
       },
       set: (target, key, value) => {
         const isLength = Array.isArray(target) && key === 'length'

@@ -134,6 +134,7 @@ function shortened(failure: string, count: number): string[] {
   if (lines.length <= count) return lines
   // A flaw or a heading begins with two spaces, and its further lines do not.
   const parts = failure
+    .replaceAll(/^\+ actual - expected\n[^]*?\n {2}[}\]]$/gm, withoutEqualParts)
     .split(/\n(?= {2}\S)/)
     .map((part) => part.split('\n').filter((line) => line.trim() !== ''))
   const cut = (most: number): string[] =>
@@ -145,6 +146,17 @@ function shortened(failure: string, count: number): string[] {
   while (most > 1 && cut(most).length > count) most--
   const kept = cut(most)
   return kept.length <= count ? kept : [...kept.slice(0, count - 4), '  …', ...kept.slice(-3)]
+}
+
+/** Keeps the marked lines of an assertion's difference, and the lines that open the values around them. */
+function withoutEqualParts(difference: string): string {
+  const lines = difference.split('\n').filter((line) => /^[+-]|[[{]$/.test(line))
+  const hasMarked = (index: number): boolean => {
+    const [line = '', next = ''] = lines.slice(index, index + 2)
+    if (/^[+-]/.test(line) || /^[+-]/.test(next)) return true
+    return next.search(/\S/) > line.search(/\S/) && hasMarked(index + 1)
+  }
+  return lines.filter((line, index) => line.trim().length > 1 && hasMarked(index)).join('\n')
 }
 
 function indented(lines: readonly string[]): string[] {

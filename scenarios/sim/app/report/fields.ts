@@ -79,7 +79,19 @@ function differencesOf(before: Fields, after: Fields): Change[] {
 /** The items after an inserted or removed one have only moved, which is no change of theirs. */
 function dropShiftedItems(list: string, before: Map<string, string>, after: Map<string, string>): void {
   const [old, next] = [itemsOf(list, before), itemsOf(list, after)]
-  if (old.length === next.length) return
+  if (old.length === next.length) {
+    // A list of the latest items drops its first for each new one.
+    const [stayed, moved] = [old.slice(1), next.slice(0, -1)]
+    if (
+      stayed.length < 2 ||
+      old[0]?.text === next[0]?.text ||
+      stayed.some(({ text }, index) => text !== moved[index]?.text)
+    )
+      return
+    for (const field of stayed.flatMap(({ fields }) => fields)) before.delete(field)
+    for (const field of moved.flatMap(({ fields }) => fields)) after.delete(field)
+    return
+  }
   const differing = old.findIndex((item, index) => item.text !== next[index]?.text)
   const firstMoved = differing < 0 ? old.length : differing
   while (Math.min(old.length, next.length) > firstMoved && old.at(-1)?.text === next.at(-1)?.text) {

@@ -39,6 +39,7 @@ export function focusOf(flaws: readonly string[], { sent, handled }: Recording):
     ...differing.flatMap(namesIn).filter((word) => word.length > 1),
     ...(differing.length === 0 ? namesIn(text).filter((word) => ids.includes(word)) : []),
     ...[...keys, ...ids].filter((word) => prose.has(word)),
+    ...enclosingKeys(lines).filter((word) => keys.includes(word)),
   ])
   const details = {
     names,
@@ -57,7 +58,14 @@ export function focusOf(flaws: readonly string[], { sent, handled }: Recording):
     asked.findLastIndex((path) => typeOf(path) !== typeOf(asked.at(-1) ?? '')) + 1,
   )
   const source = sourceOf(details.actual, handled, asked.length > 0)
-  const read = source === undefined ? askedLast : [source.to]
+  const telling = details.actual.difference(details.expected).difference(commonValues)
+  const repliers = handled
+    .filter((one) => one.sent?.isFromCheck === true && !telling.isDisjointFrom(one.replyValues))
+    .map(({ to }) => to)
+  const read =
+    [repliers.filter((path) => askedLast.includes(path)), source ? [source.to] : []].find(
+      (some) => some.length > 0,
+    ) ?? askedLast
   return {
     ...details,
     source,
@@ -114,6 +122,20 @@ export function mentions({ names }: Focus, text: string): boolean {
 /** Whether a message has a named value in its payload, or a named key as its sender or receiver. */
 export function carries(focus: Focus, { to, from, payload }: Sent | Handled): boolean {
   return focus.names.size > 0 && [to, from ?? '', ...payload.values()].some((text) => mentions(focus, text))
+}
+
+/** The properties of a difference that contain a marked line, such as `ada` in `ada: {`. */
+function enclosingKeys(lines: readonly string[]): string[] {
+  const open: string[] = []
+  return lines.flatMap((line) => {
+    if (isMarked(line)) return [...open, ...(/^. +'?([\w-]+)'?:/.exec(line)?.slice(1) ?? [])]
+    // Node.js has left out lines here.
+    if (line === '...') open.fill('')
+    const [, indent, key = ''] = /^( +)(?:'?([\w-]+)'?: )?/.exec(line) ?? []
+    if (indent !== undefined)
+      open.splice(indent.length / 2 - 1, Infinity, ...(/[[{]$/.test(line) ? [key] : []))
+    return []
+  })
 }
 
 function isMarked(line: string = ''): boolean {

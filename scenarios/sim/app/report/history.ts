@@ -31,13 +31,14 @@ export interface HistoryLine extends TimelineEvent {
 /** @param startMs the time of the workload's start */
 export function historyOf(
   outcome: Outcome,
-  { sent, handled, attempts, runs, commands }: Recording,
+  recording: Recording,
   {
     startMs,
     suspicions,
     wrongChange,
   }: { startMs: number; suspicions: readonly Suspicion[]; wrongChange: Handled | undefined },
 ): HistoryLine[] {
+  const { sent, handled, attempts, runs, commands } = recording
   const requestsOf = Map.groupBy(sent, ({ command }) => command)
   const lineOf = (source: Recorded, text: string): HistoryLine => ({
     atMs: source.atMs - startMs,
@@ -51,6 +52,7 @@ export function historyOf(
     actors: actorsOf(source, requestsOf).filter((path) => path !== '' && !path.includes(' ')),
     source,
   })
+  const waiting = waitingTimers(recording)
   const evidence = new Set(suspicions.flatMap((one) => one.evidence))
   const reached = new Set(handled.map((one) => one.sent))
   const lastStored = new Map(
@@ -64,6 +66,7 @@ export function historyOf(
     ...handled
       .filter(({ actor }) => actor !== 'built-in')
       .map((one) => lineOf(one, handledText(one) + lossText(one, isRedone(one)))),
+    ...waiting.map((one) => lineOf(one, `${sentText(one, false)}, which has not fired before the check`)),
     // The line of its handler shows any other.
     ...sent
       .filter(
@@ -82,6 +85,16 @@ export function historyOf(
   })
   return [...eventsOf(outcome), ...exitsOf(outcome, startMs), ...losses, ...messages].toSorted(
     (a, b) => a.logged - b.logged || a.atMs - b.atMs,
+  )
+}
+
+/** The durable timers that are still set at the end. */
+function waitingTimers({ sent, handled }: Recording): Sent[] {
+  const fired = new Set(handled.map(({ timer }) => timer))
+  const changes = sent.filter((one) => (one.timer !== undefined || one.kind === 'cancel') && hasLeft(one))
+  const last = new Map(changes.map((one) => [`${one.to} ${one.key}`, one]))
+  return [...last.values()].filter(
+    (one) => one.kind === 'after' && one.timer?.isDurable === true && !fired.has(one),
   )
 }
 

@@ -420,7 +420,7 @@ function placeFunctions(handled: readonly Handled[], commands: readonly Invocati
     if (one.versions === undefined) continue
     for (const change of one.changes) {
       const [name = ''] = change.field.split(/\W/, 1)
-      if (change.after !== undefined) change.place = lines.ofProperty(one.handler, name)
+      change.place = lines.ofProperty(one.handler, name)
     }
   }
 }

@@ -173,6 +173,8 @@ export interface Run extends Moment, Failed {
   readonly status: History['status']
   /** Undefined after `continueAsNew`. */
   readonly input: Message | undefined
+  /** The names of the signals that it has not taken. */
+  readonly signals: readonly string[]
   /** Where its function has thrown. */
   readonly thrownAt: string | undefined
   readonly steps: readonly Step[]

@@ -122,7 +122,7 @@ export function sourceExcerpts(texts: readonly (readonly [text: string, around: 
       if (!isShown(number)) return isShown(number - 1) ? ['       …'] : []
       return `${aroundOf.has(number) ? '>' : ' '}${String(number).padStart(5)}  ${escapeText(code, quotedWidth)}`
     })
-    return quoted.length === 0 ? [] : ['', name, ...quoted]
+    return quoted.length === 0 ? [] : ['', name].concat(quoted)
   })
 }
 

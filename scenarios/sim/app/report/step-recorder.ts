@@ -87,6 +87,7 @@ export class StepRecorder implements Disposable {
       status: history.status,
       ...failureOf(history),
       input: history.generation === undefined ? messageOf(path, 'start', history.input) : undefined,
+      signals: history.signals.map(({ name }) => name),
       thrownAt: this.#throws.get(path)?.line(),
       steps: Array.from(history.steps.values(), (step) => {
         const { key, name, kind, status } = step

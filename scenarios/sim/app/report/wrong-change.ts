@@ -3,7 +3,7 @@
 // Only the test knows what is right, and only at the end. So each rule needs evidence, which the report states.
 import { typeOf } from './causes/suspicion.ts'
 import { changesText } from './fields.ts'
-import { changeCauseText, placeText, senderText, tookEffect } from './recording.ts'
+import { changeCauseText, messageKey, placeText, senderText, tookEffect } from './recording.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Change } from './fields.ts'
 import type { Focus } from './focus.ts'
@@ -11,6 +11,7 @@ import type { Handled, Recording } from './recording.ts'
 
 /** A line has a usual effect if it has made at least this many changes with that effect, and this share of all. */
 const usual = { count: 3, share: 0.7 }
+const payloadFieldsCompared = 20
 
 export interface WrongChange {
   readonly handled: Handled
@@ -46,6 +47,7 @@ const rules: readonly Rule[] = [
   unusualStep,
   missingAmount,
   accountingLine,
+  surplusItem,
   negativeNumber,
   missingChange,
 ]
@@ -150,7 +152,7 @@ function unusualStep({ all, own, focus }: Writes): WrongChange | undefined {
 }
 
 function effectsOf({ handled, change, step }: Write): string[] {
-  return [...handled.payload].flatMap(([field, text]) => {
+  return [...handled.payload.entries().take(payloadFieldsCompared)].flatMap(([field, text]) => {
     const name = field === '' ? 'its payload' : `its ${field}`
     if (Number(text) === step) return `adds ${name}`
     if (Number(text) === -step) return `subtracts ${name}`
@@ -178,38 +180,70 @@ function accountingLine({ own, focus }: Writes): WrongChange | undefined {
   return other === undefined ? found : undefined
 }
 
+/** A list that has as many items as the assertion has found, and should have fewer. */
+function surplusItem({ own, focus }: Writes): WrongChange | undefined {
+  const [actual, expected] = [focus.actual, focus.expected].map(([value, other]) =>
+    other ? NaN : Number(value),
+  )
+  if (!(Number(actual) > Number(expected))) return undefined
+  const items = own.flatMap((write) => {
+    const [, list, index] = /^(.*?)\[(\d+)]/.exec(write.change.field) ?? []
+    return list === undefined ? [] : { write, list: `${write.handled.to} ${list}`, length: Number(index) + 1 }
+  })
+  const [found, other] = Map.groupBy(items, ({ list }) => list)
+    .values()
+    .filter(
+      (all) => all.every(({ write }) => write.change.after !== undefined) && all.at(-1)?.length === actual,
+    )
+  const first = other === undefined ? found?.find(({ length }) => length > Number(expected)) : undefined
+  return (
+    first && {
+      ...first.write,
+      reason: `It has made the list longer than the ${expected} items that the check expects`,
+    }
+  )
+}
+
 function missingAmount(writes: Writes): WrongChange | undefined {
   const amount = String(Math.abs(writes.focus.excess ?? NaN))
-  return omissions(writes).find(({ handled }) => handled.payload.values().some((value) => value === amount))
+  // The amount is evidence of its own, so the change need only be as common as its absence.
+  return omissions(writes, 0.5).find(({ handled }) =>
+    handled.payload.values().some((value) => value === amount),
+  )
 }
 
 function missingChange(writes: Writes): WrongChange | undefined {
-  return omissions(writes)[0]
+  return omissions(writes, usual.share)[0]
 }
 
-/** The messages that have left a field alone which their handler usually changes. */
-function omissions({ handled, own, actors, focus }: Writes): WrongChange[] {
+/** The messages that have left a field alone which their handler changes in this share of all cases. */
+function omissions({ handled, own, actors, focus }: Writes, share: number): WrongChange[] {
   const fields = new Set(assertedWrites(own, focus).map(({ change }) => shapeOf(change.field)))
+  const firstEffects = new Map(
+    handled
+      .filter(tookEffect)
+      .toReversed()
+      .map((one) => [messageKey(one), one.order]),
+  )
+  // A handler should ignore a message that it has handled before.
+  const isRepeat = (one: Handled): boolean =>
+    !tookEffect(one) && (firstEffects.get(messageKey(one)) ?? Infinity) < one.order
   const ended = handled.filter(
-    ({ outcome, isLost, versions }) => outcome === 'returned' && !isLost && !versions,
+    (one) => one.outcome === 'returned' && !one.isLost && !one.versions && !isRepeat(one),
   )
-  const found = [...Map.groupBy(ended, ({ to, name }) => `${typeOf(to)} ${name}`).values()].flatMap((alike) =>
-    [...fields].flatMap((field) => {
-      const isOfField = (change: Change): boolean => shapeOf(change.field) === field
-      const omitting = alike.filter(({ changes }) => !changes.some(isOfField))
-      const count = alike.length - omitting.length
-      if (count < Math.max(usual.count, usual.share * alike.length)) return []
-      const line = placeText(alike.flatMap(({ changes }) => changes).find(isOfField)?.place)
-      return omitting
-        .filter(({ to }) => actors.has(to))
-        .map((one) => ({
-          handled: one,
-          change: undefined,
-          place: one.place,
-          reason: `In ${count} of ${alike.length} cases, "${one.name}" changes ${field}${line}`,
-        }))
-    }),
-  )
+  const found: WrongChange[] = []
+  for (const alike of Map.groupBy(ended, ({ to, name }) => `${typeOf(to)} ${name}`).values()) {
+    const changes = alike.flatMap((one) => one.changes.map((change) => ({ one, change })))
+    for (const [field, made] of Map.groupBy(changes, ({ change }) => shapeOf(change.field))) {
+      const changing = new Set(made.map(({ one }) => one))
+      if (!fields.has(field) || changing.size < Math.max(usual.count, share * alike.length)) continue
+      const cases = `In ${changing.size} of ${alike.length} cases`
+      for (const one of alike.filter((each) => actors.has(each.to) && !changing.has(each))) {
+        const reason = `${cases}, "${one.name}" changes ${field}${placeText(made[0]?.change.place)}`
+        found.push({ handled: one, change: undefined, place: one.place, reason })
+      }
+    }
+  }
   return found.toSorted((a, b) => a.handled.order - b.handled.order)
 }
 

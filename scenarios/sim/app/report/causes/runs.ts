@@ -1,10 +1,11 @@
-// Finds calls of `flow` that Troupe has refused, and runs whose key was used twice.
+// Finds calls of `flow` that Troupe has refused, runs whose key was used twice, and signals that a run did not take.
+import { inspect } from 'node:util'
 import { faultRowOf } from '../../../../../runtime/faults/fault-table.ts'
 import { messageText, placeText } from '../recording.ts'
 import type { Recording, Run, Step } from '../recording.ts'
 import type { Finder, Suspicion, TimeText } from './suspicion.ts'
 
-export const runFinders: readonly Finder[] = [refusedCalls, sharedChildren, ignoredStarts]
+export const runFinders: readonly Finder[] = [refusedCalls, sharedChildren, ignoredStarts, unusedSignals]
 
 /** These only wrap the app's own error or pass on its decision. Other causes cover them. */
 const passedOn: ReadonlySet<string> = new Set([
@@ -104,6 +105,26 @@ function* ignoredStarts({ runs, handled }: Recording, time: TimeText): Generator
       actors: [one.to, sent.from],
       evidence: [...(sent.parent ? [sent.parent] : []), ...runs.filter(({ path }) => path === one.to)],
       weight: 2.75,
+    }
+  }
+}
+
+function* unusedSignals(recording: Recording): Generator<Suspicion> {
+  for (const run of recording.runs) {
+    const [unused] = run.signals
+    const wait = run.steps.findLast(({ kind, status }) => kind === 'signal' && status !== 'completed')
+    if (unused === undefined || wait === undefined || wait.name.split(' | ').includes(unused)) continue
+    const signal = recording.handled.find(
+      ({ to, name, payload }) =>
+        to === run.path && name === 'signal' && payload.get('name') === inspect(unused),
+    )
+    yield {
+      place: wait.place,
+      text: `${run.path} has waited in vain for the signal "${wait.name}", and has never taken the signal "${unused}"${placeText(signal?.sent?.place)}`,
+      advice: 'Check the names of the signals, and the order of the waits.',
+      actors: actorsOf(run, recording),
+      evidence: [run],
+      weight: 2.5,
     }
   }
 }
