@@ -84,6 +84,23 @@ export const mirrorMutants: readonly Mutant[] = [
   },
 ].map((mutant) => ({ ...mutant, tests }))
 
+export const lostRequestMutants: readonly Mutant[] = [
+  {
+    name: 'a write waits for a response that was lost with its session',
+    file: 'node/cluster/peers/member-links.ts',
+    find: 'this.#deps.replaced(member)',
+    plant: '',
+    testName: 'after a cut session',
+  },
+  {
+    name: 'later responses hide a lost request',
+    file: 'node/cluster/mirrors/replication-client.ts',
+    find: 'earlier.overtakenMs ??= nowMs',
+    plant: 'earlier.overtakenMs = nowMs',
+    testName: 'a single lost request',
+  },
+].map((mutant) => ({ ...mutant, tests: ['test/node/cluster/mirrors/lost-session.integration.test.ts'] }))
+
 export const baselineMutants: readonly Mutant[] = [
   {
     name: 'a baseline is too new',

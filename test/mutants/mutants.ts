@@ -1,7 +1,7 @@
 // Kernel and thread mutants, and the combined list.
 import { durableMutants } from './durable-mutants.ts'
 import { copyReadMutants } from './read-mutants.ts'
-import { baselineMutants, mirrorMutants } from './mirror-mutants.ts'
+import { baselineMutants, lostRequestMutants, mirrorMutants } from './mirror-mutants.ts'
 import { handoffMutants } from './handoff-mutants.ts'
 import { moveMutants } from './move-mutants.ts'
 import { wireMutants } from './wire-mutants.ts'
@@ -431,6 +431,7 @@ export const mutants: readonly Mutant[] = [
   durableMutants,
   mirrorMutants,
   baselineMutants,
+  lostRequestMutants,
   copyReadMutants,
   moveMutants,
   handoffMutants,

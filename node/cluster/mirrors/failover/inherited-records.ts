@@ -68,14 +68,14 @@ export class InheritedRecords {
     const { clock, awaitsInheritedRecords } = this.#deps
     const isStrict = awaitsInheritedRecords?.() === true
     if (this.areCommitted(scope)) return
+    const waitedMs = this.#work.count === 0 ? 0 : clock.now() - this.#work.sinceMs
+    const ms = isStrict ? Math.max(timeoutMs, inheritedWaitMs) : inheritedWaitMs - waitedMs
+    if (ms <= 0) return
     const committing = this.#commitScope(scope).then(
       () => undefined,
       (error: unknown) => describeThrown(error).message,
     )
-    const ms = isStrict
-      ? Math.max(timeoutMs, inheritedWaitMs)
-      : this.#work.sinceMs + inheritedWaitMs - clock.now()
-    const problem = ms > 0 ? await within(clock, { ms }, committing) : expired
+    const problem = await within(clock, { ms }, committing)
     if (problem !== undefined && isStrict)
       throw notReplicated(scope.type, problem === expired ? 'a replica has not stored them yet' : problem)
   }
