@@ -135,6 +135,22 @@ export const copyReadMutants: readonly Mutant[] = [
     testName: 'a get',
   },
   {
+    name: 'a handoff forgets the uncommitted records',
+    file: 'node/cluster/mirrors/failover/inherited-records.ts',
+    find: 'for (const id of ids) this.add(unit.key, id)',
+    plant: '',
+    tests: [inherited],
+    testName: 'a handoff passes on',
+  },
+  {
+    name: 'a large catch-up leaves its old baseline',
+    file: 'node/cluster/mirrors/catch-up/baseline-renewal.ts',
+    find: 'if (hasCopied && ',
+    plant: 'if (!hasCopied && false && ',
+    tests: [inherited],
+    testName: 'copied many entities',
+  },
+  {
     name: 'a baseline covers a write in flight',
     file: 'node/cluster/mirrors/catch-up/committed-shards.ts',
     find: 'keys.filter((key) => !inFlight.has(key))',

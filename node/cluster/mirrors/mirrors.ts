@@ -131,7 +131,7 @@ export class Mirrors implements Mirroring {
         // The number of voters changes without an event, and a write may wait for a mirror because of it.
         if (deps.facts().member(member())?.mirrors.length === 0) this.#writes.review()
         void this.#hold.check()
-        this.baselines.check()
+        this.baselines.check(this.sets.runner.copied)
         this.copies.check()
         void this.#stopped.check()
       },

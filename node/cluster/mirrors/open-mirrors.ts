@@ -1,5 +1,6 @@
 // Connects a node's mirrors to its journal, the council and its peers.
 import { Erasures } from './erasure/erasures.ts'
+import { parseHandoffNotes } from './failover/handoff-notes.ts'
 import { isReadable } from './failover/damaged-copies.ts'
 import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -138,6 +139,10 @@ function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: Mirro
   peerRpc.extraMethods.set(
     'list-streams',
     rpcMethod('trusted', parseListing, (listing) => listStreams(local, listing)),
+  )
+  peerRpc.extraMethods.set(
+    'handoff-notes',
+    rpcMethod('trusted', parseHandoffNotes, (notes) => mirrors.inherited.notes.receive(notes)),
   )
   peerRpc.extraMethods.set(
     'stored-actors',

@@ -116,8 +116,13 @@ export function wantedCopiesOf(facts: ClusterFacts, unit: Unit): readonly number
   return unit.isMirrored ? (facts.member(unit.member)?.mirrors ?? []) : []
 }
 
+/** The first record epoch of the ownership that has this epoch. */
+export function firstEpochOf(epoch: number): number {
+  return epoch * threadEpochs
+}
+
 function rangeOf(epoch: number): Pick<Unit, 'firstEpoch' | 'lastEpoch'> {
-  return { firstEpoch: epoch * threadEpochs, lastEpoch: (epoch + 1) * threadEpochs - 1 }
+  return { firstEpoch: firstEpochOf(epoch), lastEpoch: (epoch + 1) * threadEpochs - 1 }
 }
 
 export function notOwnerFault(id: string): Fault {

@@ -1,4 +1,5 @@
 // Connects the shard handoff to the node's threads, its journal and the council.
+import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
@@ -33,7 +34,11 @@ export function openShardHandoff(
   const shared = {
     facts: () => cluster.facts,
     member: () => cluster.member,
-    propose: (command: Command) => cluster.councilClient.proposals.propose(command),
+    propose: (command: Command) => {
+      if (command.type === 'shed')
+        cluster.mirrors?.inherited.handOver(command.shards.map(({ shard }) => shardKey(shard)))
+      return cluster.councilClient.proposals.propose(command)
+    },
   }
   const downgrades: ShardDowngradeDeps = {
     ...shared,

@@ -38,6 +38,8 @@ export class BaselineRenewal {
   #last: { readonly tip: number; readonly atMs: number; readonly hasFailed: boolean }
   #isRunning = false
   #tipAtLastCheck = 0
+  /** `due`: visited since the last renewal began. */
+  #copied = { atLastCheck: 0, due: 0, isResting: true }
   #isMatchWanted = false
   /** A match that has failed is not tried again before this time. */
   #matchFromMs = 0
@@ -48,8 +50,9 @@ export class BaselineRenewal {
     this.#last = { tip: 1, atMs: deps.clock.now(), hasFailed: false }
   }
 
-  /** Call periodically. */
-  check(): void {
+  /** Call periodically. @param copied the streams that this node's catch-ups have visited so far */
+  check(copied: number = 0): void {
+    this.#noteCopied(copied)
     if (this.#isDue()) void this.renew()
     else if (this.#isMatchWanted && this.#deps.clock.now() >= this.#matchFromMs) void this.#match()
     this.#tipAtLastCheck = this.#deps.journal.tip
@@ -68,6 +71,7 @@ export class BaselineRenewal {
     // A node that has just started has no shards or replicas yet. Its renewal stays due.
     if (all.length === 0) return
     const { tip } = journal
+    this.#copied.due = 0
     const hasFailed = !(await this.#compareAll(all))
     this.#last = { tip, atMs: clock.now(), hasFailed }
   }
@@ -97,11 +101,19 @@ export class BaselineRenewal {
     return isDone
   }
 
+  #noteCopied(copied: number): void {
+    const { atLastCheck, due } = this.#copied
+    this.#copied = { atLastCheck: copied, due: due + copied - atLastCheck, isResting: copied === atLastCheck }
+  }
+
   #isDue(): boolean {
     const { clock, facts, journal, member } = this.#deps
     if (member() === 0 || facts().formatLevel < formatLevels.baselines) return false
     const [records, passedMs] = [journal.tip - this.#last.tip, clock.now() - this.#last.atMs]
     if (this.#last.hasFailed) return passedMs >= retryMs
+    // A catch-up's baseline precedes all that it has copied. After a failover, reads would wait until that is committed again.
+    const hasCopied = this.#copied.isResting && this.#copied.due >= pausedRecords
+    if (hasCopied && this.#deps.awaitsInheritedRecords?.() === true) return true
     if (journal.tip === this.#tipAtLastCheck && records >= pausedRecords) return true
     return records >= renewalRecords || (records > 0 && passedMs >= renewalMs)
   }

@@ -64,7 +64,7 @@ export class ShardComparison {
 
   /** @throws {Fault} if a listing fails, and with it all shards */
   async run(): Promise<void> {
-    const { facts, journal, member, ownership, propose } = this.#deps
+    const { facts, inherited, journal, member, ownership, propose } = this.#deps
     const { keys, peer } = this.#request
     if (facts().formatLevel < formatLevels.baselines) return await this.#visitAll('own')
     const owner = { member: member(), position: journal.tip }
@@ -73,6 +73,7 @@ export class ShardComparison {
       epoch: ownership.ofKey(key)?.epoch ?? 0,
       version: facts().replicas(key).version,
     }))
+    const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
     const { tip: position } = await this.#list('peer', { type: 'tip' })
     const committedShards = watchCommits(this.#deps, keys, peer)
     if (!(await this.#visitChanged())) {
@@ -81,9 +82,10 @@ export class ShardComparison {
     }
     const committed = await committedShards()
     const { tip: reached } = await this.#list('peer', { type: 'tip' })
-    const equal = shards.filter(
-      ({ key }) => this.#isActive(key) && !this.extraStreams.has(key) && committed.has(key),
-    )
+    const isEqual = ({ key }: { readonly key: string }): boolean =>
+      this.#isActive(key) && !this.extraStreams.has(key)
+    for (const unit of units.filter(isEqual)) inherited.notes.compared(unit, peer)
+    const equal = shards.filter((shard) => isEqual(shard) && committed.has(shard.key))
     if (equal.length === 0) return
     // The copy does not wait for this. If it fails, the previous baseline still holds.
     propose({

@@ -3,12 +3,14 @@
 //
 // A baseline covers only committed records, so the candidates are the streams that this node has logged since its newest
 // baseline. They are listed once for each ownership, and committed like recovered records when a read first needs them.
+// A handoff passes the list on.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { holdersOf, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { listStreams, versionIn } from '../catch-up/stream-listing.ts'
+import { HandoffNotes } from './handoff-notes.ts'
 import { transfersAtOnceMax } from '../transfer-records.ts'
 import { typeIn } from '../uncommitted-records.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
@@ -37,6 +39,7 @@ interface Candidate {
 }
 
 export class InheritedRecords {
+  readonly notes: HandoffNotes
   readonly #deps: InheritedRecordsDeps
   /** By shard key, the first epoch of the ownership for which the candidates are known. */
   readonly #listed = new Map<string, number>()
@@ -51,6 +54,7 @@ export class InheritedRecords {
 
   constructor(deps: InheritedRecordsDeps) {
     this.#deps = deps
+    this.notes = new HandoffNotes(deps)
   }
 
   /** Whether a read of this node's own shards can show no such record. */
@@ -119,6 +123,30 @@ export class InheritedRecords {
     this.#listed.set(key, firstEpoch)
   }
 
+  /** Call right before a handoff of these shards is proposed. */
+  handOver(keys: readonly string[]): void {
+    const { appends, ownership } = this.#deps
+    const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
+    for (const unit of units) this.#applyNote(unit)
+    const ids = [...this.#allCandidates().map(({ id }) => id), ...(appends?.uncommitted.ids() ?? [])]
+    const idsByKey = Map.groupBy(ids, (id) => ownership.keyOf(id))
+    const listed = units.filter(({ key, firstEpoch }) => this.#listed.get(key) === firstEpoch)
+    for (const [member, some] of Map.groupBy(listed, ({ recipient = 0 }) => recipient))
+      this.notes.send(
+        member,
+        some
+          .map((unit) => this.notes.noteFor(unit, idsByKey.get(unit.key) ?? []))
+          .filter((note) => note !== undefined),
+      )
+  }
+
+  #applyNote(unit: Unit): void {
+    const ids = this.notes.take(unit)
+    if (ids === undefined) return
+    for (const id of ids) this.add(unit.key, id)
+    this.#listed.set(unit.key, unit.firstEpoch)
+  }
+
   #commitScope(scope: StreamScope): Promise<void> {
     const { type, paths } = scope
     if (paths !== undefined) return this.#commitUntilDone(scope)
@@ -172,7 +200,9 @@ export class InheritedRecords {
 
   #isListed(): boolean {
     const member = this.#deps.member()
-    if (this.#allListedAs !== member && this.#unlisted().length === 0) this.#allListedAs = member
+    if (this.#allListedAs === member) return true
+    for (const unit of this.#unlisted()) this.#applyNote(unit)
+    if (this.#unlisted().length === 0) this.#allListedAs = member
     return this.#allListedAs === member
   }
 

@@ -148,3 +148,45 @@ test('a baseline does not hide an inherited record from a replica that is down',
   expect(cluster.inSyncOf(second, path)).toContain(first.name)
   expect(second.cluster.facts.newestBaselineOf(shard, second.name)).toBeLessThan(tip)
 })
+
+/** The streams that reads of all entities make the owners replicate. */
+async function replicatedByReads(cluster: ShelfCluster): Promise<string[]> {
+  const spies = cluster.running.map((one) => vi.spyOn(one.cluster.mirrors.inherited, 'add'))
+  for (const { node } of cluster.running)
+    await cluster.through(node.queries.query('rack', { count: true, limit: 1 }))
+  return spies.flatMap(({ mock }) => mock.calls.map(([, id]) => id))
+}
+
+test('after a handoff to a node that has just copied the shards, a read replicates nothing', async () => {
+  const cluster = await ShelfCluster.open({ mirrors: 1 })
+  const { cluster: added } = await cluster.startNode('d')
+  await cluster.advance(8_000)
+  expect(keys.some((one) => added.facts.shardOf(`rack/${one}`).owner === added.member)).toBe(true)
+  expect(await replicatedByReads(cluster)).toEqual([])
+})
+
+test('after a failover to a node that has copied many entities, a read replicates nothing', async () => {
+  const paths = Array.from({ length: 750 }, (_, number) => `rack/r-${number}`)
+  const cluster = await ShelfCluster.open({ mirrors: 1, paths })
+  const [owner, mirror] = cluster.holdersOf(path)
+  await cluster.through(mirror.cluster.drain(mirror.cluster.member))
+  await cluster.advance(15_000)
+  expect(cluster.inSyncOf(owner, path)).not.toContain(mirror.name)
+  cluster.kill(owner.name)
+  await cluster.advance(5_000)
+  const inherited = await replicatedByReads(cluster)
+  expect(inherited.length).toBeLessThan(10)
+})
+
+test('a handoff passes on a record that is still uncommitted', async () => {
+  const { cluster, nodes } = await inherit({ mirrors: 1 })
+  const [, second, third] = nodes
+  await cluster.through(second.node.queries.query('shelf', {}))
+  const note = vi.spyOn(third.cluster.mirrors.inherited.notes, 'receive')
+  await cluster.through(second.cluster.drain(second.cluster.member))
+  await cluster.until(() => third.cluster.mirrors.ownership.ofActor(path) !== undefined)
+  expect(note.mock.calls.flat(2).flatMap(([, , ids]) => ids)).toEqual([path])
+  expect(third.cluster.mirrors.inherited.areCommitted({ type: 'rack', paths: [path] })).toBe(false)
+  await cluster.advance(2_000)
+  expect(await cluster.shown(path)).toEqual([both])
+})
