@@ -94,8 +94,9 @@ export async function readCommitted(
 }
 
 async function areInheritedCommitted({ mirrors }: EventCluster, ids: readonly string[]): Promise<boolean> {
+  if (mirrors === undefined) return true
   const waits = Array.from(Map.groupBy(ids, typeIn), ([type, paths]) =>
-    mirrors?.inherited.beforeShowing({ type, paths }),
+    mirrors.inherited.beforeShowing({ type, paths }),
   )
   return (await Promise.allSettled(waits)).every(({ status }) => status === 'fulfilled')
 }

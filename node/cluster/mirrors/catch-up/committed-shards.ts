@@ -43,8 +43,8 @@ export function watchCommits(
 /** Whether the shard could be taken over without either of the two nodes. */
 function hasThirdCopy({ facts, member }: ReplicationContext, key: string, peer: number): boolean {
   const set = facts().replicas(key)
-  const names = [member(), peer].map((number) => facts().member(number)?.name)
-  const isThird = (node: string): boolean => !names.includes(node)
+  const names = new Set([member(), peer].map((number) => facts().member(number)?.name))
+  const isThird = (node: string): boolean => !names.has(node)
   const { split } = set
   return (
     holdersOf(set).some(isThird) || (split !== undefined && [split.former, split.substitute].every(isThird))

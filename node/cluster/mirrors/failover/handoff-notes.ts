@@ -62,11 +62,10 @@ export class HandoffNotes {
 }
 
 export function parseHandoffNotes(input: unknown): HandoffNote[] | undefined {
-  const isNote = (note: unknown): note is HandoffNote =>
-    Array.isArray(note) &&
-    typeof note[0] === 'string' &&
-    Number.isSafeInteger(note[1]) &&
-    Array.isArray(note[2]) &&
-    note[2].every((id) => typeof id === 'string')
   return Array.isArray(input) && input.every(isNote) ? input : undefined
+}
+
+function isNote(note: unknown): note is HandoffNote {
+  if (!Array.isArray(note) || typeof note[0] !== 'string' || !Number.isSafeInteger(note[1])) return false
+  return Array.isArray(note[2]) && note[2].every((id) => typeof id === 'string')
 }

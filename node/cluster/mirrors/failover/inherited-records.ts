@@ -49,7 +49,7 @@ export class InheritedRecords {
   #allListedAs: number | undefined = undefined
   #listing: Promise<void> | undefined = undefined
   /** The running commits, each for a type or for some streams, and since when there has always been one. */
-  #work = { count: 0, sinceMs: 0 }
+  readonly #work = { count: 0, sinceMs: 0 }
   readonly #committingTypes = new Map<string, Promise<void>>()
 
   constructor(deps: InheritedRecordsDeps) {
@@ -195,7 +195,7 @@ export class InheritedRecords {
   }
 
   #allCandidates(): Candidate[] {
-    return [...this.#candidates.values()].flatMap((candidates) => [...candidates.values()])
+    return [...this.#candidates.values()].flatMap((candidates) => Array.from(candidates.values()))
   }
 
   #isListed(): boolean {
