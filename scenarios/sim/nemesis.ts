@@ -28,11 +28,13 @@ export class Nemesis {
   readonly frozen = new Set<string>()
   /** Nodes that load the newer modules on restart. */
   readonly upgraded = new Set<string>()
-  /** Resolves once a second release has been rolled out and back, with what went wrong. */
+  /** Resolves once each second release so far has been rolled out and back, with what went wrong first. */
   rolledBack: Promise<string | undefined> | undefined
   readonly outside = new Set<InjectedFault>()
   readonly #deps: NemesisDeps
   readonly #open = new Map<Heal, InjectedFault>()
+  /** Second releases whose time is over, and that are being rolled back. */
+  readonly #rollingBack = new Set<InjectedFault>()
   /** Pending kills, by node and move step. */
   readonly #pendingKills = new Map<string, () => void>()
   #count = 0
@@ -42,7 +44,7 @@ export class Nemesis {
   }
 
   get underWay(): InjectedFault[] {
-    return [...this.#open.values()]
+    return [...this.#open.values(), ...this.#rollingBack]
   }
 
   /** Schedules the faults relative to now. */
@@ -156,7 +158,7 @@ export class Nemesis {
       case 'sync-slow':
         return this.#slowSyncs(victim)
       case 'second-release':
-        return this.#secondRelease()
+        return this.#secondRelease(injected)
       case 'disk-slow':
       case 'disk-full':
       case 'disk-failing':
@@ -338,7 +340,7 @@ export class Nemesis {
   }
 
   /** The rollback begins once the fault is healed and every node runs the release. */
-  #secondRelease(): Heal {
+  #secondRelease(injected: InjectedFault): Heal {
     const { cluster, names } = this.#deps
     const healed = Promise.withResolvers<void>()
     const rolling: RollingCluster = {
@@ -352,10 +354,15 @@ export class Nemesis {
       },
       convertBack: (name) => convertBack(cluster.node(name).node),
     }
-    this.rolledBack = Promise.all([rollOut(rolling), healed.promise])
+    const own = Promise.all([rollOut(rolling), healed.promise])
       .then(() => rollBack(rolling))
       .then(() => undefined, String)
-    return healed.resolve
+    this.rolledBack = Promise.all([this.rolledBack, own]).then(([earlier, problem]) => earlier ?? problem)
+    return () => {
+      this.#rollingBack.add(injected)
+      void own.then(() => this.#rollingBack.delete(injected))
+      healed.resolve()
+    }
   }
 
   #thaw(name: string): void {

@@ -5,7 +5,7 @@ import type { Plan } from './plan.ts'
 /** Maximum runs per search. */
 export const shrinkRunsMax = 80
 
-/** @param isOver stops the search early @returns the failing run with the fewest faults found */
+/** @param isOver stops the search early @returns the run with the fewest faults that fails in the same way */
 export async function shrinkRun(
   failed: Outcome,
   play: (plan: Plan) => Promise<Outcome>,
@@ -15,11 +15,17 @@ export async function shrinkRun(
   await shrinkPlan(failed.plan, async (plan) => {
     if (isOver()) return false
     const outcome = await play(plan)
-    if (outcome.flaws.length === 0) return false
+    if (!outcome.flaws.map(kindOf).includes(kindOf(failed.flaws[0] ?? ''))) return false
     least = outcome
     return true
   })
   return least
+}
+
+/** The first words, without those that vary with the faults: paths, numbers, values and the names of nodes and users. */
+function kindOf(flaw: string): string {
+  const words = flaw.split(/\s+/).filter((word) => /^(C-[A-Z-]+|[A-Za-z]{2,}):?$/.test(word))
+  return words.slice(0, words[0]?.startsWith('C-') === true ? 1 : 3).join(' ')
 }
 
 /** Zeller's delta debugging. @param fails whether a plan still fails @returns the smallest failing plan found */

@@ -186,9 +186,10 @@ class Simulation implements Arena {
     this.isCalm = true
     this.#nemesis.healAll()
     await this.#advanceAndCheck(aftermathMs)
+    await cluster.through(playing, overtimeMs)
+    // After the story, which can repeat a fault.
     const releaseProblem = this.#nemesis.rolledBack && (await cluster.through(this.#nemesis.rolledBack))
     if (releaseProblem !== undefined) this.flaw(releaseProblem)
-    await cluster.through(playing, overtimeMs)
     await this.#awaitHealthy('after healing')
     await this.#checkLiveness()
     await cluster.through(this.#story.check?.(this) ?? Promise.resolve(), overtimeMs)

@@ -6,7 +6,7 @@ import { queryFor } from '../../../node/server/http/query-gateway.ts'
 import { encodeReply } from '../../../node/server/http/value-codec.ts'
 import { keepKeysMsDefault } from '../../../runtime/durable/keys/key-lookup.ts'
 import { entryOf } from '../../../runtime/durable/keys/recent-keys.ts'
-import { indexFieldsOf } from '../../../runtime/durable/state/index-fields.ts'
+import { indexFieldsOf, rowFields } from '../../../runtime/durable/state/index-fields.ts'
 import { commitOf, journalSource } from '../../../runtime/durable/state/replay.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
 import { entityAt, readLive, readStored, storedEntities } from './stored-entities.ts'
@@ -17,6 +17,8 @@ import type { Caller } from '../../../node/commands/framework/access.ts'
 import type { Node } from '../../../node/node.ts'
 import type { Arena } from '../workloads/story.ts'
 import type { SimulatedUsers } from './simulated-users.ts'
+
+type WatchFrame = Extract<ClientFrame, { type: 'watch' | 'watch-query' | 'watch-read' }>
 
 /** Each problem begins with its subject and a colon. @param unindexed types that are known to be incomplete */
 export async function checkQueries(arena: Arena, unindexed: readonly string[]): Promise<string[]> {
@@ -37,7 +39,7 @@ export async function checkQueries(arena: Arena, unindexed: readonly string[]): 
     } while (after !== undefined)
     const compared = entities.map(async (entity) => {
       const own = (await readStored(entity)).hasData
-        ? indexFieldsOf(definition, await readLive(entity))
+        ? rowFields(indexFieldsOf(definition, await readLive(entity)))
         : null
       const row = rows.get(entity.key)
       if (!isDeepStrictEqual(presentIn(own), presentIn(row)))
@@ -74,7 +76,7 @@ export async function checkStates(arena: Arena): Promise<string[]> {
 export async function checkWatches(arena: Arena, users: SimulatedUsers): Promise<string[]> {
   const problems: string[] = []
   for (const { user, operations, node } of users.sockets)
-    for (const { frame, json } of operations.values()) {
+    for (const { frame, json, isStale } of operations.values()) {
       if (
         node === undefined ||
         (frame.type !== 'watch' && frame.type !== 'watch-query' && frame.type !== 'watch-read')
@@ -86,13 +88,24 @@ export async function checkWatches(arena: Arena, users: SimulatedUsers): Promise
         node.entityManager.register.get(frame.input.type)?.definition.spec.transient !== undefined
       )
         continue
+      if (isStale === true && awaitsUpgrade(arena, node, frame)) continue
       const wanted = await currentValue(arena, node, users.callerOf(user), frame).catch(String)
       if (!isSameJson(json, wanted))
         problems.push(
-          `${user}'s watch of ${JSON.stringify(frame.input)}: it shows ${brief(json)}, not ${brief(wanted)}`,
+          `${user}'s watch of ${JSON.stringify(frame.input)}: it shows ${brief(json) || 'nothing'}, not ${brief(wanted)}`,
         )
     }
   return problems
+}
+
+/** Old code cannot read a converted entity, so a watch that may depend on one is stale until its node is upgraded. */
+function awaitsUpgrade(arena: Arena, node: Node, { type, input }: WatchFrame): boolean {
+  const watched = input as { type?: string; key?: string }
+  return storedEntities(arena).some(
+    ({ path, key, definition: { name, version } }) =>
+      (type === 'watch-read' || (watched.type === name && (watched.key ?? key) === key)) &&
+      (node.entityManager.register.find(path)?.definition.version ?? version) < version,
+  )
 }
 
 async function currentValue(arena: Arena, node: Node, caller: Caller, frame: ClientFrame): Promise<unknown> {

@@ -12,10 +12,19 @@ import type { Random } from '../../../runtime/contracts/random.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena } from '../workloads/story.ts'
 
+interface OpenOperation {
+  readonly frame: ClientFrame
+  /** A watch's value. */
+  json?: unknown
+  /** Whether the watch was told that this value may be outdated. */
+  isStale?: boolean
+  /** A connection's entity. */
+  room?: string
+}
+
 export class SimulatedSocket extends SimulatedWire {
   readonly user: string | undefined
-  /** The open operations, with the value of each watch and the entity of each connection. */
-  readonly operations: Map<number, { readonly frame: ClientFrame; json?: unknown; room?: string }> = new Map()
+  readonly operations: Map<number, OpenOperation> = new Map()
   /** Successful asks with an idempotency key. */
   readonly keyed: { readonly input: MessageRequest; readonly reply: unknown }[] = []
   /** The operations that an entity has ended with `close`. */
@@ -76,6 +85,8 @@ export class SimulatedSocket extends SimulatedWire {
     } else if (frame.type === 'error') this.#end(frame.id, frame.error.code)
     else if (frame.type === 'patch' && operation !== undefined)
       operation.json = applyPatch(operation.json, frame.patch)
+    if (operation !== undefined && (frame.type === 'stale' || frame.type === 'patch'))
+      operation.isStale = frame.type === 'stale'
     this.#noteConnection(frame)
     super.receive(data)
   }

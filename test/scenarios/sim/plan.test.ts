@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { generatePlan, withPowerCut } from '../../../scenarios/sim/plan.ts'
 import { lossKinds, injectedFaultKinds } from '../../../scenarios/sim/injected-fault.ts'
 import { readArguments } from '../../../scenarios/sim/arguments.ts'
-import { shrinkPlan } from '../../../scenarios/sim/shrink.ts'
+import { shrinkPlan, shrinkRun } from '../../../scenarios/sim/shrink.ts'
 
 const plans = Array.from({ length: 300 }, (_, seed) => generatePlan(seed))
 
@@ -60,4 +60,13 @@ test('a power cut is the last fault, kills all nodes while their syncs hang, and
     ])
     expect(plan.mishaps.filter(({ kind }) => lossKinds.some((loss) => loss === kind))).toEqual([])
   }
+})
+
+test('shrinking keeps the faults of the first failure, even if fewer cause another', async () => {
+  const play = async (plan) => {
+    const key = plan.mishaps.length
+    const isLost = plan.mishaps.includes(2) && plan.mishaps.includes(3)
+    return { plan, flaws: [isLost ? `tally/${key} has lost ${key} writes` : 'the check returned false'] }
+  }
+  expect((await shrinkRun(await play({ mishaps: [1, 2, 3, 4] }), play)).plan.mishaps).toEqual([2, 3])
 })
