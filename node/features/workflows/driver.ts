@@ -31,7 +31,7 @@ import type { Owner } from '../../../runtime/context.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Execution } from './execution.ts'
 import type { StepRequest } from './steps/step-request.ts'
-import type { WorkflowSelf } from './history.ts'
+import type { Ticket, WorkflowSelf } from './history.ts'
 import type { RunOptions } from './types.ts'
 import type { WorkflowBody } from './replayer.ts'
 
@@ -86,8 +86,7 @@ export class RunDriver {
       await change?.()
       await this.catchUp()
       this.#recordObstacle()
-      // A declined slot would be offered again at once.
-      if (!this.#hasPostponed) this.#declineOffer()
+      this.#declineOffer()
       await this.#commit(this.#nextDelayMs())
     } catch (error) {
       log.rollBack()
@@ -193,16 +192,18 @@ export class RunDriver {
     return log.history.isQueued !== true
   }
 
-  /** A paused run gives back the slot that it is offered, and asks again when it continues. */
+  /** A run that is paused or about to move gives back the slot that it is offered, and asks again when it continues. */
   #declineOffer(): void {
     const { log } = this
     const { tickets } = this.steps
     const { ticket, isQueued, steps } = log.history
     if (tickets.offered === undefined) return
-    if (isQueued === true && ticket?.id === tickets.offered) log.record('queued', tickets.renew(ticket))
+    // The request of a postponed step would be admitted and declined again at once.
+    const renew = (old: Ticket): Ticket => tickets.renew(old, { isDelayed: this.#hasPostponed })
+    if (isQueued === true && ticket?.id === tickets.offered) log.record('queued', renew(ticket))
     for (const step of steps.values())
       if (step.status === 'waiting' && step.ticket?.id === tickets.offered)
-        log.record('stepChanged', { ...step, ticket: tickets.renew(step.ticket) })
+        log.record('stepChanged', { ...step, ticket: renew(step.ticket) })
   }
 
   /** The new generation starts with the next message, so that a function that continues at once cannot block the actor. */

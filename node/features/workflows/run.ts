@@ -305,6 +305,10 @@ export class WorkflowRun {
     else if (this.#self.state.status !== 'new') await this.advance()
   }
 
+  repeatRequests(): void {
+    this.#driver.steps.tickets.send()
+  }
+
   queued(id: string): void {
     this.#driver.steps.tickets.stored(id)
   }
@@ -318,7 +322,7 @@ export class WorkflowRun {
     } finally {
       tickets.offered = undefined
     }
-    this.#self.lookup(queue).tell(tickets.isUsed(id) ? 'confirm' : 'release', id)
+    tickets.answerOffer(id, queue)
   }
 
   /** An attempt of an earlier incarnation reports that it is still running, or has ended. */

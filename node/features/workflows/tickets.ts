@@ -1,4 +1,8 @@
 // A run's side of durable queues. The history says which tickets it wants, and messages to the queues follow from that.
+//
+// A run releases only a ticket that its committed history no longer has. Messages of two incarnations can overtake each
+// other, so a release of a ticket that is still wanted could erase its later request, or free its slot while in use.
+import { invariant } from '../../../runtime/invariant.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { queueKey } from '../patterns/queue.ts'
@@ -41,9 +45,22 @@ export class Tickets {
     return { id: randomId(localRef(this.#self.ref).host.random), queue: path, key, priority }
   }
 
-  /** The same request under a new id, so that an offer for the old one cannot start it. */
-  renew(ticket: Ticket): Ticket {
-    return { ...ticket, id: randomId(localRef(this.#self.ref).host.random) }
+  /**
+   * The same request under a new id, so that an offer for the old one cannot start it.
+   * @param isDelayed whether this incarnation waits `requestRepeatMs` before it sends the request
+   */
+  renew(ticket: Ticket, { isDelayed }: { readonly isDelayed: boolean }): Ticket {
+    const id = randomId(localRef(this.#self.ref).host.random)
+    if (isDelayed) this.#known.set(id, { queue: ticket.queue, requestedMs: this.#self.now() })
+    return { ...ticket, id }
+  }
+
+  /** Tells a queue whether the run uses the slot that it has offered. Call after the commit that decides it. */
+  answerOffer(id: string, queue: string): void {
+    const isUsed = this.isUsed(id)
+    const isWanted = ticketsIn(this.#self.state).some(([ticket]) => ticket.id === id)
+    invariant(isUsed || !isWanted, 'A run releases a ticket for which it still waits')
+    this.#self.lookup(queue).tell(isUsed ? 'confirm' : 'release', id)
   }
 
   stored(id: string): void {

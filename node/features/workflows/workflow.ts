@@ -6,6 +6,7 @@ import { historyEvents, isActive, newHistory } from './history.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
+import { ticketsIn } from './tickets.ts'
 import { statusForUser } from './user-status.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ChildReport } from './child.ts'
@@ -128,6 +129,8 @@ export function defineWorkflow<
     recovered(self) {
       // This may be the code that a paused run waits for.
       if (isActive(self.state) && self.state.divergence !== undefined) self.ref.tell('advance')
+      // Up to release 0.7.0, a stopping node could withdraw a request for which its run still waits.
+      else if (ticketsIn(self.state).some(([, isUsed]) => !isUsed)) runOf(self).repeatRequests()
     },
     on: {
       start: async (self, input: unknown) => await runOf(self).start(input),
