@@ -2,11 +2,13 @@
 import { queueLimits } from '../../../node/features/patterns/queue.ts'
 import { awaitsFix, isActive, isOpen, parentMetadata } from '../../../node/features/workflows/history.ts'
 import { ticketsIn } from '../../../node/features/workflows/tickets.ts'
+import { findActivity } from '../../../runtime/work/activities.ts'
 import { awaitedDelayMs } from '../../testing/app/app-test.ts'
 import { isWorkflow } from '../../testing/app/node-work.ts'
 import { isFromBadRelease, isStuckForGood } from './bad-release.ts'
 import { entityAt, readStored, storedEntities } from './stored-entities.ts'
 import { note } from './timeline.ts'
+import type { Cell } from '../../../runtime/cell.ts'
 import type { Replay } from '../../../runtime/durable/state/replay.ts'
 import type { History, StepRecord, Ticket } from '../../../node/features/workflows/history.ts'
 import type { Problem } from '../../testing/app/node-work.ts'
@@ -15,7 +17,7 @@ import type { Arena } from '../workloads/story.ts'
 const sampleMs = 50
 const settleMsMax = 180_000
 
-/** Counts the slots that the runs believe they hold, whatever the queue has recorded. */
+/** Counts the slots that runs and their steps use, whatever the queue has recorded. */
 export async function watchQueues(arena: Arena): Promise<void> {
   for (;;) {
     await arena.sleep(sampleMs)
@@ -25,8 +27,7 @@ export async function watchQueues(arena: Arena): Promise<void> {
       for (const path of cluster.mayAct ? registry.startingWith('', Infinity) : []) {
         const cell = registry.get(path)
         if (cell?.state === undefined || !isWorkflow(cell.definition)) continue
-        for (const [ticket] of ticketsIn(cell.state as History).filter(([, isUsed]) => isUsed))
-          used.set(ticket.id, ticket)
+        for (const ticket of slotsInUse(cell)) used.set(ticket.id, ticket)
       }
     }
     for (const [path, tickets] of Map.groupBy(used.values(), ({ queue }) => queue)) {
@@ -51,6 +52,18 @@ export async function watchQueues(arena: Arena): Promise<void> {
         )
     }
   }
+}
+
+/** A history still shows an interrupted attempt as running after its function has ended and returned the slot. */
+function slotsInUse(cell: Cell): Ticket[] {
+  const history = cell.state as History
+  const interrupted = new Set(
+    history.steps
+      .values()
+      .filter(({ key, child }) => child === undefined && findActivity(cell, `task:${key}`) === undefined)
+      .map(({ ticket }) => ticket),
+  )
+  return ticketsIn(history).flatMap(([ticket, isUsed]) => (isUsed && !interrupted.has(ticket) ? ticket : []))
 }
 
 /** Waits until no run has work to do and no reliable message or webhook is under way. @returns the paused runs */
