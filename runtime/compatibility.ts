@@ -194,6 +194,8 @@ const table = {
   awaitsOpenFiles: { since: '0.8' },
   /** A declared root with a backoff, or its child, retries a failed start while the rest of the node serves. */
   retriesRootStarts: { since: '0.8' },
+  /** A request with `retry` waits for an entity whose records newer code has written, instead of failing at once. */
+  retriesUntilNewerCode: { since: '0.8' },
   /** A hung handler makes `doctor` fail. */
   failsDoctorOnHungHandler: { since: '0.8' },
   /** An actor that still crashes on a bug after a simulation's faults have ended fails the seed. */

@@ -335,7 +335,12 @@ export class Supervisor {
       `Cannot restart "${cell.path}": more than ${intensity} restarts within ${periodMs} ms${last}`,
       {
         hint: 'Find the failure with "why" and fix it, or raise intensity or add a backoff.',
-        details: { child: cell.path, intensity, periodMs },
+        details: {
+          child: cell.path,
+          intensity,
+          periodMs,
+          ...(cause?.details?.['needsNewerCode'] === true && { needsNewerCode: true }),
+        },
         ...(cause === undefined ? {} : { cause }),
       },
     )

@@ -18,10 +18,11 @@ export function isClusterOutage(fault: Fault): boolean {
 export function mayRetry(fault: FaultLike): boolean {
   const { code, details, outcome } = fault
   if (hasTrait(fault, 'final') || details?.['isTransient'] === false) return false
-  // A failed actor is worth waiting for only if an outage made it fail.
+  if (details?.['isTransient'] === true) return true
+  // Otherwise a failed actor is worth waiting for only if an outage made it fail.
   const failure = code === 'actor-failed' || code === 'entity-cooling' ? details?.['failure'] : undefined
   if (typeof failure === 'string') return mayRetry({ code: failure })
-  if (details?.['isTransient'] === true || outcome === 'unknown') return true
+  if (outcome === 'unknown') return true
   return declaredKindOf(fault) === 'outage' && !hasTrait(fault, 'needsRepair')
 }
 

@@ -202,7 +202,10 @@ function withFailure(host: Host, { to }: Envelope, fault: Fault): Fault {
   if (failure === undefined) return fault
   return new Fault(fault.code, `${fault.message}. ${failure.message}`, {
     hint: failure.hint,
-    details: { failure: failure.code },
+    details: {
+      failure: failure.code,
+      ...(failure.details?.['needsNewerCode'] === true && { isTransient: true }),
+    },
     cause: Fault.from(failure),
   })
 }

@@ -299,6 +299,10 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'runtime/caller-context.test.ts',
     "a transaction's body sees its own caller's stores",
   ],
+  retriesUntilNewerCode: [
+    'node/cluster/releases/newer-records.integration.test.ts',
+    'waits for the only node',
+  ],
   storesPicturesAsNodes: ['actors/graph/moved-attachments.integration.test.ts', 'outlasts its first note'],
   warnsOnlyOfLostRows: ['actors/pipelines/review.integration.test.ts', 'a revision that replaces rows'],
   beginsReportWithCauses: ['scenarios/sim/reports.integration.test.ts', 'a write after an overtaken read'],

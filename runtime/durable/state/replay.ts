@@ -3,6 +3,7 @@ import { revertedEvent } from '../system-messages.ts'
 import { recordsOf } from './records-of.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
+import { hasTrait } from '../../faults/declaration.ts'
 import { escapeText } from '../../faults/escape.ts'
 import {
   addNewFields,
@@ -29,6 +30,8 @@ export interface StoredActor extends ReplayOf {
   fresh(): unknown
   /** Converts the original state again, if it is still stored. */
   readonly ignoresConversions?: boolean
+  /** A failure that newer code may not have gets the detail `needsNewerCode`. */
+  readonly marksNewerRecords?: boolean
 }
 
 export type StoredRecord = Pick<JournalRecord, 'kind' | 'seq' | 'body'>
@@ -149,6 +152,8 @@ export class Replay {
   #isDeliveryStateWhole = true
   /** The fields that come from a stored state and its events alone, without an upgrade or a default. */
   #unconverted: readonly string[] = []
+  /** A state has a higher version than the definition, or a failed record has an event that newer code may have added. */
+  #hasNewerRecords = false
 
   /** @param from with `start`, a snapshot is used only if the records before it are not */
   constructor(actor: StoredActor, from: 'snapshot' | 'start') {
@@ -158,6 +163,8 @@ export class Replay {
   }
 
   take({ kind, seq }: Pick<StoredRecord, 'kind' | 'seq'>, commit: Commit, isChecked = false): void {
+    const { definition } = this.#actor
+    this.#hasNewerRecords ||= ((commit.converted ?? commit.state)?.version ?? 0) > definition.version
     if (this.seq === 0) this.snapshotSeq = seq - 1
     if (kind === 'commit') {
       this.#isDeliveryStateWhole &&= isChecked || seq === this.seq + 1
@@ -179,6 +186,9 @@ export class Replay {
       else if (!this.hasGap && this.#failure === undefined) this.#apply(kind, commit)
     } catch (error) {
       this.#failure = { error }
+      this.#hasNewerRecords ||= (commit.events ?? []).some(
+        ([name, , version]) => !definition.events.has(name) || version > definition.eventVersion(name),
+      )
     }
   }
 
@@ -187,14 +197,22 @@ export class Replay {
    * @throws {Fault} `definition-differs` `upgrade-failed` a state of another version
    */
   check(): this {
-    if (this.#failure !== undefined) throw this.#failure.error
+    if (this.#failure !== undefined) throw this.#marked(this.#failure.error)
     if (!this.hasGap) return this
     const { id, definition } = this.#actor
-    throw new Fault(
+    const fault = new Fault(
       'definition-differs',
       `Cannot recover "${id}": it has no snapshot for version ${definition.version} of "${definition.name}", and its earlier records are deleted`,
       { hint: 'Load the version that has written it, or a newer one with an upgrade.' },
     )
+    throw this.#marked(fault)
+  }
+
+  #marked(error: unknown): unknown {
+    if (this.#actor.marksNewerRecords !== true || !this.#hasNewerRecords) return error
+    if (!Fault.is(error) || !hasTrait(error, 'incompatible')) return error
+    const record = error.toJSON()
+    return Fault.from({ ...record, details: { ...record.details, needsNewerCode: true } })
   }
 
   #usesSnapshot(seq: number, { state }: Commit): boolean {
