@@ -148,7 +148,7 @@ export const copyReadMutants: readonly Mutant[] = [
     find: 'if (hasCopied && ',
     plant: 'if (!hasCopied && false && ',
     tests: [inherited],
-    testName: 'copied many entities',
+    testName: 'a large catch-up',
   },
   {
     name: 'a baseline covers a write in flight',

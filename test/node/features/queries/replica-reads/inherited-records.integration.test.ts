@@ -178,6 +178,24 @@ test('after a failover to a node that has copied many entities, a read replicate
   expect(inherited.length).toBeLessThan(10)
 })
 
+test.each([
+  ['0.8', 1],
+  ['0.7', 0],
+])(
+  'with %s, a large catch-up makes an idle owner renew its baselines %i times',
+  async (compatibility, times) => {
+    const paths = Array.from({ length: 750 }, (_, number) => `rack/r-${number}`)
+    const cluster = await ShelfCluster.open({ mirrors: 1, paths, compatibility })
+    const holders = cluster.holdersOf(path)
+    const { baselines, ownership, sets } = holders[0].cluster.mirrors
+    const { member } = cluster.running.find((one) => !holders.includes(one)).cluster
+    const renewals = vi.spyOn(baselines, 'renew')
+    for (const shard of ownership.shardKeys()) sets.runner.start({ key: shard, member, epoch: 0 })
+    await cluster.advance(10_000)
+    expect(renewals).toHaveBeenCalledTimes(times)
+  },
+)
+
 test('a handoff passes on a record that is still uncommitted', async () => {
   const { cluster, nodes } = await inherit({ mirrors: 1 })
   const [, second, third] = nodes
