@@ -2,6 +2,8 @@
 import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { account as olderAccount } from './v1.ts'
+import { account as newerAccount } from './v2.ts'
 
 const retry = { forMs: 120_000 }
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
@@ -86,4 +88,36 @@ test.each([
   const node = await loseNewerNode(cluster, reader, writer)
   const asked = node.entity(reader.tally, 'k0').ask('add', undefined, { retry })
   await expect(cluster.through(asked)).rejects.toMatchObject({ code: 'actor-failed' })
+})
+
+test("a workflow's transaction waits for the newer code with the defaults of 0.7 too", async () => {
+  await using cluster = new TestCluster({ seed: 1 })
+  const [older, newer] = changes['a state'].map((spec) => release(spec, '0.7'))
+  const node = await loseNewerNode(cluster, older, newer)
+  const runs = keys.map((key) => node.entity(older.vote, key))
+  await cluster.through(Promise.all(runs.map((run, index) => run.ask('start', keys[index], { retry }))))
+  await cluster.advance(20_000)
+  await cluster.through(cluster.begin('a', newer.options))
+  await cluster.advance(30_000)
+  const statuses = await cluster.through(Promise.all(runs.map((run) => run.ask('status'))))
+  expect(statuses.map(({ result }) => result)).toEqual(keys.map(() => 2))
+})
+
+test('retry waits for the newer code of entities in worker threads', async () => {
+  await using cluster = new TestCluster({ seed: 1 })
+  const [older, newer] = ['v1.ts', 'v2.ts'].map((file) => ({
+    load: [new URL(file, import.meta.url).pathname],
+    threads: 2,
+    compatibility: '0.8',
+  }))
+  const first = await cluster.start('a', newer)
+  for (const key of keys) await cluster.through(first.node.entity(newerAccount, key).ask('deposit', 5))
+  await cluster.startAll(['b', 'c'], older)
+  await cluster.advance(10_000)
+  cluster.kill('a')
+  const { node } = cluster.node('b')
+  const sums = outcomesOf(keys.map((key) => node.entity(olderAccount, key).ask('sum', undefined, { retry })))
+  await cluster.advance(20_000)
+  await cluster.through(cluster.begin('a', newer))
+  expect(await cluster.through(sums, 120_000)).toEqual(keys.map(() => 5))
 })
