@@ -1,6 +1,6 @@
-// The built-in checks of simulateApp accept correct apps: with a search, with half of a rollout, and with a rollback in a skip.
+// The checks of simulateApp accept correct apps, and its reports do not blame correct code.
 import { expect, test } from 'vitest'
-import { defineApp, defineEntity } from 'troupe'
+import { defineApp, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
 const dayMs = 86_400_000
@@ -60,4 +60,46 @@ test('no skip and no check begins while a release is rolled back', async () => {
       }
     },
   })
+})
+
+test("expected refusals, Troupe's own asks and an earlier step's compensation are no causes", async () => {
+  const member = defineEntity('member', {
+    state: () => ({}),
+    creates: ['join'],
+    on: {
+      join() {
+        throw new Fault('member-exists', 'Already a member')
+      },
+      visit: () => undefined,
+    },
+  })
+  const door = defineEntity('door', {
+    state: () => ({}),
+    on: { pass: (self, message) => self.entity(member, 'bob').ask(message) },
+  })
+  const parcel = defineWorkflow('parcel', () => 'sent')
+  const order = defineWorkflow('order', async (flow) => {
+    await flow.step('reference', ({ idempotencyKey }) => idempotencyKey, { compensate: () => undefined })
+    await flow.step('charge', async () => (await fetch('https://pay.test', { method: 'POST' })).status)
+    await flow.child(parcel, 'parcel')
+    throw new Fault('order-rejected', 'Rejected')
+  })
+  const access = { door: { role: 'user', messages: ['pass'] }, order: { role: 'user', messages: ['start'] } }
+  const report = await simulateApp(
+    defineApp({ name: 'club', entities: [member, door, parcel, order], access }),
+    {
+      seeds: 1,
+      only: [],
+      troubleMs: 100,
+      setup: ({ service }) => service('https://pay.test', () => new Response('paid')),
+      async workload({ as }) {
+        const pass = (message) => as('ada').entity('door', 'front').ask('pass', message)
+        await expect(pass('visit')).rejects.toMatchObject({ code: 'entity-unknown' })
+        await expect(pass('join')).rejects.toMatchObject({ code: 'member-exists' })
+        await as('ada').entity('order', 'first').ask('start')
+      },
+      check: () => false,
+    },
+  ).catch(({ message }) => message)
+  expect(report).toMatch(/^seed 1 failed:\n {2}the check returned false/)
 })

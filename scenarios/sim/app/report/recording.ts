@@ -3,6 +3,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { isBug } from '../../../../runtime/faults/app-faults.ts'
 import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
+import { sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { brief } from '../timeline.ts'
 import { digestOf, fieldsOf } from './fields.ts'
 import type { History, StepRecord } from '../../../../node/features/workflows/history.ts'
@@ -236,11 +237,13 @@ export function senderText({ sent, timer }: Handled): string {
   return sent?.place === undefined || sent.isFromTest ? '' : `, sent at ${sent.place}`
 }
 
+/** Troupe makes this fault, but the app has asked for it with `creates`. */
+export const declaredRefusal = 'entity-unknown'
+
 export function thrownKindOf(error: unknown): ThrownKind {
   if (!Fault.is(error)) return isBug(error) ? 'bug' : 'deliberate'
-  const { code } = error
   if (isOutage(error)) return 'outage'
-  return faultRowOf(code) === undefined ? 'deliberate' : 'misuse'
+  return sourceOf(error) !== 'troupe' || error.code === declaredRefusal ? 'deliberate' : 'misuse'
 }
 
 export function placeText(place: string | undefined): string {

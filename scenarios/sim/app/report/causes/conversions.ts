@@ -47,10 +47,19 @@ function isSameValue(before: string | undefined, after: string | undefined): boo
 /** The old values that no changed field has afterwards. */
 function droppedBy(changes: readonly Change[]): Change[] {
   const kept = changes.map(({ after }) => after)
+  const keptWords = new Set(
+    kept.filter((after) => !changes.some(({ before }) => before === after)).flatMap(wordsOf),
+  )
   return changes.filter(({ before }) => {
     if (emptyValues.has(before)) return false
     const index = kept.findIndex((after) => isSameValue(before, after))
     if (index >= 0) kept.splice(index, 1)
-    return index < 0
+    const words = wordsOf(before)
+    return index < 0 && (words.length === 0 || !words.every((word) => keptWords.has(word)))
   })
+}
+
+/** A text may be split into several fields, or joined from them. */
+function wordsOf(value: string | undefined): string[] {
+  return /^'(.+)'$/.exec(value ?? '')?.[1]?.split(' ') ?? []
 }

@@ -2,7 +2,16 @@
 import { faultRowOf } from '../../../../../runtime/faults/fault-table.ts'
 import { changesText } from '../fields.ts'
 import { isSwallowed } from './steps.ts'
-import { callText, hasLeft, isRead, messageKey, messageText, tookEffect, wasRefused } from '../recording.ts'
+import {
+  callText,
+  declaredRefusal,
+  hasLeft,
+  isRead,
+  messageKey,
+  messageText,
+  tookEffect,
+  wasRefused,
+} from '../recording.ts'
 import { typeOf } from './suspicion.ts'
 import type { Change } from '../fields.ts'
 import type { Handled, Recording, Sent } from '../recording.ts'
@@ -130,7 +139,7 @@ function* overtakenReads({ handled }: Recording, time: TimeText): Generator<Susp
       const earlier = own.slice(Math.max(0, index - lookBack), index)
       const isOwn = (one: Handled): boolean => one.sent?.sequence === sent.sequence
       const read = earlier.findLast(
-        (one) => isOwn(one) && one.changes.length === 0 && one.name !== write.name,
+        (one) => isOwn(one) && one.changes.length === 0 && one.reply !== '' && one.name !== write.name,
       )
       if (read?.sent?.kind !== 'ask' || !read.sent.isAnswered) continue
       const between = earlier.filter((one) => one.order > read.order && tookEffect(one))
@@ -255,12 +264,15 @@ function* lostReplies({ sent }: Recording, time: TimeText): Generator<Suspicion>
 }
 
 /** Troupe has refused an ask of the app before any handler ran. */
-function* refusedAsks({ sent }: Recording, time: TimeText): Generator<Suspicion> {
+function* refusedAsks({ sent, handled }: Recording, time: TimeText): Generator<Suspicion> {
+  const arrived = new Set(handled.map((one) => one.sent))
   for (const one of sent)
     if (
       one.kind === 'ask' &&
       !one.isFromTest &&
+      one.step?.isChild !== true &&
       !one.isAnswered &&
+      !arrived.has(one) &&
       wasRefused(one) &&
       faultRowOf(one.faultCode ?? '') !== undefined
     )
@@ -270,6 +282,6 @@ function* refusedAsks({ sent }: Recording, time: TimeText): Generator<Suspicion>
         advice: 'Repeating it does not help. The reference of faults explains the code.',
         actors: [one.to],
         evidence: [one],
-        weight: 2,
+        weight: one.faultCode === declaredRefusal ? 0.5 : 2,
       }
 }

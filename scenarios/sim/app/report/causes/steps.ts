@@ -26,7 +26,8 @@ export const stepFinders: readonly Finder[] = [
 /** Whether the step, command or handler that made a failed request has succeeded all the same. */
 export function isSwallowed({ failure, step, parent, command }: Sent): boolean {
   if (failure === undefined) return false
-  if (step !== undefined) return step.outcome === 'returned'
+  // The requests of `flow.child` are Troupe's own.
+  if (step !== undefined) return step.outcome === 'returned' && !step.isChild
   if (command !== undefined) return command.outcome === 'returned'
   return parent?.outcome === 'returned' && !parent.isLost && parent.actor !== 'built-in'
 }
@@ -70,6 +71,10 @@ function* missingCompensations({ runs, sent, handled }: Recording, time: TimeTex
   for (const run of runs)
     for (const { key, name, place } of uncompensated(run)) {
       const own = writes.get(`${run.path} ${key}`) ?? []
+      // A step without an effect of its own can hold the compensation of the next one.
+      const previous = run.steps[run.steps.findIndex((step) => step.key === key) - 1]
+      if (previous?.kind === 'step' && previous.canUndo && !writes.has(`${run.path} ${previous.key}`))
+        continue
       yield {
         place,
         text: `${run.path} ended as ${run.status} at ${time(run.atMs)}, and its completed step "${name}" has no compensation`,
