@@ -18,8 +18,6 @@ import type { Node } from '../../../node/node.ts'
 import type { Arena } from '../workloads/story.ts'
 import type { SimulatedUsers } from './simulated-users.ts'
 
-type WatchFrame = Extract<ClientFrame, { type: 'watch' | 'watch-query' | 'watch-read' }>
-
 /** Each problem begins with its subject and a colon. @param unindexed types that are known to be incomplete */
 export async function checkQueries(arena: Arena, unindexed: readonly string[]): Promise<string[]> {
   const problems: string[] = []
@@ -99,11 +97,11 @@ export async function checkWatches(arena: Arena, users: SimulatedUsers): Promise
 }
 
 /** Old code cannot read a converted entity, so a watch that may depend on one is stale until its node is upgraded. */
-function awaitsUpgrade(arena: Arena, node: Node, { type, input }: WatchFrame): boolean {
-  const watched = input as { type?: string; key?: string }
+function awaitsUpgrade(arena: Arena, node: Node, frame: ClientFrame): boolean {
+  const { input: watched } = frame as { input: { type?: string; key?: string } }
   return storedEntities(arena).some(
     ({ path, key, definition: { name, version } }) =>
-      (type === 'watch-read' || (watched.type === name && (watched.key ?? key) === key)) &&
+      (frame.type === 'watch-read' || (watched.type === name && (watched.key ?? key) === key)) &&
       (node.entityManager.register.find(path)?.definition.version ?? version) < version,
   )
 }

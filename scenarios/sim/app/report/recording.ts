@@ -242,8 +242,9 @@ export const declaredRefusal = 'entity-unknown'
 
 export function thrownKindOf(error: unknown): ThrownKind {
   if (!Fault.is(error)) return isBug(error) ? 'bug' : 'deliberate'
+  const isDeliberate = sourceOf(error) !== 'troupe' || error.code === declaredRefusal
   if (isOutage(error)) return 'outage'
-  return sourceOf(error) !== 'troupe' || error.code === declaredRefusal ? 'deliberate' : 'misuse'
+  return isDeliberate ? 'deliberate' : 'misuse'
 }
 
 export function placeText(place: string | undefined): string {
