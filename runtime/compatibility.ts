@@ -216,6 +216,8 @@ const table = {
   storesPicturesAsNodes: { since: '0.8' },
   /** A revision of a pipeline warns of the rows that it replaces only if it cannot compute them again. */
   warnsOnlyOfLostRows: { since: '0.8' },
+  /** The validation of a pipeline warns of a schedule that never occurs. */
+  warnsOfUnusedSchedule: { since: '0.8' },
   /** The report of a failed simulation begins with the possible causes. */
   beginsReportWithCauses: { since: '0.8' },
   /** Requests start in slices of 2 ms instead of 10, so writes wait less, and busy actors get more of the thread. */

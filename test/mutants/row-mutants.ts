@@ -305,6 +305,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
   ],
   storesPicturesAsNodes: ['actors/graph/moved-attachments.integration.test.ts', 'outlasts its first note'],
   warnsOnlyOfLostRows: ['actors/pipelines/review.integration.test.ts', 'a revision that replaces rows'],
+  warnsOfUnusedSchedule: ['actors/pipelines/definition.test.ts', 'the schedule'],
   beginsReportWithCauses: ['scenarios/sim/reports.integration.test.ts', 'a write after an overtaken read'],
   generatesFullDefinitions: ['actors/agents/loop.integration.test.ts', 'repairs a query from its real error'],
   shortensRequestSlices: ['node/server/http/limits/request-slices.test.ts', 'a burst starts in slices'],

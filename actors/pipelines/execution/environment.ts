@@ -44,6 +44,7 @@ export interface Environment {
   readonly holdsCursorAfterEdits?: boolean | undefined
   readonly pausesExplicitTimeouts?: boolean | undefined
   readonly warnsOnlyOfLostRows?: boolean | undefined
+  readonly warnsOfUnusedSchedule?: boolean | undefined
   resolvePath(path: string): string
   connection(name: string, declared: Pipeline['connections']): Promise<Endpoint>
   hashKey(): Promise<string | undefined>
@@ -107,8 +108,13 @@ export function projectEnvironment(node: Node, project: string): Environment {
 }
 
 function rowsOf(behaviour: Node['behaviour']): Partial<Environment> {
-  const { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts, warnsOnlyOfLostRows } = behaviour
-  return { infersFieldsPerRun, holdsCursorAfterEdits, pausesExplicitTimeouts, warnsOnlyOfLostRows }
+  return {
+    infersFieldsPerRun: behaviour.infersFieldsPerRun,
+    holdsCursorAfterEdits: behaviour.holdsCursorAfterEdits,
+    pausesExplicitTimeouts: behaviour.pausesExplicitTimeouts,
+    warnsOnlyOfLostRows: behaviour.warnsOnlyOfLostRows,
+    warnsOfUnusedSchedule: behaviour.warnsOfUnusedSchedule,
+  }
 }
 
 function environmentOf(

@@ -1,7 +1,7 @@
 // A pipeline reads generated tables, and loads one of them.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { previewSource, runPipelineFile } from 'troupe/pipelines'
+import { previewSource, runPipelineFile, validatePipeline } from 'troupe/pipelines'
 import { pick } from '../values.ts'
 import { newFolder, outcomeOf } from './support.ts'
 import { generateTables } from './tables.ts'
@@ -18,6 +18,8 @@ export async function pipelines({ random, rounds, observe }: Run) {
   const malformed = join(newFolder(), 'malformed.csv')
   writeFileSync(malformed, 'item,n\n"a\nb",1\nc,2,3\nd,4\n')
   observe('the reason of a malformed row', (await previewSource({ path: malformed })).rejected)
+  const manual = 'name: manual\nschedule: { cron: 0 0 30 2 * }\ntasks: { wait: { waitMs: 0 } }'
+  observe('the issues of a schedule that never occurs', (await validatePipeline(manual)).issues)
   for (let round = 0; round < rounds; round++) {
     const [folder, tables] = [newFolder(), generateTables(random)]
     const [path, file, target] = ['table.csv', 'load.yaml', 'out.sqlite'].map((name) => join(folder, name))
