@@ -1,4 +1,5 @@
 // The checks of simulateApp accept correct apps, and its reports do not blame correct code.
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { simulateApp } from 'troupe/testing'
@@ -79,7 +80,9 @@ test("expected refusals, Troupe's own asks and an earlier step's compensation ar
   })
   const parcel = defineWorkflow('parcel', () => 'sent')
   const order = defineWorkflow('order', async (flow) => {
-    await flow.step('reference', ({ idempotencyKey }) => idempotencyKey, { compensate: () => undefined })
+    await flow.step('reference', ({ idempotencyKey }) => idempotencyKey, {
+      compensate: async () => (await fetch('https://pay.test/undo', { method: 'POST' })).status,
+    })
     await flow.step('charge', async () => (await fetch('https://pay.test', { method: 'POST' })).status)
     await flow.child(parcel, 'parcel')
     throw new Fault('order-rejected', 'Rejected')
@@ -102,4 +105,5 @@ test("expected refusals, Troupe's own asks and an earlier step's compensation ar
     },
   ).catch(({ message }) => message)
   expect(report).toMatch(/^seed 1 failed:\n {2}the check returned false/)
+  expect(readFileSync(/history: (.*)/.exec(report)[1], 'utf8')).not.toMatch(/^node\/\S+\.ts$/m)
 })

@@ -1,13 +1,8 @@
 // Finds the line of the app or its test that has led to a call.
 import { fileURLToPath } from 'node:url'
-import { lineText } from './source-lines.ts'
+import { isTroupes, lineText } from './source-lines.ts'
 
 const framesKept = 32
-
-/** In the built package most of this code is in `shared`. */
-const ownFolders = 'runtime supervisors transports node actors shared scenarios/sim scenarios/testing'
-  .split(' ')
-  .map((folder) => fileURLToPath(new URL(`../../../../${folder}/`, import.meta.url)))
 
 export class CallSite {
   readonly #trace: { stack?: string | undefined }
@@ -35,7 +30,7 @@ export class CallSite {
         /(?:\(|at (?:async )?)((?:file:|\/|\w:\\).*?)(?:\?[^:]*)?:(\d+):\d+\)?$/.exec(frame) ?? []
       if (place === undefined) continue
       const file = place.startsWith('file:') ? fileURLToPath(place) : place
-      const isOwn = ownFolders.some((folder) => file.startsWith(folder))
+      const isOwn = isTroupes(file)
       if (isOwn && lines.size > 0) break
       if (!isOwn && !place.includes('node_modules')) lines.add(lineText(file, Number(line)))
     }

@@ -17,6 +17,15 @@ interface Position {
   readonly column: number
 }
 
+/** In the built package most of this code is in `shared`. */
+const ownFolders = 'runtime supervisors transports node actors shared scenarios/sim scenarios/testing'
+  .split(' ')
+  .map((folder) => fileURLToPath(new URL(`../../../../${folder}/`, import.meta.url)))
+
+export function isTroupes(file: string): boolean {
+  return ownFolders.some((folder) => file.startsWith(folder))
+}
+
 /** Such as `src/app.ts:41`. */
 export function lineText(file: string, line: number): string {
   const near = relative(process.cwd(), file)
@@ -60,7 +69,7 @@ export class FunctionLines {
               columnNumber?: number
             }
             const url = urls.get(scriptId)
-            if (url?.startsWith('file:') === true)
+            if (url?.startsWith('file:') === true && !isTroupes(fileURLToPath(url)))
               this.#positions.set(run, { url, line: lineNumber, column: columnNumber })
           },
         )
@@ -100,10 +109,13 @@ function originalLine({ url, line, column }: Position): string | undefined {
   )
 }
 
-/** The code of each line that a text names. */
+/** The code of each line that a text names. A line that opens a block is continued with the next one. */
 export function codeAt(text: string): string[] {
   return linesNamedIn(text).flatMap(([name, line]) => {
-    const code = linesOf(name)[line - 1]?.trim()
+    const [own = '', next = ''] = linesOf(name)
+      .slice(line - 1, line + 1)
+      .map((one) => one.trim())
+    const code = own.endsWith('{') ? `${own} ${next}` : own
     return code ? escapeText(code, quotedWidth) : []
   })
 }

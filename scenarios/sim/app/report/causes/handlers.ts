@@ -53,7 +53,7 @@ function* thrownErrors({ handled }: Recording, time: TimeText): Generator<Suspic
       text: `${messageText(one)} threw in ${one.to} at ${time(one.atMs)}: ${one.reply}`,
       advice:
         one.thrown === 'misuse'
-          ? 'Troupe has refused a call of this handler, and no outage was the reason.'
+          ? 'A call of this handler was refused, and no outage was the reason.'
           : effect,
       actors: [one.to],
       evidence: [one],

@@ -99,7 +99,7 @@ function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generat
       yield {
         place: again.place,
         text: `${messageText(second)} from ${again.from} took effect twice in ${second.to}, at ${time(first.atMs)} and ${time(second.atMs)}${earlier}. It was repeated ${key}`,
-        advice: 'Give every attempt the same idempotencyKey.',
+        advice: 'Give every attempt the same idempotencyKey. A command passes on the one in its context.',
         actors: [second.to],
         evidence: [first.sent, first, again, second],
         wrongChange: second,
@@ -282,6 +282,6 @@ function* refusedAsks({ sent, handled }: Recording, time: TimeText): Generator<S
         advice: 'Repeating it does not help. The reference of faults explains the code.',
         actors: [one.to],
         evidence: [one],
-        weight: one.faultCode === declaredRefusal ? 0.5 : 2,
+        weight: one.faultCode === declaredRefusal ? -1 : 2,
       }
 }

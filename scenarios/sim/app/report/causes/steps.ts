@@ -53,7 +53,7 @@ function* swallowedErrors({ sent }: Recording, time: TimeText): Generator<Suspic
       yield {
         place: one.place,
         text: `${owner} succeeded although its ${request} at ${time(one.atMs)} had failed (${failure})`,
-        advice: 'The error was caught or ignored, so nothing repeats the work. Let it be thrown.',
+        advice: 'The error was caught or not awaited, so nothing repeats the work. Let it be thrown.',
         actors: kind === 'call' ? [one.from] : [one.from, one.to],
         evidence: [...(step ? [step] : []), ...(parent ? [parent] : []), ...(command ? [command] : []), one],
         weight: isExpected ? 1.25 : 3,
@@ -65,7 +65,9 @@ function* swallowedErrors({ sent }: Recording, time: TimeText): Generator<Suspic
 function* missingCompensations({ runs, sent, handled }: Recording, time: TimeText): Generator<Suspicion> {
   const effects = new Map(handled.filter(tookEffect).map((one) => [one.sent, one]))
   const writes = Map.groupBy(
-    sent.filter((one) => (one.kind === 'call' ? !one.isUndelivered && !isRead(one) : effects.has(one))),
+    sent
+      .filter((one) => one.step?.isCompensation !== true)
+      .filter((one) => (one.kind === 'call' ? !one.isUndelivered && !isRead(one) : effects.has(one))),
     ({ step }) => `${step?.run} ${step?.step}`,
   )
   for (const run of runs)
