@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.ts'
 const copies = 'test/node/features/queries/replica-reads/replica-reads.integration.test.ts'
 const leases = 'test/node/features/queries/replica-reads/read-leases.integration.test.ts'
 const inherited = 'test/node/features/queries/replica-reads/inherited-records.integration.test.ts'
+const late = 'test/node/features/queries/replica-reads/late-records.integration.test.ts'
 
 export const copyReadMutants: readonly Mutant[] = [
   {
@@ -165,5 +166,37 @@ export const copyReadMutants: readonly Mutant[] = [
     plant: 'if (shared.size >= 0) return committed',
     tests: [inherited],
     testName: 'a baseline does not hide an inherited',
+  },
+  {
+    name: "a new owner's list lacks a record that it is syncing",
+    file: 'node/cluster/mirrors/failover/inherited-records.ts',
+    find: 'this.#addLate(units)',
+    plant: 'this.#addLate([])',
+    tests: [late],
+    testName: 'at its first read',
+  },
+  {
+    name: 'a catch-up lacks a record that the owner is syncing',
+    file: 'node/cluster/mirrors/catch-up/shard-comparison.ts',
+    find: 'inherited.late.ended(epochs)',
+    plant: 'inherited.late.ended([])',
+    tests: [late],
+    testName: 'a handoff includes',
+  },
+  {
+    name: 'a comparison misses a record that the peer is syncing',
+    file: 'node/cluster/mirrors/open-mirrors.ts',
+    find: 'late.ended(listing.epochs ?? [])',
+    plant: 'late.ended([])',
+    tests: [late],
+    testName: 'a mirror does not show',
+  },
+  {
+    name: 'a former owner can still add to a replica',
+    file: 'node/cluster/mirrors/replication-server.ts',
+    find: 'this.#deps.keyOf(member, id) === undefined) this.release',
+    plant: "this.#deps.keyOf(member, id) === '') this.release",
+    tests: [late],
+    testName: 'refuses a delayed record',
   },
 ]

@@ -257,6 +257,7 @@ export class Mirrors implements Mirroring {
     this.inherited.changed(change)
     if (change.type !== 'load-changed') this.copies.stateChanged()
     if (change.type === 'replicas-changed') this.#stopped.review(change.key)
+    if (change.type === 'shard-changed') this.server.releaseFormerOwners(shardKey(change.shard))
     if (change.type === 'home-changed') {
       this.#stopped.review(change.top)
       this.server.release(change.from, change.top)
@@ -273,6 +274,7 @@ export class Mirrors implements Mirroring {
   /** Called when membership changes or a snapshot skips changes. */
   renewed(): void {
     this.server.prune((member) => this.#context.facts().member(member) !== undefined)
+    for (const { shard } of this.#context.facts().shards()) this.server.releaseFormerOwners(shardKey(shard))
     this.pool.prune()
     this.copies.stateChanged()
     this.#stopped.review()
@@ -352,6 +354,7 @@ export class Mirrors implements Mirroring {
           facts().replicas(unit.key).inSync.length === 0 || this.fetcher.stoppedRootOf(peer, id) !== undefined
         )
       },
+      storing: (peer, records, ended) => this.inherited.late.storing(peer, records, ended),
       refused: () => this.malformed++,
     })
   }

@@ -138,7 +138,10 @@ function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: Mirro
   const local = { journal: own, ownership: mirrors.ownership }
   peerRpc.extraMethods.set(
     'list-streams',
-    rpcMethod('trusted', parseListing, (listing) => listStreams(local, listing)),
+    rpcMethod('trusted', parseListing, async (listing) => {
+      if (listing.type === 'tip') await mirrors.inherited.late.ended(listing.epochs ?? [])
+      return await listStreams(local, listing)
+    }),
   )
   peerRpc.extraMethods.set(
     'handoff-notes',

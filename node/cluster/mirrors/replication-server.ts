@@ -26,6 +26,8 @@ export interface ReplicationServerDeps {
   /** Whether the member's merge or its copy of a stopped root must leave the actor alone, because it is running here. */
   isRunning(member: number, id: string): boolean
   setAside(id: string): Promise<void>
+  /** Called for each batch of records. The promise resolves when all their appends have ended. */
+  storing(member: number, records: readonly StoredRecord[], ended: Promise<unknown>): void
   /** Counts protocol violations. */
   refused(reason: string): void
 }
@@ -87,6 +89,14 @@ export class ReplicationServer {
   /** Closes the replicas of a unit that the member no longer sends. */
   release(member: number, key: string): void {
     for (const id of this.#byUnit.get(`${member} ${key}`) ?? []) this.#close(member, id)
+  }
+
+  /** Closes the replicas of those who may no longer send a shard, so that a delayed record cannot change it. */
+  releaseFormerOwners(key: string): void {
+    for (const member of this.#open.keys()) {
+      const [id] = this.#byUnit.get(`${member} ${key}`) ?? []
+      if (id !== undefined && this.#deps.keyOf(member, id) === undefined) this.release(member, key)
+    }
   }
 
   #close(member: number, id: string): void {
@@ -157,7 +167,7 @@ export class ReplicationServer {
     const records = readRecords(whole, 0)
     const refused: number[] = []
     let left = records.length
-    return await new Promise<number[]>((resolve) => {
+    const ended = new Promise<number[]>((resolve) => {
       for (const [place, record] of records.entries()) {
         const done = (isStored: boolean): void => {
           if (isStored) this.records++
@@ -170,6 +180,8 @@ export class ReplicationServer {
         else done(false)
       }
     })
+    this.#deps.storing(from, records, ended)
+    return await ended
   }
 
   /**

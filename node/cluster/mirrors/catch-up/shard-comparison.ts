@@ -1,12 +1,13 @@
 // Makes a peer's copies of some shards equal to the owner's, and records a new baseline for them:
 //
-// 1. Note the tips of both logs.
+// 1. Wait until both nodes have stored the records of earlier owners, and note the tips of both logs.
 // 2. List the streams that either node has logged since the previous baseline, or all streams if there is none.
 // 3. Transfer each stream whose last records differ.
 // 4. Commit the tips of step 1, for the shards whose records before them are committed.
 //
 // A stream without a record from those tips on has not changed since step 1. So it was either equal at the previous
-// baseline, or found equal in step 3. Writes in flight need no care: they land after a tip, and are compared next time.
+// baseline, or found equal in step 3. The owner's writes in flight need no care: they land after a tip, and are compared
+// next time.
 import { endMark, listStreams, markOf, unknownMark } from './stream-listing.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
@@ -66,15 +67,13 @@ export class ShardComparison {
   async run(): Promise<void> {
     const { facts, inherited, journal, member, ownership, propose } = this.#deps
     const { keys, peer } = this.#request
+    const epochs = keys.map((key) => [key, ownership.ofKey(key)?.epoch ?? 0] as const)
+    await inherited.late.ended(epochs)
     if (facts().formatLevel < formatLevels.baselines) return await this.#visitAll('own')
     const owner = { member: member(), position: journal.tip }
-    const shards = keys.map((key) => ({
-      key,
-      epoch: ownership.ofKey(key)?.epoch ?? 0,
-      version: facts().replicas(key).version,
-    }))
+    const shards = epochs.map(([key, epoch]) => ({ key, epoch, version: facts().replicas(key).version }))
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
-    const { tip: position } = await this.#list('peer', { type: 'tip' })
+    const { tip: position } = await this.#list('peer', { type: 'tip', epochs })
     const committedShards = watchCommits(this.#deps, keys, peer)
     if (!(await this.#visitChanged())) {
       await this.#visitAll('peer')

@@ -2,6 +2,7 @@
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
+import type { ShardEpoch } from '../failover/late-records.ts'
 import type { ReplicaVersion } from '../resume-point.ts'
 
 /** Records or heads that one page examines. */
@@ -11,7 +12,8 @@ const readCountFirst = 16
 const pageBytesMax = 4_194_304
 
 export type Listing =
-  | { readonly type: 'tip' }
+  /** With `epochs`, a peer answers once it has stored the records of those shards' earlier owners. */
+  | { readonly type: 'tip'; readonly epochs?: readonly ShardEpoch[] }
   | { readonly type: 'all'; readonly keys: readonly string[]; readonly after: string }
   /** `since` has each shard's own position, by the index of its key. */
   | {
@@ -100,12 +102,17 @@ async function listChanged(
 }
 
 export function parseListing(input: unknown): Listing | undefined {
-  const { type, keys, after, since, from } = Object(input) as Record<string, unknown>
-  if (type === 'tip') return { type }
+  const { type, keys, after, since, from, epochs = [] } = Object(input) as Record<string, unknown>
+  if (type === 'tip')
+    return Array.isArray(epochs) && epochs.every(isShardEpoch) ? { type, epochs } : undefined
   if (!Array.isArray(keys) || !keys.every((key) => typeof key === 'string')) return undefined
   if (type === 'all') return typeof after === 'string' ? { type, keys, after } : undefined
   if (type !== 'changed' || !Array.isArray(since) || since.length !== keys.length) return undefined
   return typeof from === 'number' && Number.isSafeInteger(from) && since.every(Number.isSafeInteger)
     ? { type, keys, since, from }
     : undefined
+}
+
+function isShardEpoch(value: unknown): value is ShardEpoch {
+  return Array.isArray(value) && typeof value[0] === 'string' && Number.isSafeInteger(value[1])
 }

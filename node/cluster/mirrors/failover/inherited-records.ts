@@ -3,7 +3,7 @@
 //
 // A baseline covers only committed records, so the candidates are the streams that this node has logged since its newest
 // baseline. They are listed once for each ownership, and committed like recovered records when a read first needs them.
-// A handoff passes the list on.
+// A handoff passes the list on. A record that is still being synced is in no listing, and is a candidate too.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
@@ -11,6 +11,7 @@ import { formatLevels } from '../../../../runtime/format-level.ts'
 import { holdersOf, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { listStreams, versionIn } from '../catch-up/stream-listing.ts'
 import { HandoffNotes } from './handoff-notes.ts'
+import { LateRecords } from './late-records.ts'
 import { transfersAtOnceMax } from '../transfer-records.ts'
 import { typeIn } from '../uncommitted-records.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
@@ -35,11 +36,14 @@ export interface StreamScope {
 interface Candidate {
   readonly id: string
   readonly key: string
+  /** The appends of earlier owners' records that were in flight. */
+  readonly storing: readonly Promise<unknown>[]
   committing: Promise<void> | undefined
 }
 
 export class InheritedRecords {
   readonly notes: HandoffNotes
+  readonly late: LateRecords
   readonly #deps: InheritedRecordsDeps
   /** By shard key, the first epoch of the ownership for which the candidates are known. */
   readonly #listed = new Map<string, number>()
@@ -55,6 +59,7 @@ export class InheritedRecords {
   constructor(deps: InheritedRecordsDeps) {
     this.#deps = deps
     this.notes = new HandoffNotes(deps)
+    this.late = new LateRecords(deps)
   }
 
   /** Whether a read of this node's own shards can show no such record. */
@@ -97,10 +102,11 @@ export class InheritedRecords {
   }
 
   /** The local journal may have a record of the stream that a replica lacks. */
-  add(key: string, id: string): void {
+  add(key: string, id: string, ...appends: Promise<unknown>[]): void {
     const type = typeIn(id)
     const candidates = this.#candidates.get(type) ?? new Map<string, Candidate>()
-    this.#candidates.set(type, candidates.set(id, { id, key, committing: undefined }))
+    const storing = [...(candidates.get(id)?.storing ?? []), ...appends]
+    this.#candidates.set(type, candidates.set(id, { id, key, storing, committing: undefined }))
   }
 
   /** The replicas have the stream's last record. */
@@ -144,7 +150,12 @@ export class InheritedRecords {
     const ids = this.notes.take(unit)
     if (ids === undefined) return
     for (const id of ids) this.add(unit.key, id)
+    this.#addLate([unit])
     this.#listed.set(unit.key, unit.firstEpoch)
+  }
+
+  #addLate(units: readonly Unit[]): void {
+    for (const { key, id, ended } of this.late.of(keysOf(units))) this.add(key, id, ended)
   }
 
   #commitScope(scope: StreamScope): Promise<void> {
@@ -185,6 +196,7 @@ export class InheritedRecords {
     const { id, key } = candidate
     const isCurrent = (): boolean => this.#candidates.get(typeIn(id))?.get(id) === candidate
     try {
+      for (const append of candidate.storing) await append
       const { seq = 0 } = (await journal.head(id)) ?? {}
       // If the shard moves away meanwhile, its next owner lists the stream again.
       if (seq > 0 && isCurrent() && ownership.ofKey(key) !== undefined) await commit(id, seq)
@@ -235,6 +247,7 @@ export class InheritedRecords {
 
   async #list(units: readonly Unit[]): Promise<void> {
     const { facts, member } = this.#deps
+    this.#addLate(units)
     const name = facts().member(member())?.name ?? ''
     const sinceOf = ({ key }: Unit): number => facts().newestBaselineOf(shardIn(key) ?? -1, name) ?? 0
     const { known = [], unknown = [] } = Object.groupBy(units, (unit) =>
