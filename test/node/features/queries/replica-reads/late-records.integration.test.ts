@@ -79,6 +79,8 @@ async function delayRecord(cluster: ShelfCluster, id: string) {
   const { server } = mirror.cluster.mirrors
   await cluster.through(cluster.add(owner, id, 'second'))
   const [last] = await cluster.through(journalOf(owner).read(id, 2, 1))
+  // The request to close the replica would follow the record, so it is delayed too.
+  vi.spyOn(owner.cluster.mirrors.pool.to(mirror.cluster.member), 'forget').mockImplementation(() => {})
   using held = vi.spyOn(server, 'handle').mockImplementation(async () => undefined)
   owner.cluster.mirrors.announce({ ...last, seq: 3 })
   await cluster.advance(30)
