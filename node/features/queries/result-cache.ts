@@ -58,6 +58,7 @@ export class ResultCache<Result extends Cached> {
   /** By each of their `untyped` fields. */
   readonly #untyped = new Map<string, Set<Entry<Result>>>()
   #bytes = 0
+  #writing = 0
   #largeCounts = 0
 
   get isEmpty(): boolean {
@@ -82,7 +83,7 @@ export class ResultCache<Result extends Cached> {
       matcher: new PlanMatcher(plan),
       changed: new Set(),
       typed: new Set(),
-      isAffected: false,
+      isAffected: this.#writing > 0,
     }
     this.#readings.add(reading)
     try {
@@ -159,6 +160,17 @@ export class ResultCache<Result extends Cached> {
   dropUnkeyed(): void {
     for (const reading of this.#readings) reading.isAffected ||= reading.matcher.plan.paths === undefined
     for (const entry of this.#unkeyed) this.#remove(entry)
+  }
+
+  /** A result that is read during a write to the table is not kept. */
+  async during(write: () => Promise<void>): Promise<void> {
+    this.#writing++
+    for (const reading of this.#readings) reading.isAffected = true
+    try {
+      await write()
+    } finally {
+      this.#writing--
+    }
   }
 
   /** @param versions the row's fields before and after a write; null where it is not in the index */

@@ -82,6 +82,8 @@ export class JournalCache implements IndexListener {
   readonly #readings = new Set<Reading>()
   readonly #stale: StaleResults
   #rowsFromMs = 0
+  /** When a query that accepts a stale result last waited for the table's catch-up. */
+  #caughtUpMs = -Infinity
   /** After the last records of one entity that were applied together. A later one may have undone an earlier one. */
   #mergedEnd = 0
   /** The records before this position are applied or pending. */
@@ -156,15 +158,19 @@ export class JournalCache implements IndexListener {
   /** Reflects every record that was durable before the call, or `staleMs` before it. @throws {Fault} those of the table */
   find(plan: QueryPlan, shards: ShardSet): Promise<Matches> {
     if (plan.staleMs === 0) return this.#findCurrent(plan, shards)
-    const { index, durability, read } = this.#deps
+    const { index, durability, clock, read } = this.#deps
     const { journal } = durability
     const end = Math.min(journal.tip, journal.endOf?.(index.definition.name) ?? Infinity)
-    // A caller that accepts a stale result would rather not wait for the table's catch-up.
-    return this.#stale.through(resultKey(plan, shards.key), plan, (fresher) =>
-      index.isCompleteAt(end)
-        ? this.#findCurrent({ ...plan, staleMs: 0 }, shards)
-        : read(fresher, shards, false),
-    )
+    const key = resultKey(plan, shards.key)
+    const findCurrent = (): Promise<Matches> => this.#findCurrent({ ...plan, staleMs: 0 }, shards)
+    if (this.catchUp(shards) && this.results.resultOf(key) !== undefined) return findCurrent()
+    // Such a caller would rather not wait for the table's catch-up. If one is due anyway, its result can be kept.
+    return this.#stale.through(key, plan, (fresher) => {
+      if (index.isCompleteAt(end)) return findCurrent()
+      if (clock.now() - this.#caughtUpMs < fresher.staleMs) return read(fresher, shards, false)
+      this.#caughtUpMs = clock.now()
+      return findCurrent()
+    })
   }
 
   async #findCurrent(plan: QueryPlan, shards: ShardSet): Promise<Matches> {

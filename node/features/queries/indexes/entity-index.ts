@@ -1,18 +1,21 @@
 // Keeps the table of one entity type's index in step with the journal.
-import { shardCount } from '../../../../runtime/cluster/placement/shard-of.ts'
+import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { countedBacklogMost } from './index-table.ts'
 import { indexFieldsMax } from '../query-sql.ts'
+import { ResultCache } from '../result-cache.ts'
+import { withNewRow } from '../new-rows.ts'
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
-import { encodeFields, withoutFields } from './row-data.ts'
+import { decodeFields, encodeFields, withoutFields } from './row-data.ts'
 import { computeFields, indexingProblem, keyOf, replayedAtOnce } from './stored-states.ts'
 import { TableBuild } from '../versions/table-build.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Change } from './index-database.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
+import type { Found } from '../find-matches.ts'
 import type { EntityWrite } from '../freshness/change-follower.ts'
 import type { DirtyRow, IndexRow, IndexTable } from './index-table.ts'
 import type { ComputedFields, IndexStore } from './stored-states.ts'
@@ -23,6 +26,7 @@ import type { Random } from '../../../../runtime/contracts/random.ts'
 const problemsLogged = 100
 /** Updates that wait for the database. Further ones are replayed from the journal. */
 const updatesMax = 50_000
+const comparedRowsMost = 200
 
 export interface EntityIndexDeps extends IndexStore {
   readonly clock: Clock
@@ -40,6 +44,8 @@ export interface TableSource {
   readonly carries: readonly string[]
   /** The fields that the table must not get. */
   readonly omitted: readonly string[]
+  /** Whether the index caches results itself, because no listener does. */
+  readonly keepsResults?: boolean
   open(): Promise<IndexTable>
   /** A table whose rows a build copies as outdated ones. */
   seed(): IndexTable | undefined
@@ -81,6 +87,7 @@ export class EntityIndex {
   listener: IndexListener | undefined = undefined
   /** Rises after the background or a catch-up has stored rows, and at `forgetResults`. */
   tableVersion = 0
+  readonly results: ResultCache<Found & { readonly shards: readonly number[] }> | undefined
   readonly #deps: EntityIndexDeps
   readonly #source: TableSource
   readonly #mutex = new Mutex()
@@ -104,6 +111,7 @@ export class EntityIndex {
     this.#source = source
     this.definition = definition
     this.#deps = deps
+    this.results = source.keepsResults === true ? new ResultCache() : undefined
   }
 
   /** Whether the table is known to have had every stored entity once. */
@@ -113,6 +121,7 @@ export class EntityIndex {
 
   /** Call after the table has changed in another way than through this class. */
   forgetResults(): void {
+    this.results?.clear()
     this.#isClean = false
     this.tableVersion++
     this.listener?.reset()
@@ -222,7 +231,10 @@ export class EntityIndex {
     return await this.#exclusively(async (table) => {
       const { rows, failures } = await this.#rowsOf(table, computed, 0)
       const stored = await table.rowsOf(ids)
-      await table.put(rows.filter(({ id, seq }) => seq > (stored.get(id)?.seq ?? 0)))
+      await this.#put(
+        table,
+        rows.filter(({ id, seq }) => seq > (stored.get(id)?.seq ?? 0)),
+      )
       return failures.length === 0 && stored.values().every(({ dirty }) => dirty >= 0)
     })
   }
@@ -305,6 +317,38 @@ export class EntityIndex {
     return table
   }
 
+  async #put(
+    table: IndexTable,
+    rows: readonly IndexRow[],
+    options: { replacesItems?: boolean } = {},
+  ): Promise<void> {
+    const { results } = this
+    if (rows.length === 0) return
+    if (results === undefined) return await table.put(rows, options)
+    await results.during(async () => {
+      // Comparing costs a read of each row, which a flood of writes does not repay.
+      if (rows.length > comparedRowsMost) results.clear()
+      if (results.isEmpty) return await table.put(rows, options)
+      // SQLite runs statements in the order of the calls.
+      const [stored] = await Promise.all([table.rowsOf(rows.map(({ id }) => id)), table.put(rows, options)])
+      const compared = [...table.fields.keys()]
+      for (const { id, seq, fields, data } of rows) {
+        const old = stored.get(id)
+        if (seq < (old?.seq ?? 0)) continue
+        // An entity's update may arrive after a query has replayed the same record.
+        const isRepeat = old?.seq === seq && old.dirty === 0 && options.replacesItems !== true
+        if (isRepeat && old.data !== null && data !== null && Buffer.compare(old.data, data) === 0) continue
+        const before = old?.data ? decodeFields(this.#deps.durability.codec, old.data) : null
+        if (before !== null || fields === null || data === null)
+          results.changed(id, [(old?.dirty ?? 0) < 0 ? null : before, fields], compared)
+        else
+          results.dropMatching(id, fields, compared, (found, plan) =>
+            found.shards.includes(shardOf(id)) ? withNewRow(found, plan, { id, fields, data }) : found,
+          )
+      }
+    })
+  }
+
   async #flush(table: IndexTable): Promise<void> {
     const updates = this.#updates
     if (updates.size === 0) return
@@ -315,7 +359,7 @@ export class EntityIndex {
       .map(([id, seq, fields]) => ({ id, seq, fields }))
     // The replay meets the same failures, and reports them.
     const { rows } = await this.#rowsOf(table, entities, 0)
-    await table.put(rows)
+    await this.#put(table, rows)
     this.tableVersion++
     if (this.#stored.size > updatesMax) this.#stored.clear()
     for (const { id, seq } of rows) this.#stored.set(id, seq)
@@ -364,7 +408,7 @@ export class EntityIndex {
     const wanted = new Map(dirty.map((row) => [row.id, row.wanted]))
     const computed = await computeFields(this.#deps, definition, [...wanted.keys()], options)
     const { rows, failures } = await this.#rowsOf(table, computed, asOf)
-    await table.put(rows, options)
+    await this.#put(table, rows, options)
     if (rows.length > 0) this.tableVersion++
     for (const { id, error } of failures) {
       const problem = indexingProblem(id, error)

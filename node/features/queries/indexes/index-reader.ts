@@ -7,6 +7,7 @@ import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { usedFields } from '../query-plan.ts'
 import { MatchFinder } from '../find-matches.ts'
+import { resultKey } from '../result-cache.ts'
 import { UnstoredWrites } from '../freshness/unstored-writes.ts'
 import type { IndexRelease } from './index-signature.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
@@ -55,11 +56,6 @@ export class IndexReader {
   constructor(index: EntityIndex, deps: EntityIndexDeps) {
     this.index = index
     this.#deps = deps
-  }
-
-  /** Whether the table is known to have every write. That is never so on a shared store. */
-  get isCurrent(): boolean {
-    return this.index.isCompleteAt(this.#lastPosition)
   }
 
   /** The writes of other types do not matter. */
@@ -123,7 +119,13 @@ export class IndexReader {
     if (usedFields(plan).some((field) => !table.fields.has(field))) await table.loadFields()
     const fields = [...table.fields.keys()]
     if (!isCaughtUp(backlog) && !plan.allowIncomplete) return { rows: [], total: 0, fields, backlog }
-    const found = await new MatchFinder(this.#deps, table, plan, shards).find()
+    const find = async (): Promise<Found & { shards: readonly number[] }> => ({
+      ...(await new MatchFinder(this.#deps, table, plan, shards).find()),
+      shards,
+    })
+    const { shards: _, ...found } = await ((backlog === null
+      ? this.index.results?.through(resultKey(plan, keyOfShards(shards)), plan, find)
+      : undefined) ?? find())
     const isEmpty = found.rows.length + found.total + (found.tallies?.length ?? 0) === 0
     const types: string[][] = []
     for (const { field, operator, keys } of plan.conditions) {
@@ -197,7 +199,7 @@ export class IndexReader {
   }
 }
 
-export function keyOfShards(shards: readonly number[]): string {
+function keyOfShards(shards: readonly number[]): string {
   return shards.length === shardCount ? 'all' : String.fromCharCode(...shards)
 }
 

@@ -4,11 +4,10 @@
 // or after a rollback. The rows that a query returns get all their fields from the entities.
 import { EntityIndex } from '../indexes/entity-index.ts'
 import { notesOf, replaceSignature, saveNote } from '../indexes/index-catalog.ts'
-import { checkPageBytes, IndexReader, keyOfShards } from '../indexes/index-reader.ts'
+import { checkPageBytes, IndexReader } from '../indexes/index-reader.ts'
 import { IndexTable } from '../indexes/index-table.ts'
 import { meetsConditions, placeOf } from '../plan-matcher.ts'
 import { comparePlaces, hasWords, isOnPage, usedFields } from '../query-plan.ts'
-import { ResultCache, resultKey } from '../result-cache.ts'
 import { decodeFields, encodeFields, withoutFields } from '../indexes/row-data.ts'
 import { computeFields } from '../indexes/stored-states.ts'
 import { searchField } from '../../../../runtime/durable/state/index-fields.ts'
@@ -17,7 +16,6 @@ import type { EntityIndexDeps } from '../indexes/entity-index.ts'
 import type { FoundRow } from '../find-matches.ts'
 import type { Matches } from '../indexes/index-reader.ts'
 import type { QueryPlan } from '../query-plan.ts'
-import type { Cached } from '../result-cache.ts'
 import type { PreviousTable } from './table-choice.ts'
 
 /** Rows to read beyond a page in each attempt, to replace those that leave the page meanwhile. */
@@ -29,9 +27,6 @@ export class PreviousIndex {
   readonly #previous: PreviousTable
   /** A column that the table gets later may belong to a field that only this release computes. */
   readonly #comparable: readonly string[]
-  readonly #results = new ResultCache<Cached & { readonly matches: Matches }>()
-  /** The version of the table that `results` were read from. */
-  #cachedVersion = -1
 
   /** @param successor the table that is being built */
   static async open(
@@ -64,6 +59,7 @@ export class PreviousIndex {
     const source = {
       carries: declaration.carries,
       omitted: added,
+      keepsResults: deps.database.policy.trustsMemory,
       open: () => this.#openTable(),
       seed: () => undefined,
       predecessor: () => undefined,
@@ -84,10 +80,10 @@ export class PreviousIndex {
   async read(plan: QueryPlan, shards: readonly number[], isChecked: boolean): Promise<Matches> {
     const { added, removed } = this.#previous
     if (plan.limit === 0 || [...added, ...removed].every((field) => field === searchField))
-      return await this.#readTable(plan, shards, isChecked)
+      return await this.reader.read(plan, shards, isChecked)
     for (const spare of spareRows) {
       const wider = { ...plan, text: undefined, limit: plan.limit + spare }
-      const matches = await this.#readTable(wider, shards, isChecked)
+      const matches = await this.reader.read(wider, shards, isChecked)
       const end = matches.rows[wider.limit]
       const current = await this.#currentRows(plan, matches.rows)
       // Beyond the last row that was read, other entities may come first.
@@ -103,24 +99,6 @@ export class PreviousIndex {
     }
     const backlog = { waiting: 0, failed: 0, problem: null, isListing: true }
     return { rows: [], total: 0, fields: this.#comparable, backlog }
-  }
-
-  /** A result is kept until the table changes. Copied, because callers add to it. */
-  async #readTable(plan: QueryPlan, shards: readonly number[], isChecked: boolean): Promise<Matches> {
-    const { reader } = this
-    const read = (): Promise<Matches> => reader.read(plan, shards, isChecked)
-    if (!reader.isCurrent) return await read()
-    if (this.#cachedVersion !== reader.index.tableVersion) this.#results.clear()
-    this.#cachedVersion = reader.index.tableVersion
-    const { matches } = await this.#results.through(resultKey(plan, keyOfShards(shards)), plan, async () => {
-      const found = await read()
-      return {
-        ...found,
-        matches: found,
-        isProvisional: found.isProvisional === true || found.backlog !== null,
-      }
-    })
-    return { ...matches }
   }
 
   /** An entity may have changed since its row was read, so its conditions and its place are checked again. */
