@@ -9,7 +9,8 @@ export const requestWaitMsMax = 3_000
 export const queuedRequestsMax = 100_000
 /**
  * A write needs about seven turns of the event loop, and waits for one slice of other requests in each. But actors on the
- * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests.
+ * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests. Below 2 ms, the
+ * slowest requests still get faster, but the rate falls.
  */
 const [shortSliceMs, longSliceMs] = [2, 10]
 /** A queue whose oldest request is younger is a burst. */
