@@ -6,6 +6,7 @@ import { unitAt } from '../../../node/cluster/mirrors/ownership.ts'
 import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import type { Unit } from '../../../node/cluster/mirrors/ownership.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena } from '../workloads/story.ts'
 import type { StoredItems } from './stored-items.ts'
 
@@ -35,11 +36,14 @@ export interface Reading {
 export class ReadChecker {
   readonly #arena: Arena
   readonly #stored: StoredItems
+  readonly #nodes: ReadonlyMap<string, ClusterNode>
   readonly #entities = new Map<string, Entity>()
 
-  constructor(arena: Arena, stored: StoredItems) {
+  /** @param nodes the latest process of each node. One that is stopping still answers reads, and applies the council's log. */
+  constructor(arena: Arena, stored: StoredItems, nodes: ReadonlyMap<string, ClusterNode>) {
     this.#arena = arena
     this.#stored = stored
+    this.#nodes = nodes
   }
 
   get paths(): string[] {
@@ -117,7 +121,7 @@ export class ReadChecker {
 
   /** In the view of the node that has applied the most of the council's log. */
   #placeOf(path: string): { readonly unit: Unit; readonly facts: ClusterFacts } | undefined {
-    const clusters = this.#arena.cluster.running.map(({ cluster }) => cluster)
+    const clusters = Array.from(this.#nodes.values(), ({ cluster }) => cluster)
     const [newest] = clusters.toSorted(
       (a, b) => b.councilClient.directory.index - a.councilClient.directory.index,
     )

@@ -56,6 +56,7 @@ export class ReadWorkload implements Story {
   /** Whether the cluster starts at the format level before local reads, and is finalized during the faults. */
   readonly #startsUnfinalized: boolean
   readonly #stored = new StoredItems()
+  readonly #nodes = new Map<string, ClusterNode>()
   #checker: ReadChecker | undefined = undefined
   #lastNumber = 0
 
@@ -73,7 +74,9 @@ export class ReadWorkload implements Story {
     return this.#stored.follow(node, journal)
   }
 
-  prepare({ node }: ClusterNode): void {
+  prepare(started: ClusterNode): void {
+    const { name, node } = started
+    this.#nodes.set(name, started)
     for (const type of shelfTypes) {
       const definition = node.definitions.find(type)
       if (definition !== undefined) node.entities(definition, { idleMs: 2_000 })
@@ -81,7 +84,7 @@ export class ReadWorkload implements Story {
   }
 
   async begin(arena: Arena): Promise<void> {
-    const checker = (this.#checker = new ReadChecker(arena, this.#stored))
+    const checker = (this.#checker = new ReadChecker(arena, this.#stored, this.#nodes))
     const [first] = arena.able
     if (first === undefined) return
     await Promise.all(
