@@ -7,7 +7,7 @@ export interface Mutant {
   /** Must occur exactly once in the file. */
   readonly find: string
   readonly plant: string
-  /** The tests that must detect it. Default: the kernel tests. */
+  /** The tests that must detect it. The simulator's mutants have none. */
   readonly tests?: readonly string[]
   /** Runs only the tests whose names contain this. */
   readonly testName?: string | undefined

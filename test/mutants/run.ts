@@ -9,22 +9,11 @@ import type { Mutant } from './mutant.ts'
 
 /** Timeout per mutant; a hang counts as detection. */
 const mutantMsMax = 180_000
-/** The tests of the kernel; those of the threads take longer. */
-const kernelTests: readonly string[] = [
-  ...['mailbox', 'messages', 'supervision', 'timer-queue', 'payload', 'path'].map(
-    (name) => `test/properties/${name}.test.ts`,
-  ),
-  'test/runtime',
-  'test/supervisors',
-  'test/scenarios',
-  'test/node/fairness.test.ts',
-]
 
 /** The first failing test, `hang`, or nothing if the bug was not seen. */
-function catcher(folder: string, { tests = kernelTests, testName }: Mutant): string | undefined {
+function catcher(folder: string, { tests = [], testName }: Mutant): string | undefined {
   if (tests.length === 0) return undefined
   const only = testName === undefined ? [] : ['-t', RegExp.escape(testName)]
-  if (tests === kernelTests) only.push('--project', 'unit')
   const args = ['node_modules/vitest/vitest.mjs', 'run', '--bail=1', '--reporter=default', ...only, ...tests]
   const run = spawnSync(process.execPath, args, {
     cwd: folder,
