@@ -8,6 +8,8 @@ import { ProgressReporter } from './test/support/progress.ts'
 
 /** Where to write a JSON report; `.ci/run` adds up the counts. */
 const report = process.env['TEST_REPORT']
+/** Like unit tests, but each file takes seconds of CPU. */
+const slow = ['test/**/*.slow.test.ts']
 const integration = ['test/**/*.integration.test.ts']
 /** Real clusters hold leases, so nothing else may take their CPU. */
 const alone = ['test/**/*.alone.integration.test.ts']
@@ -63,11 +65,12 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...integration, ...long],
+          exclude: [...slow, ...integration, ...long],
           isolate: false,
           ...concurrent,
         },
       },
+      { extends: true, test: { name: 'slow', include: slow, isolate: false, ...concurrent } },
       {
         extends: true,
         test: { name: 'integration', include: integration, exclude: alone, ...concurrent, ...patient },

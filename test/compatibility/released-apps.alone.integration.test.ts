@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { postgresBin, startPostgres } from '../support/postgres.ts'
+import { variations } from '../support/variations.ts'
 import { loadFixture, unpackFiles } from './fixture-files.ts'
 
 const bin = postgresBin()
@@ -35,19 +36,18 @@ async function expectResumed({ files = {}, observed }, ...args: string[]) {
   })
 }
 
-describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378', '252c4515'])(
-  'commit %s',
-  (release) => {
-    const { disk, postgres } = loadFixture(`${release}-apps.json.br`)
+describe.each(
+  variations(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378', '252c4515']),
+)('commit %s', (release) => {
+  const { disk, postgres } = loadFixture(`${release}-apps.json.br`)
 
-    test('a data folder', () => expectResumed(disk))
+  test('a data folder', () => expectResumed(disk))
 
-    test.skipIf(bin === undefined)('a PostgreSQL dump, on a node with an empty disk', async () => {
-      await using server = await startPostgres()
-      execFileSync(join(bin!, 'psql'), ['--quiet', '--set=ON_ERROR_STOP=1', server.url], {
-        input: postgres.dump,
-      })
-      await expectResumed(postgres, server.url)
+  test.skipIf(bin === undefined)('a PostgreSQL dump, on a node with an empty disk', async () => {
+    await using server = await startPostgres()
+    execFileSync(join(bin!, 'psql'), ['--quiet', '--set=ON_ERROR_STOP=1', server.url], {
+      input: postgres.dump,
     })
-  },
-)
+    await expectResumed(postgres, server.url)
+  })
+})

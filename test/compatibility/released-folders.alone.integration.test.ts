@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs'
 import { describe, expect, test, vi } from 'vitest'
 import { NodeProcess } from '../node/cluster/recovery/node-process.ts'
 import { eventually, ProcessCluster } from '../node/cluster/recovery/process-cluster.ts'
+import { variations } from '../support/variations.ts'
 import { loadFixture, unpackFiles } from './fixture-files.ts'
 
 vi.setConfig({ testTimeout: 300_000 })
@@ -15,40 +16,51 @@ function unpack(release: string, part: 'single' | 'cluster') {
   return cluster
 }
 
-describe.each(['2ccfbac', 'ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378', '252c4515'])(
-  'commit %s',
-  (release) => {
-    test.each(['journal', 'export'])("a single node's %s has every root and entity", async (source) => {
-      await using cluster = unpack(release, 'single')
-      if (source === 'export') {
-        rmSync(cluster.at('single/journal'), { recursive: true })
-        await cluster.cli('journal import single/journal single/export.ndjson')
-      }
-      const node = new NodeProcess({ name: 'single', journal: cluster.at('single/journal') })
-      cluster.nodes.set('single', node)
-      await node.call('spawn', 'root')
-      expect(cluster.acknowledged.size).toBe(21)
-      await cluster.expectNoLoss('single')
-    })
+const releases = [
+  '2ccfbac',
+  'ae06ed8',
+  '6582be52',
+  'cea627fa',
+  '5cc15380',
+  'b5fe44e1',
+  '70f0c378',
+  '252c4515',
+]
 
-    test('a killed cluster with expired certificates starts with every root and entity', async () => {
-      await using cluster = unpack(release, 'cluster')
-      await cluster.startAll('a', 'b', 'c')
-      expect(cluster.acknowledged.size).toBe(23)
-      await cluster.expectNoLoss('b')
-      await eventually(() => expect(cluster.hasAuthority('b') && cluster.hasAuthority('c')).toBe(true))
-      await cluster.kill('a', 'b', 'c')
-      await cluster.startAll('a', 'b', 'c')
-      await cluster.expectNoLoss('c')
-    })
+describe.each(releases)('commit %s', (release) => {
+  test.each(['journal', 'export'])("a single node's %s has every root and entity", async (source) => {
+    await using cluster = unpack(release, 'single')
+    if (source === 'export') {
+      rmSync(cluster.at('single/journal'), { recursive: true })
+      await cluster.cli('journal import single/journal single/export.ndjson')
+    }
+    const node = new NodeProcess({ name: 'single', journal: cluster.at('single/journal') })
+    cluster.nodes.set('single', node)
+    await node.call('spawn', 'root')
+    expect(cluster.acknowledged.size).toBe(21)
+    await cluster.expectNoLoss('single')
+  })
 
-    test('a founder that was never started still founds its cluster', async () => {
-      await using cluster = unpack(release, 'cluster')
-      await cluster.start('unstarted')
-      expect(await cluster.nodes.get('unstarted')!.call('status')).toMatchObject({
-        voters: 1,
-        members: ['unstarted'],
-      })
+  test('a founder that was never started still founds its cluster', async () => {
+    await using cluster = unpack(release, 'cluster')
+    await cluster.start('unstarted')
+    expect(await cluster.nodes.get('unstarted')!.call('status')).toMatchObject({
+      voters: 1,
+      members: ['unstarted'],
     })
+  })
+})
+
+test.each(variations(releases))(
+  'a killed cluster of commit %s with expired certificates starts with every root and entity',
+  async (release) => {
+    await using cluster = unpack(release, 'cluster')
+    await cluster.startAll('a', 'b', 'c')
+    expect(cluster.acknowledged.size).toBe(23)
+    await cluster.expectNoLoss('b')
+    await eventually(() => expect(cluster.hasAuthority('b') && cluster.hasAuthority('c')).toBe(true))
+    await cluster.kill('a', 'b', 'c')
+    await cluster.startAll('a', 'b', 'c')
+    await cluster.expectNoLoss('c')
   },
 )

@@ -4,12 +4,12 @@ import type { Mutant } from './mutant.ts'
 
 const tests = {
   failure: ['test/node/journal/log/log-failure.test.ts'],
-  damage: ['test/node/journal/log/log-damage.test.ts'],
+  damage: ['test/node/journal/log/log-damage.slow.test.ts'],
   crash: ['test/node/journal/log/crash-states.integration.test.ts'],
   compaction: ['test/node/journal/log/compaction.test.ts'],
   contract: ['test/node/journal/disk-journal.integration.test.ts'],
   memory: ['test/node/journal/memory-journal.test.ts'],
-  journal: ['test/node/journal/journal-damage.test.ts'],
+  journal: ['test/node/journal/journal-damage.slow.test.ts'],
   disk: ['test/node/journal/journal-failure.test.ts'],
   owners: ['test/node/journal/owner-races.test.ts'],
   persist: ['test/runtime/durable/persist.test.ts'],
@@ -17,7 +17,7 @@ const tests = {
   timer: ['test/runtime/durable/durable-timer.test.ts'],
   reliable: ['test/runtime/durable/reliable.test.ts'],
   once: ['test/runtime/durable/idempotent-ask.test.ts'],
-  far: ['test/node/hosting/thread-rpc/journal/journal-client.test.ts'],
+  far: ['test/node/hosting/thread-rpc/journal/journal-client.slow.test.ts'],
   threads: ['test/node/hosting/threads/durable-threads.test.ts'],
   bound: ['test/node/hosting/entities/eviction.test.ts'],
   sleeping: ['test/node/hosting/entities/passivation.test.ts'],

@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts'
 
 const tests = {
   hold: ['test/node/hosting/shard-handoff/hold.test.ts'],
-  outcome: ['test/node/cluster/roots/cancelled-handoff.test.ts'],
+  outcome: ['test/node/cluster/roots/cancelled-handoff.slow.test.ts'],
   stages: ['test/node/cluster/shutdown/stages.test.ts'],
 } as const satisfies Record<string, readonly string[]>
 

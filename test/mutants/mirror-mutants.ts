@@ -114,4 +114,4 @@ export const baselineMutants: readonly Mutant[] = [
     find: 'baselines.filter((one) => !involves(one, node))',
     plant: 'baselines',
   },
-].map((mutant) => ({ ...mutant, tests: ['test/node/cluster/mirrors/catch-up/catch-up.test.ts'] }))
+].map((mutant) => ({ ...mutant, tests: ['test/node/cluster/mirrors/catch-up/catch-up.slow.test.ts'] }))

@@ -112,7 +112,7 @@ const asks: readonly Mutant[] = [
     file: 'runtime/messaging/router.ts',
     find: 'envelope.origin?.refuse(fault ?? withFailure(host, envelope, deadLetterFault(envelope, reason)))',
     plant: '',
-    tests: ['test/runtime/scheduling/overload.test.ts'],
+    tests: ['test/runtime/scheduling/overload.slow.test.ts'],
   },
   {
     name: 'an unknown outcome is called known',

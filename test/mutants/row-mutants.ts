@@ -27,7 +27,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
   refusesUntriedRelease: ['compatibility/app-rows.test.ts', 'a release that has served no request'],
   awaitsCopiesForReadiness: ['node/cluster/mirrors/catch-up/initial-copies.test.ts', '/readyz answers'],
   holdsPlacement: [
-    'node/cluster/mirrors/catch-up/restart-cost.test.ts',
+    'node/cluster/mirrors/catch-up/restart-cost.slow.test.ts',
     'a restart, a failover and a release visit no more entities',
   ],
   buildsIndexesOnline: [
@@ -63,7 +63,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'under 0.2, allowIncomplete undefined counts index-incomplete',
   ],
   givesUpFailingWork: [
-    'node/features/rooms/connections.test.ts',
+    'node/features/rooms/connections.slow.test.ts',
     'a bug in disconnected is stuck work, and forget keeps the connections',
   ],
   badInputFailsRun: [
@@ -86,7 +86,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'under 0.5 with HTTP on 0.0.0.0, other nodes connect to /ip4/0.0.0.0/tcp/0',
   ],
   resolvesNamesFirst: [
-    'node/apps/other-names.test.ts',
+    'node/apps/other-names.slow.test.ts',
     'with 0.6, info resolves a name once, and the policy sees only the path',
   ],
   guardsRooms: [
@@ -94,11 +94,11 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     "a visitor's compatibility applies only to itself, whereas a member's is stored",
   ],
   endsDeletedRooms: [
-    'node/features/rooms/connections.test.ts',
+    'node/features/rooms/connections.slow.test.ts',
     'a bug in disconnected is stuck work, and forget keeps the connections',
   ],
   reopensClosedWatches: [
-    'node/features/rooms/connections.test.ts',
+    'node/features/rooms/connections.slow.test.ts',
     'after a close, the client gets nothing more on any channel and does not return',
   ],
   refusesUnknownAuthors: [
@@ -130,7 +130,7 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'a workflow does not repeat a transaction whose handler hangs',
   ],
   tracksGraphTables: [
-    'actors/graph/table-rows.test.ts',
+    'actors/graph/table-rows.slow.test.ts',
     'tables with the same IDs add to one node, and an emptied cell removes only its own value',
   ],
   refusesDisputedEdges: [
@@ -166,9 +166,9 @@ const testsOfRows: Partial<Record<keyof Behaviour, readonly [file: string, name:
     'node/features/projections/deleted-actors.test.ts',
     'a projection counts reused keys once through crashes, and keeps no dead cursor (seed 1)',
   ],
-  hurriesDueTimers: ['node/hosting/entities/many-timers.test.ts', 'a burst delays no later timer'],
+  hurriesDueTimers: ['node/hosting/entities/many-timers.slow.test.ts', 'a burst delays no later timer'],
   dropsReplacedStates: [
-    'node/hosting/entities/many-timers.test.ts',
+    'node/hosting/entities/many-timers.slow.test.ts',
     'with 0.5, idle entities with many timers and keys keep 9 states',
   ],
   expiresKeysOfDeleted: [

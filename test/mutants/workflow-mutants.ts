@@ -42,4 +42,4 @@ export const workflowMutants: readonly Mutant[] = [
     find: "if ((step.status === 'failed' || isKept) &&",
     plant: "if (((step.status === 'failed' && request.isChild !== true) || isKept) &&",
   },
-].map((mutant) => Object.assign({ tests: ['test/properties/workflow/trees.test.ts'] }, mutant))
+].map((mutant) => Object.assign({ tests: ['test/properties/workflow/trees.slow.test.ts'] }, mutant))

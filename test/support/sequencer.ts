@@ -5,7 +5,7 @@ import type { TestSpecification } from 'vitest/node'
 /** Without earlier timings, Vitest would start files by size, and these take long for their size. */
 const slow = [
   /(failures|scenarios|docs|browser|moves|simulation|connectors|replicate|explorer|access-matrix|folders?|service|crashes|tickets|sample|releases)\.integration\.test\.ts$/,
-  /(serving-handoff|text|consent|conversation|failover|money|self-drain|tunnels|log-damage|crash)\.test\.ts$/,
+  /\/text\.test\.ts$/,
 ]
 const isSlow = ({ moduleId }: TestSpecification): boolean => slow.some((pattern) => pattern.test(moduleId))
 

@@ -13,7 +13,8 @@ const publicTests = (tree: ReleaseTree): string[] =>
   tree.tests().filter((path) => !notOnSource.test(path) && tree.needsOnlyPublic(path))
 
 /** A test stays the same one when it changes its tier. */
-const withoutTier = (path: string): string => path.replace(/(\.alone)?(\.integration|\.long)?\.test\.ts$/, '')
+const withoutTier = (path: string): string =>
+  path.replace(/(\.alone)?(\.slow|\.integration|\.long)?\.test\.ts$/, '')
 
 export function testsToRun(release: Release, tree: ReleaseTree): string[] {
   let tests = publicTests(tree).filter((path) => !acceptedNames(release.version).includes(path))

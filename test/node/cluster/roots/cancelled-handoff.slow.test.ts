@@ -1,5 +1,6 @@
 // However a handoff is cancelled, the entity handles each message of its mailbox once, and in order.
 import { expect, test, vi } from 'vitest'
+import { variations } from '../../../support/variations.ts'
 import { PostgresCouncil } from '../../../../node/stores/postgres/council/postgres-council.ts'
 import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
@@ -123,13 +124,15 @@ async function outgrowLog(cluster, node) {
   await cluster.advance(500)
 }
 
-test.for([
-  { lagging: 'owner', isCommitted: false, threads: 0, count: 1 },
-  { lagging: 'owner', isCommitted: false, threads: 2, count: 100 },
-  { lagging: 'recipient', isCommitted: false, threads: 0, count: 1 },
-  { lagging: 'owner', isCommitted: true, threads: 0, count: 1 },
-  { lagging: 'recipient', isCommitted: true, threads: 2, count: 1 },
-])('a node learns the outcome from a snapshot: %o', async ({ lagging, isCommitted, threads, count }) => {
+test.for(
+  variations([
+    { lagging: 'owner', isCommitted: false, threads: 0, count: 1 },
+    { lagging: 'owner', isCommitted: false, threads: 2, count: 100 },
+    { lagging: 'recipient', isCommitted: false, threads: 0, count: 1 },
+    { lagging: 'owner', isCommitted: true, threads: 0, count: 1 },
+    { lagging: 'recipient', isCommitted: true, threads: 2, count: 1 },
+  ]),
+)('a node learns the outcome from a snapshot: %o', async ({ lagging, isCommitted, threads, count }) => {
   await using cluster = new Bank()
   const entity = await open(cluster, threads)
   const third = entity.nodes.find((node) => node !== entity.owner && node !== entity.recipient)
