@@ -9,7 +9,7 @@ beforeEach(reset)
 test.each([0, 1, 3])(
   'with %i threads, stopping hooks reach older roots through idle ones',
   async (threads) => {
-    const node = await startTestNode({ compatibility: '0.7', threads, load })
+    const node = await startTestNode({ compatibility: '0.8', threads, load })
     let next = await node.spawn(client, 'store')
     for (let count = 0; count < 5; count++) next = await node.spawn(relay, {}, next)
     for (const name of 'abc') await node.spawn(buffer, name, next)
@@ -19,7 +19,7 @@ test.each([0, 1, 3])(
 )
 
 test('idle roots take no call each', async () => {
-  const node = await startTestNode({ compatibility: '0.7', threads: 2, load })
+  const node = await startTestNode({ compatibility: '0.8', threads: 2, load })
   for (let count = 0; count < 500; count++) await node.spawn(counter)
   const calls = vi.spyOn(node.coordinator, 'call')
   await node.stop()

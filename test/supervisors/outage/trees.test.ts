@@ -23,7 +23,7 @@ import {
 } from './actors.ts'
 
 beforeEach(reset)
-const start = (options = {}) => startTestNode({ compatibility: '0.7', threads: 2, load, ...options })
+const start = (options = {}) => startTestNode({ compatibility: '0.8', threads: 2, load, ...options })
 
 async function restartInOutage(node, definition) {
   const root = await node.spawn(definition, { name: 'shop', place: { thread: 1 } })

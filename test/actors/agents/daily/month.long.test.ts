@@ -93,7 +93,7 @@ test(
 
 test('a report on daily snapshots is right for each of 30 days, although only the names have the day', async () => {
   await using model = await startModel()
-  await using service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.7' })
+  await using service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.8' })
   const expected = []
   // With three values, most days equal an earlier one.
   for (const [index, tea] of fc.sample(fc.nat(2), { seed: 31, numRuns: 30 }).entries()) {

@@ -28,7 +28,7 @@ test.each([1, 2])(
   'a projection counts reused keys once through crashes, and keeps no dead cursor (seed %i)',
   async (seed) => {
     await using cluster = new TestCluster({ journal: 'disk' })
-    const options = { load, compatibility: '0.7' }
+    const options = { load, compatibility: '0.8' }
     await cluster.startAll(['a', 'b', 'c'], options)
     const project = (spec = totals()) => cluster.through(cluster.node('a').node.project(spec))
     const askAll = (keys, name) =>
@@ -102,7 +102,7 @@ test.for([
 )
 
 test('a live stream archives the cursors of deleted actors, and gives each event of a reused key once', async () => {
-  await using node = await startTestNode({ compatibility: '0.7' })
+  await using node = await startTestNode({ compatibility: '0.8' })
   const counts = { added: 0, $forgotten: 0 }
   const stop = new AbortController()
   const reading = (async () => {
@@ -125,7 +125,7 @@ test('steps that end together release their keys in few writes, and the replies 
     state: () => ({ paid: 0 }),
     on: { pay: ({ state }) => `receipt ${++state.paid}` },
   })
-  await using node = await startTestNode({ compatibility: '0.7' })
+  await using node = await startTestNode({ compatibility: '0.8' })
   await Promise.all(Array.from({ length: 12 }, (_, key) => node.entity(order, `k${key}`).ask('start')))
   await node.advance(1_000)
   expect(await storedText(node, 'till/')).toContain('receipt 12')
@@ -144,7 +144,7 @@ test('the refusal of a step expires too', async () => {
     },
   })
   const order = defineWorkflow('order', (flow) => flow.ask(bank, 'one', 'pay').catch(() => undefined))
-  await using node = await startTestNode({ compatibility: '0.7' })
+  await using node = await startTestNode({ compatibility: '0.8' })
   await node.entity(order, 'a').ask('start')
   await node.advance(1_000)
   expect(await storedText(node, 'bank/')).toContain('private')
@@ -159,7 +159,7 @@ test.for(['stops', 'crashes'])(
     const start = async () => {
       const { node } = await cluster.start('a', {
         load: [...load, `${import.meta.dirname}/../../journal/large-page.ts`],
-        compatibility: '0.7',
+        compatibility: '0.8',
       })
       return { node, projection: await cluster.through(node.project(totals({ scope: 'node' }))) }
     }
@@ -186,7 +186,7 @@ test('no key of a run that asks one entity again and again is archived for good'
     await flow.ask(cart, 'a', 'close')
     await flow.ask(cart, 'a', 'add', 'public')
   })
-  await using node = await startNode({ compatibility: '0.7', journal: temporaryFolder(), threads: 0 })
+  await using node = await startNode({ compatibility: '0.8', journal: temporaryFolder(), threads: 0 })
   await node.entity(order, 'a').ask('start', undefined, { timeoutMs: 60_000 })
   await workflowResult(node.entity(order, 'a'))
   const stored = await storedText(node, 'cart/a/keys$lasting')

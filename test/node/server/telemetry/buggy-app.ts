@@ -28,7 +28,7 @@ const command = (name, run) =>
 
 export const app = defineApp({
   name: 'buggy',
-  compatibility: '0.7',
+  compatibility: '0.8',
   entities: [shelf, brokenStep, brokenRun, shipping],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
   access: {

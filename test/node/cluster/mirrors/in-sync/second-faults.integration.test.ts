@@ -40,10 +40,10 @@ async function expectWritesOnTwoDisks(cluster) {
 
 test.each([
   [undefined, 'kill', 'ab'],
-  ['0.7', 'kill', 'bc'],
-  ['0.7', 'stop', 'ab'],
-  ['0.7', 'stop', 'ac'],
-  ['0.7', 'stop', 'bc'],
+  ['0.8', 'kill', 'bc'],
+  ['0.8', 'stop', 'ab'],
+  ['0.8', 'stop', 'ac'],
+  ['0.8', 'stop', 'bc'],
 ])('with %s, after a %s of all nodes, %s serve everything on two disks', async (compatibility, how, pair) => {
   await using cluster = await open(compatibility)
   await all(cluster, how, 'abc')
@@ -55,7 +55,7 @@ test.each([
 test.each(['ab', 'ac', 'bc'])(
   'after the nodes stop one by one between writes, %s serve everything',
   async (pair) => {
-    await using cluster = await open('0.7')
+    await using cluster = await open('0.8')
     await all(cluster, 'stop', 'c')
     await cluster.fill(size / 2)
     await all(cluster, 'stop', 'b')
@@ -92,7 +92,7 @@ test.each([
   ['while its mirror has a substitute', 'a', 'c'],
   ['while it is a stand-in', 'b', 'c'],
 ])('a journal that returns a moment old %s loses nothing', async (_, away, crashing) => {
-  await using cluster = await open('0.7')
+  await using cluster = await open('0.8')
   await all(cluster, 'kill', away)
   await cluster.advance(6_000)
   await cluster.fill(size)
@@ -107,7 +107,7 @@ test.each([
 })
 
 test('the count of copies reports lasting gaps, and leaves a hold alone', async () => {
-  await using cluster = await open('0.7', 'abcde')
+  await using cluster = await open('0.8', 'abcde')
   const measure = () => cluster.running[0].cluster.mirrors.copies.measure()
   expect(measure()).toMatchObject({ shards: [0, 0, 256], unavailable: 0, unprotected: 0 })
   const holders = cluster.facts.replicas('#0').inSync.join('')
@@ -121,7 +121,7 @@ test('the count of copies reports lasting gaps, and leaves a hold alone', async 
 })
 
 test('a node without a quorum does not count the copies of its dead peers', async () => {
-  await using cluster = await open('0.7')
+  await using cluster = await open('0.8')
   const counts = async () => {
     const reports = await cluster.through(cluster.node('a').node.admin.nodes())
     return reports.find(({ name }) => name === 'a').statistics.copies.shards
@@ -137,9 +137,9 @@ test('a node without a quorum does not count the copies of its dead peers', asyn
 
 describe('the floor', () => {
   test('holds a write back while only one journal is up', async () => {
-    await using cluster = await open('0.7')
+    await using cluster = await open('0.8')
     await all(cluster, 'stop', 'bc')
-    await cluster.start('b', { hasJournal: false, compatibility: '0.7' })
+    await cluster.start('b', { hasJournal: false, compatibility: '0.8' })
     await cluster.advance(10_000)
     expect(cluster.node('a').cluster.mayAct).toBe(true)
     const write = entityAt(cluster.node('a').node, 'item/new').ask('add', 1)
@@ -149,7 +149,7 @@ describe('the floor', () => {
   })
 
   test('keeps three seats for any time, and gives an absent one to a node with a new name', async () => {
-    await using cluster = await open('0.7')
+    await using cluster = await open('0.8')
     await all(cluster, 'stop', 'c')
     await cluster.advance(voteKeptMs + 5_000)
     expect(votersOf(cluster)).toBe(3)
@@ -162,7 +162,7 @@ describe('the floor', () => {
   })
 
   test('ends with a node of an older compatibility, and returns without it', async () => {
-    await using cluster = await open('0.7')
+    await using cluster = await open('0.8')
     for (const compatibility of ['0.6', '0.7']) {
       await all(cluster, 'stop', 'c')
       cluster.nodeOptions = { compatibility }
@@ -173,7 +173,7 @@ describe('the floor', () => {
   })
 
   test.each(['c', 'a,b'])('lets "cluster shrink %s" leave a cluster that restarts', async (nodes) => {
-    await using cluster = await open('0.7')
+    await using cluster = await open('0.8')
     const context = { node: cluster.node('a').node, signal: new AbortController().signal }
     const { remaining, waitingFor } = await cluster.through(clusterShrink.run({ nodes }, context))
     expect(waitingFor).toBeNull()

@@ -70,7 +70,7 @@ test.each([0, 1])('with 0.7 and %i threads, a throwing callback restarts only it
     await actor.ask('throwLater')
     while ((await actor.ask('count')) !== 1) await setTimeout(20)
     console.log(await actor.ask('awaitThrow').catch(({ code }) => code), String([await actor.ask('count'), await join()]))`
-  expect(printedBy({ threads, compatibility: '0.7' }, body)).toBe('handler-failed 1,2\n')
+  expect(printedBy({ threads, compatibility: '0.8' }, body)).toBe('handler-failed 1,2\n')
 })
 
 test.each([
@@ -85,7 +85,7 @@ test.each([
     await actor.ask('${message}')
     while ((await actor.ask('count')) !== 1) await setTimeout(20)
     console.log(String(await join()))`
-  expect(printedBy({ threads, compatibility: '0.7' }, body)).toBe('2\n')
+  expect(printedBy({ threads, compatibility: '0.8' }, body)).toBe('2\n')
 })
 
 test.each([0, 1])('with 0.7 and in thread %i, a stray error fails its own incarnation, at once', (thread) => {
@@ -101,7 +101,7 @@ test.each([0, 1])('with 0.7 and in thread %i, a stray error fails its own incarn
     await setTimeout(100)
     const restarts = await Promise.all([burst, caller, mover].map((ref) => ref.ask('restarts')))
     console.log(String([count, restarts, await join()]))`
-  expect(printedBy({ threads: 1, compatibility: '0.7' }, body)).toBe('1,1,1,0,2\n')
+  expect(printedBy({ threads: 1, compatibility: '0.8' }, body)).toBe('1,1,1,0,2\n')
 })
 
 test("with 0.7, a stopped actor's callback and the host's own still end their threads", () => {
@@ -109,5 +109,5 @@ test("with 0.7, a stopped actor's callback and the host's own still end their th
     await (await node.spawn(careless)).ask('stopAndThrow')
     while (node.coordinator.workerPool.replaced === 0) await setTimeout(20)
     setImmediate(() => { throw new Error(['from', 'the', 'host'].join(' ')) })`
-  expect(() => printedBy({ threads: 1, compatibility: '0.7' }, body)).toThrow('from the host')
+  expect(() => printedBy({ threads: 1, compatibility: '0.8' }, body)).toThrow('from the host')
 })
