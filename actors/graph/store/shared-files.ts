@@ -2,6 +2,7 @@
 // attachment belongs to one note, so other notes borrow it, and it becomes a node when its own note gives it up.
 import { posix } from 'node:path'
 import { findLinks } from '../markup.ts'
+import { attachmentsNamed } from './attachment-names.ts'
 import { contentOf } from './node-state.ts'
 import type { Attachment, GraphNode, PutOperation } from '../model.ts'
 import type { GraphIndex } from './graph-index.ts'
@@ -16,20 +17,11 @@ export function fileBeside(note: string, name: string, file: Attachment): PutOpe
   return { op: 'put', id, type: 'file', attachments: { [posix.basename(name)]: file }, ifVersion: 0 }
 }
 
-/**
- * The attachment of each name in any note, unless the notes have different files under it. One call reads all nodes, so
- * ask for all names at once.
- */
+/** The attachment of each name in any note, unless the notes have different files under it. */
 export function findAttachments({ database }: GraphIndex, names: readonly string[]): Map<string, Attachment> {
   const wanted = names.filter((name) => /\.\w+$/.test(name))
   if (wanted.length === 0) return new Map()
-  const found = database
-    .column<string>(
-      `SELECT json_array(file.key, json(file.value)) FROM nodes, json_each(nodes.attachments) AS file
-       WHERE nodes.type IS NOT NULL AND nodes.attachments <> '{}' AND file.key IN (SELECT value FROM json_each(?))`,
-      JSON.stringify(wanted),
-    )
-    .map((json) => JSON.parse(json) as [name: string, file: Attachment])
+  const found = attachmentsNamed(database, wanted)
   const files = new Map(found)
   for (const [name, { hash }] of found) if (files.get(name)?.hash !== hash) files.delete(name)
   return files
