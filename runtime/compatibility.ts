@@ -218,7 +218,7 @@ const table = {
   warnsOnlyOfLostRows: { since: '0.8' },
   /** The validation of a pipeline warns of a schedule that never occurs. */
   warnsOfUnusedSchedule: { since: '0.8' },
-  /** The report of a failed simulation begins with the possible causes. */
+  /** The report of a failed simulation begins with the possible causes, and shortens a long failure. */
   beginsReportWithCauses: { since: '0.8' },
   /** Requests start in slices of 2 ms instead of 10, so writes wait less, and busy actors get more of the thread. */
   shortensRequestSlices: { since: '0.8' },

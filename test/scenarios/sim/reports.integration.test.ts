@@ -135,6 +135,14 @@ test('an earlier compatibility begins the report with the failure', async () => 
   expect(report).toMatch(/^seed 1 failed:\n[^]*\n {2}page: .*\n {2}possible cause: /)
 })
 
+test('only the new compatibility shortens a long failure', async () => {
+  const unpaid = Array.from({ length: 50 }, (_, number) => `order ${number} is unpaid`).join('\n')
+  const report = () => reportOf(() => undefined, { only: [], check: () => assert.fail(unpaid) }, 0)
+  expect((await report()).split('\n').length).toBeLessThanOrEqual(40)
+  useDefaultsBefore('beginsReportWithCauses')
+  expect((await report()).replaceAll(/^ +/gm, '')).toContain(unpaid)
+})
+
 test("a workflow's transaction after an overtaken read", async () => {
   const claim = defineWorkflow('claim', async (flow) => {
     const { coins } = await flow.ask(purse, 'a', 'read') // flow read

@@ -76,8 +76,10 @@ export function failureReport(
   const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
   const notes = [`  page: ${page}`, ...pointers, ...doubt]
   const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
-  const head = arranged(causes, [...shortened(failure, failureLines), ...notes])
-  const count = screenLines - head.length - 1
+  // Under an earlier compatibility, a test may look for any line of its own failure.
+  const shownFailure = beginsWithCauses ? shortened(failure, failureLines) : failure.split('\n')
+  const head = arranged(causes, [...shownFailure, ...notes])
+  const count = Math.max(timelineLinesLeast, screenLines - head.length - 1)
   const shown = isTroupesOwn
     ? clusterScreenOf(history, count)
     : firstScreenOf(history, { suspicions: shownSuspicions, lastChanges, wrongChange, focus, count })
