@@ -30,11 +30,13 @@ export class AcknowledgedWrites {
   }
 
   async check(arena: Arena): Promise<void> {
-    for (const what of this.#overwritten) arena.brokenGuarantee(`the acknowledged ${what} was written over`)
+    const report = (what: string): void =>
+      arena.brokenGuarantee === undefined ? arena.flaw(what) : arena.brokenGuarantee(what)
+    for (const what of this.#overwritten) report(`the acknowledged ${what} was written over`)
     for (const [id, numbers] of this.#numbers) {
       const [last, entity] = [Math.max(...numbers), entityAt(arena, id)]
       if (entity !== undefined && ((await entity.journal.head(id))?.seq ?? 0) % numberingSpan < last)
-        arena.brokenGuarantee(`the acknowledged record ${last} of ${id} is lost`)
+        report(`the acknowledged record ${last} of ${id} is lost`)
     }
   }
 }

@@ -39,7 +39,6 @@ export class ScriptedTest implements Disposable {
       sleep: (ms) => new Promise((resolve) => void clock.alarm(clock.now() + ms, resolve)),
       ref: (path) => refAt(cluster.node('stage').node.runtime.host, path),
       flaw,
-      brokenGuarantee: flaw,
     }
     this.#surroundings = surroundingsOf(this.#arena, options.allowStuck)
     this.#uninstall = installDeterminismGuard(flaw, this.#surroundings.substitutes)

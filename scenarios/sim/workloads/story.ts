@@ -32,8 +32,8 @@ export interface Arena {
   ref(path: string): LocalRef
   /** Reports a violation. */
   flaw(what: string): void
-  /** Reports a violation that no app can cause. */
-  brokenGuarantee(what: string): void
+  /** Reports a violation that no app can cause. Where it is absent, use `flaw`. @internal */
+  brokenGuarantee?(what: string): void
 }
 
 export interface Story {
