@@ -6,7 +6,7 @@ import { requestRepeatMs, ticketsIn } from '../../../../node/features/workflows/
 import { killPermanently } from '../../../../runtime/lifecycle/termination.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { requestWindDown } from '../../../../runtime/work/running-work.ts'
-import { watchQueues } from '../../../../scenarios/sim/app/run-checks.ts'
+import { watchQueues } from '../../../../scenarios/sim/app/checks/run-checks.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
 /** One node with runs of one queued step, whose input is its duration. */

@@ -1,11 +1,11 @@
 // Finds the plain actors that still crash on a bug when a simulation's faults have ended.
-import { Fault } from '../../../runtime/fault.ts'
-import { isBug } from '../../../runtime/faults/app-faults.ts'
-import { thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
-import { isFromBadRelease } from './bad-release.ts'
-import type { Node } from '../../../node/node.ts'
-import type { Problem } from '../../testing/app/node-work.ts'
-import type { Arena } from '../workloads/story.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { isBug } from '../../../../runtime/faults/app-faults.ts'
+import { thrownLine } from '../../../../runtime/diagnostics/stack-head.ts'
+import { isFromBadRelease } from '../bad-release.ts'
+import type { Node } from '../../../../node/node.ts'
+import type { Problem } from '../../../testing/app/node-work.ts'
+import type { Arena } from '../../workloads/story.ts'
 
 /** Fewer crashes may each come from one bad message. */
 const loopCrashes = 3

@@ -1,15 +1,15 @@
 // Finds the errors of a simulated app that reach no caller, and that a node therefore only logs.
-import { currentOwner } from '../../../node/platform/stray-errors.ts'
-import { reportsBug } from '../../../runtime/durable/failure-kind.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { isBug } from '../../../runtime/faults/app-faults.ts'
-import { errorText } from '../../testing/app/app-test.ts'
-import { unexpected } from '../../testing/app/node-work.ts'
-import { isFailedAssertion } from '../../testing/app/service-table.ts'
-import { isFromBadRelease } from './bad-release.ts'
-import { note } from './timeline.ts'
-import type { Node } from '../../../node/node.ts'
-import type { Arena } from '../workloads/story.ts'
+import { currentOwner } from '../../../../node/platform/stray-errors.ts'
+import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { isBug } from '../../../../runtime/faults/app-faults.ts'
+import { errorText } from '../../../testing/app/app-test.ts'
+import { unexpected } from '../../../testing/app/node-work.ts'
+import { isFailedAssertion } from '../../../testing/app/service-table.ts'
+import { isFromBadRelease } from '../bad-release.ts'
+import { note } from '../timeline.ts'
+import type { Node } from '../../../../node/node.ts'
+import type { Arena } from '../../workloads/story.ts'
 
 /** Adds each handler's error to the timeline. A bug fails the seed if an entity has lost a message through it. */
 export function watchHandlerErrors(

@@ -1,12 +1,12 @@
 // Checks the rates of a simulated app's queues against the starts that its runs write.
-import { queueLimits } from '../../../node/features/patterns/queue.ts'
-import { driftMax } from '../../../runtime/cluster/failure/timing.ts'
-import { isWorkflow } from '../../testing/app/node-work.ts'
-import type { QueueLimits } from '../../../node/features/patterns/queue-state.ts'
-import type { History, StepRecord, Ticket } from '../../../node/features/workflows/history.ts'
-import type { Node } from '../../../node/node.ts'
-import type { Append } from '../../../runtime/contracts/journal.ts'
-import type { Arena } from '../workloads/story.ts'
+import { queueLimits } from '../../../../node/features/patterns/queue.ts'
+import { driftMax } from '../../../../runtime/cluster/failure/timing.ts'
+import { isWorkflow } from '../../../testing/app/node-work.ts'
+import type { QueueLimits } from '../../../../node/features/patterns/queue-state.ts'
+import type { History, StepRecord, Ticket } from '../../../../node/features/workflows/history.ts'
+import type { Node } from '../../../../node/node.ts'
+import type { Append } from '../../../../runtime/contracts/journal.ts'
+import type { Arena } from '../../workloads/story.ts'
 
 export class QueueRates {
   readonly #arena: Arena

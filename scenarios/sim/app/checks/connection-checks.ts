@@ -1,9 +1,9 @@
 // Checks that the connections which a simulated app's entities have stored are exactly the open sockets.
-import { hasEnded, memberOf } from '../../../node/features/rooms/members.ts'
-import { opened } from './simulated-wire.ts'
-import { readLive, readStored, storedEntities } from './stored-entities.ts'
-import type { Arena } from '../workloads/story.ts'
-import type { SimulatedUsers } from './simulated-users.ts'
+import { hasEnded, memberOf } from '../../../../node/features/rooms/members.ts'
+import { opened } from '../simulated-wire.ts'
+import { readLive, readStored, storedEntities } from '../stored-entities.ts'
+import type { Arena } from '../../workloads/story.ts'
+import type { SimulatedUsers } from '../simulated-users.ts'
 
 /** Longer than a thread takes to notice that a node with sockets is lost. */
 const noticeMs = 8_000

@@ -1,8 +1,8 @@
 // Checks that no acknowledged record of a simulated cluster is later missing or written over.
-import { numberingSpan } from '../../../runtime/contracts/journal.ts'
-import { entityAt } from './stored-entities.ts'
-import type { Append, Journal } from '../../../runtime/contracts/journal.ts'
-import type { Arena } from '../workloads/story.ts'
+import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
+import { entityAt } from '../stored-entities.ts'
+import type { Append, Journal } from '../../../../runtime/contracts/journal.ts'
+import type { Arena } from '../../workloads/story.ts'
 
 export class AcknowledgedWrites {
   /** The record numbers of each actor, since its last deletion. */
