@@ -2,6 +2,7 @@
 import { Fault } from 'troupe'
 import { indexedTokens, initialToken } from './text.ts'
 import { checkDimensions } from './vectors.ts'
+import { escapedColumns, unescaped } from '../shared/sqlite-text.ts'
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import type { SearchDocument } from './search-input.ts'
 
@@ -10,6 +11,8 @@ const formatVersion = '1'
 const tokensVersion = 2
 /** With more matches, a prefix of one character is not ranked by BM25, which must visit every match. */
 const rankedInitials = 500
+const selectRows = `SELECT key, data, ${escapedColumns('id', 'title', 'text', 'scope')} FROM @documents`
+const selectIds = `SELECT ${escapedColumns('id')} FROM @documents`
 
 export interface Row {
   /** Changes with the title or text and is never reused, so a late embedding cannot attach to a newer version. */
@@ -27,6 +30,17 @@ export interface Match {
   readonly similarity?: number
   /** The offset of the closest chunk. */
   readonly start?: number
+}
+
+function wholeRow({ key, data, id, title, text, scope }: Row): Row {
+  return {
+    key,
+    data,
+    id: unescaped(id),
+    title: unescaped(title),
+    text: unescaped(text),
+    scope: unescaped(scope),
+  }
 }
 
 export class SearchTables {
@@ -70,11 +84,11 @@ export class SearchTables {
   }
 
   byId(id: string): Row | undefined {
-    return this.#run<Row>('SELECT * FROM @documents WHERE id = ?', id)[0]
+    return this.#run<Row>(`${selectRows} WHERE @documents.id = ?`, id).map(wholeRow)[0]
   }
 
   byKey(key: number): Row | undefined {
-    return this.#run<Row>('SELECT * FROM @documents WHERE key = ?', key)[0]
+    return this.#run<Row>(`${selectRows} WHERE key = ?`, key).map(wholeRow)[0]
   }
 
   put({ id, text, title = '', scope = '', data }: SearchDocument): void {
@@ -98,7 +112,7 @@ export class SearchTables {
   }
 
   pending(limit: number): Row[] {
-    return this.#run('SELECT * FROM @documents WHERE pending = 1 LIMIT ?', limit)
+    return this.#run<Row>(`${selectRows} WHERE pending = 1 LIMIT ?`, limit).map(wholeRow)
   }
 
   /** Does nothing if the document has changed or gone since it was read. */
@@ -143,12 +157,12 @@ export class SearchTables {
   }
 
   matchingIds(expression: string): string[] {
-    const sql = 'SELECT id FROM @documents WHERE key IN (SELECT rowid FROM @text WHERE @text MATCH ?)'
-    return this.#run<Row>(sql, expression).map(({ id }) => id)
+    const sql = `${selectIds} WHERE key IN (SELECT rowid FROM @text WHERE @text MATCH ?)`
+    return this.#run<Row>(sql, expression).map(({ id }) => unescaped(id))
   }
 
   idOf(key: number): string {
-    return this.#run<Row>('SELECT id FROM @documents WHERE key = ?', key)[0]?.id ?? ''
+    return unescaped(this.#run<Row>(`${selectIds} WHERE key = ?`, key)[0]?.id ?? '')
   }
 
   matchVector(vector: Float32Array, scope: string | undefined, limit: number): Match[] {
@@ -190,8 +204,8 @@ export class SearchTables {
     this.#run(
       `CREATE VIRTUAL TABLE @text USING fts5(title, text, content='', contentless_delete=1, tokenize='${tokenizer}'${prefix})`,
     )
-    for (const row of this.#prepare('SELECT * FROM @documents').iterate()) {
-      const { key, title, text } = row as unknown as Row
+    for (const row of this.#prepare(selectRows).iterate()) {
+      const { key, title, text } = wholeRow(row as unknown as Row)
       this.#indexText(key, title, text)
     }
   }

@@ -8,6 +8,7 @@ import { Planner } from './planner.ts'
 import { isJson } from './sql-writer.ts'
 import { StatementCache } from './statement-cache.ts'
 import { Walker } from './walker.ts'
+import { escapedColumns, unescaped } from '../../shared/sqlite-text.ts'
 import type { Edge, GraphNode } from '../model.ts'
 import type { EdgeFilter, Paging } from '../store/graph-index.ts'
 import type { Database } from '../store/database.ts'
@@ -79,12 +80,12 @@ export class QueryEngine {
   list({ type, tag, limit, offset }: NodeFilter, limits?: QueryLimits): ListedNode[] {
     const query = { match: [{ node: 'n', type, tag }], order: ['-n.version'], limit, offset }
     return this.run(query, undefined, limits).rows.map(({ n }) => {
-      const sql = 'SELECT id, type, title, tags, version FROM nodes WHERE id = ?'
+      const sql = `SELECT id, type, ${escapedColumns('title')}, tags, version FROM nodes WHERE id = ?`
       const row = this.#database.get(sql, String(n)) as Omit<ListedNode, 'tags'> & { tags: string }
       return {
         id: row.id,
         type: row.type,
-        title: row.title,
+        title: unescaped(row.title),
         tags: JSON.parse(row.tags) as string[],
         version: row.version,
       }
@@ -128,7 +129,7 @@ export class QueryEngine {
   }
 
   #decoder({ links }: Pattern, output: Output): (value: unknown) => unknown {
-    if (!isJson(output)) return (value) => value
+    if (!isJson(output)) return unescaped
     const link = output.field?.variable
     if (link?.kind !== 'path') return (value): unknown => JSON.parse(String(value))
     return (ends) => {

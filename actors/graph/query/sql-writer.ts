@@ -1,5 +1,6 @@
 // Writes the expressions of one SQL statement. Values are always bound.
 import { isTerm } from './pattern.ts'
+import { escaped } from '../../shared/sqlite-text.ts'
 import type { Field, Filter, Link, NodeVariable, Output } from './pattern.ts'
 
 const jsonColumns = new Set(['tags', 'properties', 'attachments', 'nodes'])
@@ -80,12 +81,18 @@ export class SqlWriter {
     if (aggregate !== undefined && aggregate.name !== 'count') {
       const json = isJson({ name, field }) ? this.#field(field, '->') : `json_quote(${value})`
       value = `aggregated(${json}, ${this.bind(name)})`
-    } else if (field.column === undefined)
-      value = `iif(octet_length(${variable.table}.properties) < ${unmeasuredBytes}, ${value}, measured(${value}))`
-    else if (column === 'text' || jsonColumns.has(column)) value = `measured(${value})`
-    return aggregate === undefined
-      ? value
-      : `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`
+    } else {
+      const isText = column === 'text' || column === 'title'
+      const whole = isText && arrow === '->' ? escaped(value) : value
+      // The function's own result may be cut.
+      const measured = `iif(measured(${value}) IS NULL, NULL, ${whole})`
+      if (field.column === undefined)
+        value = `iif(octet_length(${variable.table}.properties) < ${unmeasuredBytes}, ${value}, ${measured})`
+      else value = column === 'text' || jsonColumns.has(column) ? measured : whole
+    }
+    if (aggregate === undefined) return value
+    const result = `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`
+    return arrow === '->' && /^(min|max)$/.test(aggregate.name) ? escaped(result) : result
   }
 
   /** Tests a column, or the values of a property as the index of terms has them: a scalar, or the scalars of a list. */

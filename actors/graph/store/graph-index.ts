@@ -6,12 +6,16 @@ import { listEdges } from './edge-list.ts'
 import { LinkIndex } from './link-index.ts'
 import { NodeCounts } from './node-counts.ts'
 import { contentOf, edgeEndsOf, isEdgeField } from './node-state.ts'
+import { escapedColumns, unescaped } from '../../shared/sqlite-text.ts'
 import type { Manifest } from '../attachments/manifest.ts'
 import type { SearchIndex } from 'troupe/search'
 import type { Change, Conflict, Edge, GraphNode, NodeContent, Revision } from '../model.ts'
 import type { DocumentRow } from './document-index.ts'
 import type { Database } from './database.ts'
 import type { EdgeChanges, NodeState } from './node-state.ts'
+
+const selectNode = `SELECT id, type, ${escapedColumns('title', 'text')}, tags, properties, attachments, version
+  FROM nodes WHERE id = ? AND type IS NOT NULL`
 
 export interface NodeUpdate {
   /** The name of the document. */
@@ -112,13 +116,12 @@ export class GraphIndex {
   }
 
   get(id: string): GraphNode | undefined {
-    const row = this.database.get<WithJson<GraphNode, 'tags' | 'properties' | 'attachments'>>(
-      'SELECT id, type, title, text, tags, properties, attachments, version FROM nodes WHERE id = ? AND type IS NOT NULL',
-      id,
-    )
+    const row = this.database.get<WithJson<GraphNode, 'tags' | 'properties' | 'attachments'>>(selectNode, id)
     return (
       row && {
         ...row,
+        title: unescaped(row.title),
+        text: unescaped(row.text),
         tags: JSON.parse(row.tags) as GraphNode['tags'],
         properties: JSON.parse(row.properties) as GraphNode['properties'],
         attachments: JSON.parse(row.attachments) as GraphNode['attachments'],
@@ -153,7 +156,7 @@ export class GraphIndex {
 
   conflicts(id: string | undefined, { limit = 100, offset = 0 }: Paging): NodeConflicts[] {
     const rows = this.database.all<WithJson<NodeConflicts, 'conflicts'>>(
-      `SELECT id, title, conflicts FROM conflicts CROSS JOIN nodes ON key = node WHERE ?1 IS NULL OR id = ?1
+      `SELECT id, ${escapedColumns('title')}, conflicts FROM conflicts CROSS JOIN nodes ON key = node WHERE ?1 IS NULL OR id = ?1
        ORDER BY id LIMIT ?2 OFFSET ?3`,
       id ?? null,
       limit,
@@ -161,7 +164,7 @@ export class GraphIndex {
     )
     return rows.map((row) => ({
       id: row.id,
-      title: row.title,
+      title: unescaped(row.title),
       conflicts: JSON.parse(row.conflicts) as Conflict[],
     }))
   }

@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { findBlockIds, findLinks, fold } from '../markup.ts'
 import { defaultTitle } from './node-state.ts'
+import { escapedColumns, unescaped } from '../../shared/sqlite-text.ts'
 import type { WikiLink } from '../markup.ts'
 import type { NodeContent } from '../model.ts'
 import type { Database } from './database.ts'
@@ -84,7 +85,7 @@ export class LinkIndex {
   /** Prefers a relative path, then a full path, then the end of a path, then a title or alias. */
   resolve(from: string, target: string): { key: number; id: string } | undefined {
     const candidates = this.#database.all<{ key: number; id: string; title: string; properties: string }>(
-      'SELECT key, id, title, properties FROM names JOIN nodes ON key = node WHERE name = ? ORDER BY length(id), id',
+      `SELECT key, id, ${escapedColumns('title')}, properties FROM names JOIN nodes ON key = node WHERE name = ? ORDER BY length(id), id`,
       lookupName(target),
     )
     const path = fold(target).replace(/^\//, '')
@@ -93,9 +94,10 @@ export class LinkIndex {
       candidates.find(({ id }) => fold(id) === relative) ??
       candidates.find(({ id }) => `/${fold(id)}`.endsWith(`/${path}`)) ??
       candidates.find(({ title, properties }) =>
-        aliasesOf({ title, properties: JSON.parse(properties) as NodeContent['properties'] }).some(
-          (name) => fold(name) === path,
-        ),
+        aliasesOf({
+          title: unescaped(title),
+          properties: JSON.parse(properties) as NodeContent['properties'],
+        }).some((name) => fold(name) === path),
       ) ??
       (path.includes('/') ? undefined : candidates[0])
     )

@@ -2,10 +2,13 @@
 import { familyOf, instantType, isInteger, nameList, quoteName, scan } from '../data/columns.ts'
 import { loadsTable } from './load-plan.ts'
 import { prepareColumns } from './prepare-columns.ts'
+import { escaped, unescaped } from '../../shared/sqlite-text.ts'
 import type { DatabaseSync } from 'node:sqlite'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { LoadPlan } from './load-plan.ts'
+
+const printedSql = (column: string): string => `troupe_text(${escaped(quoteName(column))})`
 
 export function prepareTarget(
   workspace: Workspace,
@@ -30,8 +33,11 @@ export function prepareTarget(
       database.prepare(`INSERT INTO ${loadsTable} (id) VALUES (?)`).run(prefixOf(name) + comment)
   }
   // SQLite's own casts do not keep every digit of a double.
-  database.function('troupe_text', { useBigIntArguments: true }, (value) => String(value))
-  database.function('troupe_double', (text) => (Number.isFinite(Number(text)) ? Number(text) : text))
+  database.function('troupe_text', { useBigIntArguments: true }, (value) => String(unescaped(value)))
+  database.function('troupe_double', (value) => {
+    const text = unescaped(value)
+    return Number.isFinite(Number(text)) ? Number(text) : text
+  })
 
   async function alter(column: Column, value: string): Promise<void> {
     const name = quoteName(column.name)
@@ -50,9 +56,9 @@ export function prepareTarget(
     printedValues(name) {
       const spool = workspace.spool()
       const select = database.prepare(
-        `SELECT DISTINCT troupe_text(${quoteName(name)}) AS text ${filled(name)}`,
+        `SELECT ${escaped('text')} AS text FROM (SELECT DISTINCT ${printedSql(name)} AS text ${filled(name)})`,
       )
-      for (const { text } of select.iterate()) spool.add([String(text)])
+      for (const { text } of select.iterate()) spool.add([String(unescaped(text))])
       return spool.relation(1)
     },
     retype: (column) => alter(column, 'NULL'),
@@ -62,9 +68,9 @@ export function prepareTarget(
       )
       const insert = database.prepare('INSERT INTO _troupe_texts VALUES (?, ?)')
       for await (const chunk of workspace.textRows(replacements)) for (const row of chunk) insert.run(...row)
-      const printed = `troupe_text(${quoteName(column.name)})`
+      const printed = printedSql(column.name)
       const text = `coalesce((SELECT _troupe_converted FROM _troupe_texts WHERE _troupe_printed = ${printed}), ${printed})`
-      await alter(column, column.type === 'DOUBLE' ? `troupe_double(${text})` : text)
+      await alter(column, column.type === 'DOUBLE' ? `troupe_double(${escaped(text)})` : text)
       database.exec('DROP TABLE _troupe_texts')
       mark(column.name, comment)
     },

@@ -13,6 +13,7 @@ import { claimScope, hasStaleParent, inScope, isStale, reportStale } from './loa
 import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
 import { prepareTarget } from './sqlite-columns.ts'
+import { escaped, unescaped } from '../../shared/sqlite-text.ts'
 import type { SQLInputValue } from 'node:sqlite'
 import type { ColumnPlan } from '../data/column-profile.ts'
 import type { Column, Table, TypeFamily } from '../data/columns.ts'
@@ -34,7 +35,7 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     }
     const [filter, ...values] = cursorFilter(cursor, columns)
     const select = database.prepare(
-      `SELECT ${nameList(columns)} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1}`,
+      `SELECT ${columns.map(({ name }) => escaped(quoteName(name))).join(', ')} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1}`,
     )
     select.setReadBigInts(true)
     select.setReturnArrays(true)
@@ -44,7 +45,7 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     function toText(value: unknown, index: number): string | null {
       if (value === null) return null
       const isFlag = isBoolean[index] === true && (value === 0n || value === 1n)
-      const [family, text] = encodeValue(isFlag ? value === 1n : value)
+      const [family, text] = encodeValue(isFlag ? value === 1n : unescaped(value))
       stored[index]?.add(family)
       if (text.includes('\uFFFD')) suspects.add(index)
       return text

@@ -1,0 +1,60 @@
+// Text with U+0000 comes back whole from everything that keeps it in SQLite, also on Node.js 24.7.
+import { DatabaseSync } from 'node:sqlite'
+import fc from 'fast-check'
+import { openSearchIndex } from 'troupe/search'
+import { expect, test } from 'vitest'
+import { escaped, unescaped } from '../../../actors/shared/sqlite-text.ts'
+import { open } from '../graph/support.ts'
+import { project } from '../pipelines/fixtures.ts'
+
+const texts = ['a\0b', 'a\0c', '\u0001"x"', 'z']
+
+test.for(['UTF-8', 'UTF-16'])('any value of a database in %s', (encoding) => {
+  using database = new DatabaseSync(':memory:')
+  database.exec(`PRAGMA encoding = '${encoding}'`)
+  const select = database.prepare(`SELECT ${escaped('?1')} AS value`)
+  const text = fc.string({ unit: fc.constantFrom('\0', '\u0001', '"', '\\', 'a', 'ё', '🚀') })
+  const value = fc.oneof(text, fc.integer(), fc.constant(null), fc.uint8Array({ minLength: 1 }))
+  fc.assert(fc.property(value, (one) => void expect(unescaped(select.get(one).value)).toEqual(one)))
+})
+
+test("a pipeline's source, and a sink whose column changes its type", async () => {
+  const { read, write } = project()
+  const table = { path: 'a.sqlite', table: 't' }
+  const rows = texts.map((id) => ({ id, note: id }))
+  await write({ ...table, mode: 'upsert', key: ['id'] }, [{ id: 'n', note: 1 }])
+  await write({ ...table, mode: 'upsert', key: ['id'] }, rows)
+  expect((await read(table)).rows).toEqual([{ id: 'n', note: '1' }, ...rows])
+})
+
+test('a search index', async () => {
+  const index = await openSearchIndex()
+  const documents = texts.map((text) => ({ id: text, title: text, text: `word ${text}`, scope: text }))
+  index.putAll(documents)
+  expect(texts.map((id) => index.get(id))).toMatchObject(documents)
+  expect((await index.search('word')).map(({ id }) => id).toSorted()).toEqual(texts.toSorted())
+  index.close()
+})
+
+test.for([undefined, 'a long enough passphrase'])('a graph (passphrase: %s)', async (passphrase) => {
+  const { graph } = await open('laptop', { ...(passphrase && { passphrase }) })
+  const notes = texts.map((text, index) => ({ id: `n${index}`, title: text, text }))
+  graph.update(notes.map((note) => ({ op: 'put', ...note })))
+  const rowsOf = (select, order = []) => graph.query({ match: [{ node: 'n' }], select, order }).rows
+  expect(notes.map(({ id }) => graph.index.get(id))).toMatchObject(notes)
+  expect(
+    graph
+      .list({})
+      .map(({ title }) => title)
+      .toSorted(),
+  ).toEqual(texts.toSorted())
+  expect(rowsOf(['n.title', 'n.text'], ['-n.text']).map(Object.values)).toEqual(
+    texts
+      .toSorted()
+      .toReversed()
+      .map((text) => [text, text]),
+  )
+  expect(rowsOf(['min(n.text)', 'max(n.title)', 'count(distinct n.text)']).map(Object.values)).toEqual([
+    ['\u0001"x"', 'z', 4],
+  ])
+})
