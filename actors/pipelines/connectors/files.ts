@@ -185,7 +185,15 @@ async function readFiles(
   const keepsNames = fileColumn !== undefined && options.cursor !== undefined
   const { counted, position, formerNames } = await compareFiles(
     files,
-    { isSeries, readsOnlyNew: options.onlyNew === true, isText, usesNames, keepsNames, read },
+    {
+      isSeries,
+      readsOnlyNew: options.onlyNew === true,
+      isText,
+      encoding: options.encoding,
+      usesNames,
+      keepsNames,
+      read,
+    },
     context,
   )
   const tables: FileTable[] = []

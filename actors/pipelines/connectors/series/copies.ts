@@ -1,12 +1,12 @@
 // Finds the files of a pattern that repeat another one.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { Fault } from 'troupe'
 import { quoteName, scaleOf, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { periodsAmong, stemOf } from '../../definition/file-names.ts'
-import { alertOfLostFiles, alertOfOverlaps, headId } from './file-alerts.ts'
+import { edgeLines, firstLines, headRows } from './edge-lines.ts'
+import { alertOfLostFiles, alertOfOverlaps, headIdOf } from './file-alerts.ts'
 import { warnOfPossibleCopies } from './possible-copies.ts'
 import { getOrInsert } from '../../../shared/get-or-insert.ts'
 import type { Table } from '../../data/columns.ts'
@@ -16,8 +16,8 @@ import type { Edges, SeriesPosition } from './file-alerts.ts'
 
 /** Files in one series. */
 const seriesFilesMax = 5_000
-const headRows = 32
-const headBytes = 16_384
+/** The head of a file with long rows has at least these, whatever its encoding. */
+const comparedCharacters = 4_000
 
 interface Content extends LocalFile, Edges {
   /** A file that is equal for equal rows, apart from line ends. */
@@ -29,6 +29,7 @@ interface Comparison {
   /** The source has `onlyNew`, which excludes `series`. */
   readonly readsOnlyNew: boolean
   readonly isText: boolean
+  readonly encoding: string | undefined
   readonly usesNames: boolean
   /** A cursor remembers each row with the name of its file, and would deliver it again under another name. */
   readonly keepsNames: boolean
@@ -45,7 +46,7 @@ interface ComparedFiles {
 /** A series leaves out its copies. Any other pattern counts them, with a warning. Throws `value-ambiguous`. */
 export async function compareFiles(
   files: readonly LocalFile[],
-  { isSeries, readsOnlyNew, isText, usesNames, keepsNames, read }: Comparison,
+  { isSeries, readsOnlyNew, isText, encoding, usesNames, keepsNames, read }: Comparison,
   context: ReadContext,
 ): Promise<ComparedFiles> {
   const { workspace } = context
@@ -64,15 +65,11 @@ export async function compareFiles(
   for (const file of files) {
     // A workbook that is saved again has other bytes.
     const table = isSeries && !isText ? (await read(file, scratch)).table : undefined
-    const head = table
-      ? (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row))
-      : await firstLines(file.path)
-    contents.push({
-      ...file,
-      head,
-      tail: isSeries && isText ? await lastLines(file.path) : [],
-      rowsPath: table?.file ?? file.path,
-    })
+    const head = table && (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row))
+    const edges = head
+      ? { head, headId: headIdOf(head), tail: [] }
+      : await (isSeries ? edgeLines(file.path, encoding) : firstLines(file.path))
+    contents.push({ ...file, ...edges, rowsPath: table?.file ?? file.path })
   }
   const known = ((remembersFiles ? context.position : undefined) ?? {}) as SeriesPosition
   // Where the pipeline uses the names, only files of one period can repeat each other.
@@ -107,10 +104,10 @@ export async function compareFiles(
   }
   if (!isSeries) {
     const latest = contents.slice(-seriesFilesMax)
-    return { counted: files, position: Object.fromEntries(latest.map((file) => [file.name, headId(file)])) }
+    return { counted: files, position: Object.fromEntries(latest.map((file) => [file.name, file.headId])) }
   }
   const position = Object.fromEntries(
-    counted.map((file) => [formerNames?.get(file.name) ?? file.name, headId(file)]),
+    counted.map((file) => [formerNames?.get(file.name) ?? file.name, file.headId]),
   )
   alertOfLostFiles(known, contents, periodOf, context)
   // `x_16_old` and `x_16_final` may be two versions, or two subjects like `x_16_north` and `x_16_south`.
@@ -132,39 +129,10 @@ function formerNamesOf(
   )
   const formerNames = new Map<string, string>()
   for (const file of counted.filter(({ name }) => known[name] === undefined)) {
-    const former = replaced.get(`${headId(file)} ${periodOf(file.name)}`)?.shift()
+    const former = replaced.get(`${file.headId} ${periodOf(file.name)}`)?.shift()
     if (former !== undefined) formerNames.set(file.name, former)
   }
   return formerNames
-}
-
-/** Without the header, unless the file is JSON. */
-async function firstLines(path: string): Promise<string[]> {
-  await using handle = await open(path)
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes))
-  const lines = buffer
-    .toString('latin1', 0, bytesRead)
-    .split(/[\r\n]+/, headRows)
-    .filter(Boolean)
-  return lines[0]?.includes('{') ? lines : lines.slice(1).map(withoutDialect)
-}
-
-async function lastLines(path: string): Promise<string[]> {
-  await using handle = await open(path)
-  const position = Math.max(0, (await handle.stat()).size - headBytes)
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(headBytes), { position })
-  const lines = buffer
-    .toString('latin1', 0, bytesRead)
-    .split(/[\r\n]+/)
-    .filter(Boolean)
-  // The first rows of a shorter file are all its rows.
-  return lines.length > headRows ? lines.slice(-headRows).map(withoutDialect) : []
-}
-
-/** A file that is saved again may have other separators, quotes and trailing zeros. */
-function withoutDialect(line: string): string {
-  const withPoints = /[;\t]/.test(line) ? line.replaceAll(/(?<=\d),(?=\d)/g, '.') : line
-  return withPoints.replaceAll(/"|\.0+\b|(?<=\.\d{1,9})0+\b/g, '').replaceAll(/[;\t|]/g, ',')
 }
 
 /** Maps each copy to its original, which has the shortest name. Only files that begin alike are read to their ends. */
@@ -176,7 +144,7 @@ async function findCopies(
   const copies = new Map<Content, Content>()
   for (const alike of Map.groupBy(
     files.filter(({ head }) => head.length > 0),
-    (file) => `${headId(file)} ${periodOf(file.name)}`,
+    (file) => `${file.head.join('\n').slice(0, comparedCharacters)} ${periodOf(file.name)}`,
   ).values()) {
     if (alike.length === 1) continue
     const originals = new Map<string, Content>()

@@ -236,3 +236,35 @@ test.for([series, { path: 's_1.csv' }])(
     await expect(run(pipeline)).rejects.toThrow('"oops" (s_1.csv, line 3)')
   },
 )
+
+const inEncoding = {
+  'windows-1252': (text) => Buffer.from(text.replaceAll('Š', '\x8A').replaceAll('€', '\x80'), 'latin1'),
+  'UTF-16': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
+}
+const sales = (count, padding = '') =>
+  `id;name\n${Array.from({ length: count }, (_, row) => `${row};Škoda für ${row} €${padding}\n`).join('')}`
+
+test.for(
+  Object.keys(inEncoding).flatMap((name) => [
+    [name, 3, 0],
+    [name, 40, 600],
+  ]),
+)(
+  'a file in %s and its copy in UTF-8 count once: %i rows with %i more letters',
+  async ([encoding, count, letters]) => {
+    const text = sales(count, ' grün'.repeat(letters / 5))
+    const { read } = project({ 's_1.csv': inEncoding[encoding](text), 's_2.csv': text })
+    const { rows, logs } = await read(series)
+    expect(rows).toHaveLength(count)
+    expect(logs.join()).toContain('is counted once: s_2.csv of s_1.csv')
+  },
+)
+
+test.for(Object.keys(inEncoding))(
+  'a file that begins with the rows of one in %s alerts',
+  async (encoding) => {
+    const { run } = project({ 's_1.csv': inEncoding[encoding](sales(50)), 's_2.csv': sales(80) })
+    const { anomalies } = await run(report(series, 'FROM a'))
+    expect(anomalies).toEqual([expect.stringContaining('s_2.csv begins with rows of s_1.csv')])
+  },
+)
