@@ -195,7 +195,7 @@ const lives: readonly Mutant[] = [
     file: 'runtime/lifecycle/termination.ts',
     find: 'return !isRunning && cell.mailbox.isEmpty && cell.signals === undefined',
     plant: 'return !isRunning',
-    tests: ['test/runtime/lifecycle/stop.test.ts'],
+    tests: ['test/runtime/migration/quiesce.test.ts'],
   },
   {
     name: 'a graceful stop has no deadline',

@@ -17,6 +17,18 @@ test('a restart preserves ref, path and mailbox, and resets state', async () => 
   expect(node.audit().deadLetters).toEqual({ 'handler-failed': 1 })
 })
 
+test('an actor that waits to restart has let go of its state', async () => {
+  await using node = await startTestNode()
+  const ref = await node.spawn(new Family().member(), { name: 'ada', backoff: { minMs: 1_000 } })
+  ref.tell('increment')
+  await node.settle()
+  const cell = at(node, 'ada').cell
+  expect(cell.state).toBeDefined()
+  ref.tell('fail', 'now')
+  await node.settle()
+  expect(cell.state).toBeUndefined()
+})
+
 test('a restart does not notify watchers or observers', async () => {
   await using node = await startTestNode()
   await node.spawn(new Family().member(), 'ada')

@@ -20,6 +20,11 @@ function listener(heard: string[], hook: (path: string) => unknown = () => undef
         await gate(`unwatch ${ref.path}`).promise
         self.unwatch(ref)
       },
+      async stopThenFail(_self, ref: Ref) {
+        ref.stop()
+        await gate(`fail after ${ref.path}`).promise
+        throw new Error('now')
+      },
       fail() {
         throw new Error('now')
       },
@@ -149,6 +154,20 @@ describe('no down', () => {
     ;(await node.spawn(watcher)).tell('both')
     await node.settle()
     expect(heard).toEqual([])
+  })
+
+  test('after the watcher restarts, even if already queued', async () => {
+    await using node = await startTestNode()
+    const heard: string[] = []
+    await node.spawn(new Family().member(), 'ada')
+    const ref = await node.spawn(listener(heard))
+    ref.tell('watch', at(node, 'ada'))
+    ref.tell('stopThenFail', at(node, 'ada'))
+    await node.settle()
+    expect(node.find('ada')).toBeUndefined()
+    gate('fail after ada').resolve()
+    await node.settle()
+    expect(await ref.ask('ping')).toBe(0)
   })
 
   test('after the watcher restarts', async () => {
