@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
 import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { messageFinders } from '../../../scenarios/sim/app/report/causes/messages.ts'
+import { emptyRecording, linkToSenders } from '../../../scenarios/sim/app/report/recording.ts'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
 import { useDefaultsBefore } from '../../support/defaults.ts'
 
@@ -122,6 +124,56 @@ test('a request that is repeated without a key', async () => {
     await reply.catch(() => add(client, key))
   }
   expectFirstCause(await reportOf(add), 'retry', 'took effect twice')
+})
+
+test('an expired request that is handled after its repetition was sent', () => {
+  const add = { to: 'purse/a', name: 'add', digest: 1, text: '', caller: 'u', atMs: 0 }
+  const ask = { ...add, kind: 'ask', from: 'u', place: 'app.ts:1', work: 'u', attempt: 'u' }
+  const sent = [
+    { ...ask, order: 1, isAnswered: false },
+    { ...ask, order: 2, isAnswered: true },
+  ]
+  const handled = [3, 4].map((order) => ({
+    ...add,
+    order,
+    outcome: 'returned',
+    changes: [{ field: 'coins' }],
+  }))
+  linkToSenders({ sent, handled })
+  const causes = messageFinders.flatMap((find) => [...find({ ...emptyRecording, sent, handled }, String)])
+  expect(causes.map(({ text }) => text)).toEqual([expect.stringContaining('took effect twice')])
+})
+
+test('equal steps of a run are no repetition, and a run that still sleeps is named', async () => {
+  const pay = defineWorkflow('pay', async (flow) => {
+    await flow.ask(purse, 'a', 'add', 'x')
+    await flow.sleep('gap', 300)
+    await flow.ask(purse, 'a', 'add', 'x')
+    await flow.sleep('pause', 3_600_000) // sleep
+    await flow.ask(purse, 'a', 'add', 'x')
+  })
+  const report = await simulateApp(
+    defineApp({
+      name: 'pay',
+      entities: [purse, pay],
+      access: { pay: { role: 'user', messages: ['start'] } },
+    }),
+    {
+      seeds: 8,
+      troubleMs: 5_000,
+      shrinkMs: 0,
+      async workload({ as, sleep }) {
+        await as('u').entity('pay', 'p').ask('start', undefined, patiently)
+        await sleep(500)
+      },
+      check: async ({ node }) => assert.equal((await node.entity(purse, 'a').ask('read')).coins, 3),
+    },
+  ).then(
+    () => 'passed',
+    ({ message }) => message,
+  )
+  expect(report).not.toContain('took effect twice')
+  expectFirstCause(report, 'sleep', 'was still in its sleep "pause"')
 })
 
 test('a write after an overtaken read', async () => {

@@ -267,6 +267,7 @@ export class MessageRecorder implements Disposable {
     const parent = envelope && this.#byEnvelope.get(envelope)
     const node = parent?.node ?? this.#callingNode()
     const step = owner?.step === undefined ? undefined : `${owner.path} step "${owner.step}"`
+    const attempt = this.#steps.current
     const actor = parent?.to ?? owner?.path
     const command = errand && `a request of ${errand.metadata?.['caller'] ?? 'the system'}`
     const isFromTest = (actor ?? errand ?? node) === undefined
@@ -277,9 +278,11 @@ export class MessageRecorder implements Disposable {
       from: actor ?? command ?? (isFromTest ? 'the test' : 'the app'),
       place: step,
       parent,
-      step: this.#steps.current,
+      step: attempt,
       command: actor === undefined ? this.commands.current : undefined,
+      // Steps can share a name.
       work:
+        (attempt && `${attempt.run} ${attempt.isCompensation} ${attempt.step}`) ??
         step ??
         envelope?.origin?.receipt?.id.concat(actor ?? '') ??
         parent ??

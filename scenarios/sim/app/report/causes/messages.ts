@@ -71,7 +71,8 @@ function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generat
   const isRepeat = (first: Sent, second: Sent): boolean => {
     if (first === second) return first.kind === 'ask'
     if (first.work !== undefined && first.work === second.work)
-      return !first.isAnswered || first.attempt !== second.attempt
+      // An expired ask can be handled after its repetition was sent, and the two are then linked in either order.
+      return !(first.order < second.order ? first : second).isAnswered || first.attempt !== second.attempt
     const isBetween = ([one, again]: readonly [Sent, Sent]): boolean =>
       [again, first, second].every((other) => userOf(other) === userOf(one)) &&
       one.order < first.order &&

@@ -5,7 +5,13 @@ import { messageText, placeText } from '../recording.ts'
 import type { Recording, Run, Step } from '../recording.ts'
 import type { Finder, Suspicion, TimeText } from './suspicion.ts'
 
-export const runFinders: readonly Finder[] = [refusedCalls, sharedChildren, ignoredStarts, unusedSignals]
+export const runFinders: readonly Finder[] = [
+  refusedCalls,
+  sharedChildren,
+  ignoredStarts,
+  unusedSignals,
+  unfinishedRuns,
+]
 
 /** These only wrap the app's own error or pass on its decision. Other causes cover them. */
 const passedOn: ReadonlySet<string> = new Set([
@@ -125,6 +131,22 @@ function* unusedSignals(recording: Recording): Generator<Suspicion> {
       actors: actorsOf(run, recording),
       evidence: [run],
       weight: 2.5,
+    }
+  }
+}
+
+function* unfinishedRuns(recording: Recording): Generator<Suspicion> {
+  for (const run of recording.runs) {
+    const step = run.steps.findLast(({ kind, status }) => kind === 'sleep' && status !== 'completed')
+    if (run.status !== 'running' || step === undefined) continue
+    yield {
+      place: step.place,
+      text: `${run.path} was still in its sleep "${step.name}" when the check began`,
+      advice: 'Let the workload wait for the end of each run that the check depends on.',
+      actors: actorsOf(run, recording),
+      evidence: [run],
+      // Runs often sleep on purpose, so this is listed only if the failure concerns their actors.
+      weight: 0.5,
     }
   }
 }
