@@ -1,5 +1,6 @@
 // The statistics from which the overview and doctor name hung handlers, backlogs and crash loops.
 import { expect, test } from 'vitest'
+import { startTestNode } from 'troupe/testing'
 import { serviceCheck } from '../../../node/service/doctor/cluster-checks.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { app, printer, twin } from './trouble-app.ts'
@@ -51,4 +52,11 @@ test('doctor names a short mailbox that is far behind, and tells a crash loop fr
   ])
   const restarts = findings.filter(({ check }) => check === 'restarts').map(({ hint }) => hint)
   expect(restarts).toEqual(['Run "why poller".', 'It is not failing now. Run "why printer".'])
+})
+
+test('the statistics mark a thread to which no other root can move', async () => {
+  await using node = await startTestNode({ threads: 1, load: [`${import.meta.dirname}/trouble-app.ts`] })
+  await node.spawn(printer, { name: 'alone', place: 'dedicated' })
+  const [{ statistics }] = await node.admin.nodes()
+  expect(statistics.threads.map(({ isDedicated }) => isDedicated)).toEqual([undefined, undefined, true])
 })

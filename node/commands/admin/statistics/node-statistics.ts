@@ -71,7 +71,7 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
   async run(node, _input, signal) {
     const { parts, silent } = await gather(node, countersProbe, { input: null, signal, ms: threadTimeoutMs })
     const threads = parts.map(({ slot, id, data }) =>
-      Object.assign(data, { slot, id }, withoutRespawned(node, data)),
+      Object.assign(data, { slot, id }, dedicationOf(node, slot), withoutRespawned(node, data)),
     )
     const sum = (key: keyof MessageCounters): number =>
       threads.reduce((total, thread) => total + thread[key], 0)
@@ -107,6 +107,11 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       ...clusterStatistics(node),
     }
   },
+}
+
+function dedicationOf({ coordinator }: CommandNode, slot: number): Pick<ThreadStatistics, 'isDedicated'> {
+  const worker = slot === 0 ? undefined : coordinator?.workerPool.inSlot(slot)
+  return worker?.kind === 'dedicated' && !worker.isForTrials ? { isDedicated: true } : {}
 }
 
 /** A thread does not learn that a root which it gave up has been spawned again elsewhere. */

@@ -34,6 +34,8 @@ export interface ThreadStatistics extends MessageCounters {
   /** 0 is the main thread. */
   readonly slot: number
   readonly id: number
+  /** Present if the thread is dedicated to one root, so that no other can move there. */
+  readonly isDedicated?: true
   readonly heapBytes: number
   /** Event-loop time spent working and waiting. */
   readonly activeMs: number

@@ -107,7 +107,7 @@ function destinations(
       .filter(({ name, status }) => name !== node && status === 'up')
       .map(({ name }) => ({ value: name, label: `Node ${name}` })),
     ...threads
-      .filter(({ slot }) => slot !== thread)
+      .filter(({ slot, isDedicated }) => slot !== thread && isDedicated !== true)
       .map(({ slot }) => ({ value: String(slot), label: `Thread ${slot} of ${node}` })),
   ]
 }
