@@ -66,7 +66,7 @@ export default function createTour({
     {
       app: 'academy',
       title: 'Academy of avatars',
-      task: 'Start the first lesson, and make your avatar speak.',
+      task: 'Start the first lesson, run its code, and check your answer.',
       action: 'Program an avatar',
     },
     {
