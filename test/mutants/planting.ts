@@ -18,6 +18,7 @@ const copied = [
   'scenarios',
   'scripts',
   'examples',
+  'docs',
   'test',
 ]
 

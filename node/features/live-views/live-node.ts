@@ -22,7 +22,7 @@ export function durabilityOf({ runtime }: LiveNode): Durability {
 
 export function liveUnavailable(path: string, reason: string): Fault {
   return new Fault('live-unavailable', `Cannot read "${path}": ${reason}`, {
-    hint: 'Reading continues by itself. If it does not, check "nodes" and "mirrors".',
+    hint: 'A watch continues by itself, and a single read can be repeated. If this lasts, check "nodes" and "mirrors".',
   })
 }
 
