@@ -16,3 +16,9 @@ export function escapedColumns(...names: string[]): string {
 export function unescaped<T>(value: T): T {
   return typeof value === 'string' && value.startsWith('\u0001') ? (JSON.parse(value.slice(1)) as T) : value
 }
+
+/** Escapes each column of a query's result. The query must have an OFFSET, which keeps its order and evaluates each value once. */
+export function escapedResult(select: string, columnCount: number): string {
+  const names = Array.from({ length: columnCount }, (_, index) => `c${index}`)
+  return `WITH _troupe_result (${names.join()}) AS (${select}) SELECT ${names.map(escaped).join()} FROM _troupe_result`
+}

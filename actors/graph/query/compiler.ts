@@ -1,7 +1,8 @@
 // Compiles a pattern to nested loops in SQL, from the planner's start along the edges. Every loop calls `step`, which
 // enforces the budget.
 import { columnIndexes, keysOf, termRange } from './planner.ts'
-import { SqlWriter } from './sql-writer.ts'
+import { isFreeText, SqlWriter } from './sql-writer.ts'
+import { escapedResult } from '../../shared/sqlite-text.ts'
 import type { Filter, Link, NodeVariable, OuterLink, Pattern } from './pattern.ts'
 import type { Join, Planner, Ranking, Start } from './planner.ts'
 
@@ -67,7 +68,7 @@ export class Compiler {
       .map(([position, filter]) => [position, filters.indexOf(filter)] as const)
       .filter(([, index]) => index >= 0)
     return {
-      sql: text,
+      sql: select.some(isFreeText) ? escapedResult(text, select.length) : text,
       valuesFor(pattern) {
         const values = [...sql.values, pattern.limit, pattern.offset]
         for (const [position, index] of operands)

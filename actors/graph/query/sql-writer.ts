@@ -1,6 +1,5 @@
 // Writes the expressions of one SQL statement. Values are always bound.
 import { isTerm } from './pattern.ts'
-import { escaped } from '../../shared/sqlite-text.ts'
 import type { Field, Filter, Link, NodeVariable, Output } from './pattern.ts'
 
 const jsonColumns = new Set(['tags', 'properties', 'attachments', 'nodes'])
@@ -11,6 +10,16 @@ const unmeasuredBytes = 128
 export function isJson({ field, aggregate }: Output): boolean {
   return aggregate === undefined && (field?.column === undefined || jsonColumns.has(field.column))
 }
+
+/** Whether the value can be text with any characters. Names have no control characters. */
+export function isFreeText({ field, aggregate }: Output): boolean {
+  return aggregate === undefined
+    ? field?.column === 'title' || field?.column === 'text'
+    : /^(min|max)$/.test(aggregate.name)
+}
+
+/** Text that has passed through a function may be cut at U+0000. */
+const measuredText = (value: string): string => `iif(measured(${value}) IS NULL, NULL, ${value})`
 
 type Value = string | number | null
 
@@ -81,18 +90,14 @@ export class SqlWriter {
     if (aggregate !== undefined && aggregate.name !== 'count') {
       const json = isJson({ name, field }) ? this.#field(field, '->') : `json_quote(${value})`
       value = `aggregated(${json}, ${this.bind(name)})`
-    } else {
-      const isText = column === 'text' || column === 'title'
-      const whole = isText && arrow === '->' ? escaped(value) : value
-      // The function's own result may be cut.
-      const measured = `iif(measured(${value}) IS NULL, NULL, ${whole})`
-      if (field.column === undefined)
-        value = `iif(octet_length(${variable.table}.properties) < ${unmeasuredBytes}, ${value}, ${measured})`
-      else value = column === 'text' || jsonColumns.has(column) ? measured : whole
-    }
-    if (aggregate === undefined) return value
-    const result = `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`
-    return arrow === '->' && /^(min|max)$/.test(aggregate.name) ? escaped(result) : result
+    } else if (field.column === undefined) {
+      const measured = arrow === '->' && aggregate === undefined ? `measured(${value})` : measuredText(value)
+      value = `iif(octet_length(${variable.table}.properties) < ${unmeasuredBytes}, ${value}, ${measured})`
+    } else if (column === 'text') value = measuredText(value)
+    else if (jsonColumns.has(column)) value = `measured(${value})`
+    return aggregate === undefined
+      ? value
+      : `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`
   }
 
   /** Tests a column, or the values of a property as the index of terms has them: a scalar, or the scalars of a list. */

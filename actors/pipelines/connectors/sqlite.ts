@@ -13,7 +13,7 @@ import { claimScope, hasStaleParent, inScope, isStale, reportStale } from './loa
 import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
 import { prepareTarget } from './sqlite-columns.ts'
-import { escaped, unescaped } from '../../shared/sqlite-text.ts'
+import { escapedResult, unescaped } from '../../shared/sqlite-text.ts'
 import type { SQLInputValue } from 'node:sqlite'
 import type { ColumnPlan } from '../data/column-profile.ts'
 import type { Column, Table, TypeFamily } from '../data/columns.ts'
@@ -35,7 +35,10 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     }
     const [filter, ...values] = cursorFilter(cursor, columns)
     const select = database.prepare(
-      `SELECT ${columns.map(({ name }) => escaped(quoteName(name))).join(', ')} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1}`,
+      escapedResult(
+        `SELECT ${nameList(columns)} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1} OFFSET 0`,
+        columns.length,
+      ),
     )
     select.setReadBigInts(true)
     select.setReturnArrays(true)

@@ -2,8 +2,10 @@
 import { DatabaseSync } from 'node:sqlite'
 import fc from 'fast-check'
 import { openSearchIndex } from 'troupe/search'
-import { expect, test } from 'vitest'
-import { escaped, unescaped } from '../../../actors/shared/sqlite-text.ts'
+import { expect, test, vi } from 'vitest'
+import { escaped, escapedResult, unescaped } from '../../../actors/shared/sqlite-text.ts'
+import { Budget, shortLimits } from '../../../actors/graph/query/budget.ts'
+import { QueryEngine } from '../../../actors/graph/query/engine.ts'
 import { open } from '../graph/support.ts'
 import { project } from '../pipelines/fixtures.ts'
 
@@ -16,6 +18,35 @@ test.for(['UTF-8', 'UTF-16'])('any value of a database in %s', (encoding) => {
   const text = fc.string({ unit: fc.constantFrom('\0', '\u0001', '"', '\\', 'a', 'ё', '🚀') })
   const value = fc.oneof(text, fc.integer(), fc.constant(null), fc.uint8Array({ minLength: 1 }))
   fc.assert(fc.property(value, (one) => void expect(unescaped(select.get(one).value)).toEqual(one)))
+})
+
+test('an escaped result keeps its order, and evaluates each value once', () => {
+  using database = new DatabaseSync(':memory:')
+  let calls = 0
+  database.function('counted', (value) => `${value} ${++calls}`)
+  const select = `SELECT counted(value) FROM json_each('[1, 3, 2]') ORDER BY value DESC LIMIT -1 OFFSET 0`
+  const rows = database.prepare(escapedResult(select, 1)).all()
+  expect([rows.map(({ ...row }) => Object.values(row)[0][0]), calls]).toEqual([['3', '2', '1'], 3])
+})
+
+test("escaping does not add to the cost of a graph's query", async () => {
+  const { graph } = await open('laptop')
+  graph.update(
+    Array.from({ length: 200 }, (_, index) => ({
+      op: 'put',
+      id: `n${index}`,
+      title: `t${index}`,
+      text: 'x'.repeat(100),
+    })),
+  )
+  const engine = new QueryEngine(graph.index.database)
+  const count = (select, order, limits) =>
+    engine.run({ match: [{ node: 'n' }], select, order, limit: 5 }, undefined, { ...shortLimits, ...limits })
+      .rows.length
+  using measure = vi.spyOn(Budget.prototype, 'measure')
+  expect(count(['n', 'n.text'], ['-n.text'], {})).toBe(5)
+  expect(measure).toHaveBeenCalledTimes(200)
+  expect(count(['n.title', 'count(*)'], ['n.title'], { steps: 50 })).toBe(5)
 })
 
 test("a pipeline's source, and a sink whose column changes its type", async () => {
