@@ -6,20 +6,19 @@ import { quoteName, scaleOf, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { periodsAmong, stemOf } from '../../definition/file-names.ts'
 import { edgeLines, firstLines, headRows } from './edge-lines.ts'
-import { alertOfLostFiles, alertOfOverlaps, headIdOf } from './file-alerts.ts'
+import { alertOfLostFiles, alertOfOverlaps, headId } from './file-alerts.ts'
 import { warnOfPossibleCopies } from './possible-copies.ts'
 import { getOrInsert } from '../../../shared/get-or-insert.ts'
 import type { Table } from '../../data/columns.ts'
 import type { LocalFile, ReadFile } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
+import type { EdgeLines } from './edge-lines.ts'
 import type { Edges, SeriesPosition } from './file-alerts.ts'
 
 /** Files in one series. */
 const seriesFilesMax = 5_000
-/** The head of a file with long rows has at least these, whatever its encoding. */
-const comparedCharacters = 4_000
 
-interface Content extends LocalFile, Edges {
+interface Content extends LocalFile, Edges, EdgeLines {
   /** A file that is equal for equal rows, apart from line ends. */
   readonly rowsPath: string
 }
@@ -65,13 +64,13 @@ export async function compareFiles(
   for (const file of files) {
     // A workbook that is saved again has other bytes.
     const table = isSeries && !isText ? (await read(file, scratch)).table : undefined
-    const head = table && (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row))
-    const edges = head
-      ? { head, headId: headIdOf(head), tail: [] }
+    const edges = table
+      ? { head: (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row)), tail: [] }
       : await (isSeries ? edgeLines(file.path, encoding) : firstLines(file.path))
     contents.push({ ...file, ...edges, rowsPath: table?.file ?? file.path })
   }
-  const known = ((remembersFiles ? context.position : undefined) ?? {}) as SeriesPosition
+  const stored = (remembersFiles ? context.position : undefined) ?? {}
+  const known = withCurrentIds(stored as SeriesPosition, contents)
   // Where the pipeline uses the names, only files of one period can repeat each other.
   const periodOf = usesNames
     ? periodsAmong([...files.map(({ name }) => name), ...Object.keys(known)])
@@ -104,10 +103,10 @@ export async function compareFiles(
   }
   if (!isSeries) {
     const latest = contents.slice(-seriesFilesMax)
-    return { counted: files, position: Object.fromEntries(latest.map((file) => [file.name, file.headId])) }
+    return { counted: files, position: Object.fromEntries(latest.map((file) => [file.name, headId(file)])) }
   }
   const position = Object.fromEntries(
-    counted.map((file) => [formerNames?.get(file.name) ?? file.name, file.headId]),
+    counted.map((file) => [formerNames?.get(file.name) ?? file.name, headId(file)]),
   )
   alertOfLostFiles(known, contents, periodOf, context)
   // `x_16_old` and `x_16_final` may be two versions, or two subjects like `x_16_north` and `x_16_south`.
@@ -129,10 +128,20 @@ function formerNamesOf(
   )
   const formerNames = new Map<string, string>()
   for (const file of counted.filter(({ name }) => known[name] === undefined)) {
-    const former = replaced.get(`${file.headId} ${periodOf(file.name)}`)?.shift()
+    const former = replaced.get(`${headId(file)} ${periodOf(file.name)}`)?.shift()
     if (former !== undefined) formerNames.set(file.name, former)
   }
   return formerNames
+}
+
+/** Earlier releases have stored the id of a file's unconverted bytes. */
+function withCurrentIds(known: SeriesPosition, files: readonly Content[]): SeriesPosition {
+  const ids = new Map(
+    files.flatMap(({ head, unconvertedHead }) =>
+      unconvertedHead === undefined ? [] : [[headId({ head: unconvertedHead }), headId({ head })] as const],
+    ),
+  )
+  return Object.fromEntries(Object.entries(known).map(([name, id]) => [name, ids.get(id) ?? id]))
 }
 
 /** Maps each copy to its original, which has the shortest name. Only files that begin alike are read to their ends. */
@@ -144,7 +153,7 @@ async function findCopies(
   const copies = new Map<Content, Content>()
   for (const alike of Map.groupBy(
     files.filter(({ head }) => head.length > 0),
-    (file) => `${file.head.join('\n').slice(0, comparedCharacters)} ${periodOf(file.name)}`,
+    (file) => `${headId(file)} ${periodOf(file.name)}`,
   ).values()) {
     if (alike.length === 1) continue
     const originals = new Map<string, Content>()

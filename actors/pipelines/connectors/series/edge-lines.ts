@@ -1,68 +1,78 @@
 // Reads the first and last rows of a text file, in a form that stays the same when the file is saved again.
-import { isAscii } from 'node:buffer'
 import { open } from 'node:fs/promises'
 import { decodeBytes } from '../../../shared/text/decode-bytes.ts'
 import { detectEncoding } from '../../../shared/text/encoding.ts'
-import { headIdOf } from './file-alerts.ts'
-import type { Edges } from './file-alerts.ts'
 
 export const headRows = 32
 const edgeBytes = 16_384
 
-/** The rows of any file, with a character for each byte, and without its tail. */
-export async function firstLines(path: string): Promise<Omit<Edges, 'name'>> {
-  const head = headOf((await readEdge(path, 'head')).toString('latin1'))
-  return { head, headId: headIdOf(head), tail: [] }
+/** The rows have a character for each byte. */
+export interface EdgeLines {
+  readonly head: readonly string[]
+  readonly tail: readonly string[]
+  /** The head in the file's own encoding, which earlier releases have used. */
+  readonly unconvertedHead?: readonly string[]
 }
 
-/** @param encoding detected by default */
-export async function edgeLines(path: string, encoding: string | undefined): Promise<Omit<Edges, 'name'>> {
-  const [first, last] = [await readEdge(path, 'head'), await readEdge(path, 'tail')]
-  const isPlain = [first, last].every((bytes) => isAscii(bytes) && !bytes.includes(0))
-  const decode = isPlain ? asLatin1 : await decoderOf(path, encoding, [first, last])
-  const lines = decode(last)
-    .split(/[\r\n]+/)
-    .filter(Boolean)
+/** For any file, and without the tail. */
+export async function firstLines(path: string): Promise<EdgeLines> {
+  return { head: headOf(await readEdge(path, 'head', edgeBytes)), tail: [] }
+}
+
+/** The rows as they would be in UTF-8. @param given the encoding, which is detected by default */
+export async function edgeLines(path: string, given: string | undefined): Promise<EdgeLines> {
+  const [first, last] = [await readEdge(path, 'head', edgeBytes), await readEdge(path, 'tail', edgeBytes)]
+  // Detection would read all of a file in UTF-8.
+  const encoding = seemsUtf8(first) && seemsUtf8(last) ? 'utf-8' : await encodingOf(path, given)
+  if (encoding === 'utf-8') return { head: headOf(first), tail: tailOf(last) }
+  // UTF-16 has up to twice the bytes, and a byte order mark.
+  const inUtf8 = async (edge: 'head' | 'tail'): Promise<Buffer> =>
+    Buffer.from(decodeBytes(new TextDecoder(encoding), await readEdge(path, edge, 2 * edgeBytes + 2)))
   return {
-    head: headOf(decode(first)),
-    // Earlier runs have stored this, so it stays that of the bytes.
-    headId: headIdOf(headOf(asLatin1(first))),
-    // The first rows of a shorter file are all its rows.
-    tail: lines.length > headRows ? lines.slice(-headRows).map(withoutDialect) : [],
+    head: headOf((await inUtf8('head')).subarray(0, edgeBytes)),
+    tail: tailOf((await inUtf8('tail')).subarray(-edgeBytes)),
+    unconvertedHead: headOf(first),
   }
 }
 
-const asLatin1 = (bytes: Buffer): string => bytes.toString('latin1')
+/** An edge may cut a character. */
+function seemsUtf8(bytes: Buffer): boolean {
+  const text = bytes.toString()
+  return !/[\0\uFFFD]/.test(bytes.length < edgeBytes ? text : text.slice(3, -1))
+}
 
-async function decoderOf(
-  path: string,
-  encoding: string | undefined,
-  edges: readonly Buffer[],
-): Promise<(bytes: Buffer) => string> {
-  // Detection reads all of a file in UTF-8. An edge may cut a character.
-  const seemsUtf8 = edges.every(
-    (bytes) => !bytes.includes(0) && !/\uFFFD/.test(bytes.toString().replaceAll(/^\uFFFD{1,3}|\uFFFD$/g, '')),
-  )
+async function encodingOf(path: string, given: string | undefined): Promise<string> {
   try {
-    const { encoding: name } = new TextDecoder(encoding ?? (seemsUtf8 ? 'utf-8' : await detectEncoding(path)))
-    return (bytes) => decodeBytes(new TextDecoder(name), bytes)
+    return new TextDecoder(given ?? (await detectEncoding(path))).encoding
   } catch {
     // The reader of the file names the problem.
-    return asLatin1
+    return 'utf-8'
   }
 }
 
-async function readEdge(path: string, edge: 'head' | 'tail'): Promise<Buffer> {
+async function readEdge(path: string, edge: 'head' | 'tail', count: number): Promise<Buffer> {
   await using handle = await open(path)
-  const position = edge === 'head' ? 0 : Math.max(0, (await handle.stat()).size - edgeBytes)
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(edgeBytes), { position })
+  const position = edge === 'head' ? 0 : Math.max(0, (await handle.stat()).size - count)
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(count), { position })
   return buffer.subarray(0, bytesRead)
 }
 
 /** Without the header, unless the file is JSON. */
-function headOf(text: string): string[] {
-  const lines = text.split(/[\r\n]+/, headRows).filter(Boolean)
+function headOf(bytes: Buffer): string[] {
+  const lines = bytes
+    .toString('latin1')
+    .split(/[\r\n]+/, headRows)
+    .filter(Boolean)
   return lines[0]?.includes('{') ? lines : lines.slice(1).map(withoutDialect)
+}
+
+function tailOf(bytes: Buffer): string[] {
+  const lines = bytes
+    .toString('latin1')
+    .split(/[\r\n]+/)
+    .filter(Boolean)
+  // The first rows of a shorter file are all its rows.
+  return lines.length > headRows ? lines.slice(-headRows).map(withoutDialect) : []
 }
 
 /** A file that is saved again may have other separators, quotes and trailing zeros. */

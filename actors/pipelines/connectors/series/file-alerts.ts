@@ -11,14 +11,13 @@ export interface Edges {
   readonly name: string
   /** The first rows. */
   readonly head: readonly string[]
-  readonly headId: string
   /** The last rows of a text file. */
   readonly tail: readonly string[]
 }
 
 type PeriodOf = (name: string) => string
 
-export const headIdOf = (head: readonly string[]): string =>
+export const headId = ({ head }: Pick<Edges, 'head'>): string =>
   hash('sha256', head.join('\n'), 'base64url').slice(0, 12)
 
 /** @param files includes the copies */
@@ -31,12 +30,12 @@ export function alertOfLostFiles(
   const filled = new Set(files.filter(({ head }) => head.length > 0).map(({ name }) => name))
   // Many files may begin alike, so only a new file can be a renamed one, and it accounts for one former file.
   const arrivals = Map.groupBy(
-    files.filter((file) => known[file.name] !== file.headId),
-    (file) => `${file.headId} ${periodOf(file.name)}`,
+    files.filter((file) => known[file.name] !== headId(file)),
+    (file) => `${headId(file)} ${periodOf(file.name)}`,
   )
   const lost = []
   for (const [name, id] of Object.entries(known)) {
-    if (filled.has(name) || id === headIdOf([])) continue
+    if (filled.has(name) || id === headId({ head: [] })) continue
     if (arrivals.get(`${id} ${periodOf(name)}`)?.pop() === undefined) lost.push(name)
   }
   const effect =
@@ -57,7 +56,7 @@ export function alertOfOverlaps(
   const periods = Map.groupBy(files, ({ name }) => periodOf(name))
   const overlaps = periods.values().flatMap(overlapsOf)
   const byReport = Map.groupBy(overlaps, ({ file, owner }) =>
-    [file, owner].every((each) => known[each.name] === each.headId) ? 'warn' : 'alert',
+    [file, owner].every((each) => known[each.name] === headId(each)) ? 'warn' : 'alert',
   )
   for (const [report, [first, ...rest]] of byReport) {
     if (first === undefined) continue

@@ -268,3 +268,24 @@ test.for(Object.keys(inEncoding))(
     expect(anomalies).toEqual([expect.stringContaining('s_2.csv begins with rows of s_1.csv')])
   },
 )
+
+test.for(Object.keys(inEncoding))(
+  'a copy in UTF-8 stands for its deleted original in %s',
+  async (encoding) => {
+    const { run, put, path } = project({
+      's_1.csv': inEncoding[encoding](sales(3)),
+      's_2.csv': inEncoding[encoding](sales(0)),
+    })
+    const tasks = {
+      a: { read: { ...named, cursor: 'id' } },
+      load: { inputs: ['a'], write: { path: 'out.sqlite', table: 't', mode: 'append' } },
+    }
+    const runs = [await run({ tasks })]
+    put('s_1 (1).csv', sales(3))
+    runs.push(await run({ tasks }))
+    rmSync(path('s_1.csv'))
+    runs.push(await run({ tasks }))
+    expect(runs.map(({ rowsWritten }) => rowsWritten)).toEqual([3, 0, 0])
+    expect(runs.flatMap(({ anomalies }) => anomalies)).toEqual([])
+  },
+)
