@@ -1,17 +1,16 @@
 // Takes requests from a server before its listeners see them, so that no framework parses their bodies or answers too.
 import { configInvalid } from '../../../apps/app-config.ts'
 import { isWebSocket } from '../listener.ts'
-import type { EventEmitter } from 'node:events'
+import { addUpgradeCallback } from './upgrade-callback.ts'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import type { HostServer } from './upgrade-callback.ts'
 
 export interface Interceptor {
   matches(request: IncomingMessage): boolean
   request(request: IncomingMessage, response: ServerResponse): void
   upgrade(request: IncomingMessage, connection: Duplex, head: Buffer): void
 }
-
-type HostServer = EventEmitter & { shouldUpgradeCallback?: (request: IncomingMessage) => boolean }
 
 const requestEvents = new Set<unknown>(['request', 'checkContinue', 'upgrade'])
 
@@ -23,10 +22,11 @@ function placeholder(): void {}
 
 /** @throws {Fault} `config-invalid` */
 export function intercept(server: HostServer, interceptor: Interceptor): void {
+  addUpgradeCallback(server)
   const shouldUpgrade = server.shouldUpgradeCallback?.bind(server)
   if (shouldUpgrade === undefined) {
     const problem =
-      'expected a node:http or node:https server of Node.js 24.9 or later, such as the result of app.listen() in Express or app.server in Fastify'
+      'expected a node:http or node:https server, such as the result of app.listen() in Express or app.server in Fastify'
     throw configInvalid('mount.server', problem, {})
   }
   server.shouldUpgradeCallback = (request) => {

@@ -1,7 +1,9 @@
 // A service mounted on the servers of four frameworks, with their own login.
+import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, get } from 'node:http'
+import { createServer as createSecureServer } from 'node:https'
 import { createAdaptorServer } from '@hono/node-server'
 import express from 'express'
 import { fastify } from 'fastify'
@@ -11,6 +13,7 @@ import { WebSocket, WebSocketServer } from 'ws'
 import { startService } from '../../../../../index.ts'
 import { connect } from '../../../../../node/client/index.ts'
 import { socketPath } from '../../../../../node/client/protocol.ts'
+import { findProgram } from '../../../../support/programs.ts'
 import { app } from './team-app.ts'
 import type { AddressInfo, Server } from 'node:net'
 import type { MountOptions } from '../../../../../index.ts'
@@ -133,6 +136,16 @@ test("shares a server with the host's WebSockets and a mount that takes Troupe's
   })
   const offer = get(`${url}/api/v1/session`, { headers: { connection: 'upgrade', upgrade: 'h2c' } })
   expect((await once(offer, 'response'))[0].resume().statusCode).toBe(200)
+})
+
+test.skipIf(findProgram('openssl') === undefined)('serves a WebSocket on an HTTPS server', async () => {
+  const request =
+    'req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -'
+  const pem = execFileSync('openssl', request.split(' '), { stdio: ['ignore', 'pipe', 'ignore'] })
+  const url = await mounted(createSecureServer({ cert: pem, key: pem }))
+  const socket = new WebSocket(`${url.replace('http', 'wss')}/hello`, { headers: ada, ca: pem })
+  expect(String((await once(socket, 'message'))[0])).toBe('ada')
+  socket.close()
 })
 
 test('ends a watch and a socket when their session is deleted', async () => {
