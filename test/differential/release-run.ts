@@ -30,6 +30,8 @@ export async function observeOn(
     join(tree, 'test/differential/programs/main.ts'),
     join(scratch.path, 'observed.json'),
   ]
+  // Earlier releases have bugs on the oldest Node.js, so they always run on the project's own.
+  const node = tree === root ? process.execPath : join(root, 'node_modules/.bin/node')
   const results: Observed[] = []
   for (const setting of settings) {
     const env = {
@@ -39,7 +41,7 @@ export async function observeOn(
       // The shared cache would keep the files of each temporary folder.
       ...(tree !== root && { NODE_COMPILE_CACHE: join(scratch.path, 'cache') }),
     }
-    await run(process.execPath, [main, String(seed), String(rounds), output], {
+    await run(node, [main, String(seed), String(rounds), output], {
       cwd: scratch.path,
       env,
       timeout: 500_000,

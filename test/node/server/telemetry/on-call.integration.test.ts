@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import { fetchClient } from 'troupe/client'
+import { Worker } from 'node:worker_threads'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Snippets } from '../../../docs/snippets.ts'
 import { eventually } from '../../../support/readiness.ts'
@@ -127,9 +128,11 @@ describe.each([true, false])("with Troupe's own export: %s", (exports) => {
     }
   })
 
-  test("a signal saves a worker's profile and heap snapshot", async () => {
+  test("a signal saves a worker's heap snapshot, and its profile if Node.js can", async () => {
     process.kill(node.pid(), 'SIGUSR2')
-    for (const type of ['.cpuprofile', '.heapsnapshot'])
+    for (const type of 'startCpuProfile' in Worker.prototype
+      ? ['.cpuprofile', '.heapsnapshot']
+      : ['.heapsnapshot'])
       await eventually(() => {
         const text = readFileSync(
           join(
