@@ -1,6 +1,7 @@
 // Tests that a node move preserves mailbox, asks, stash, timers, watches, children and behaviour.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
+import { RouteTable } from '../../../../transports/routing/route-table.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { traveller } from '../../hosting/threads/fixtures/movable-actors.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
@@ -20,8 +21,7 @@ interface Stage extends AsyncDisposable {
   move(to: string, path?: string): Promise<void>
 }
 
-async function staged(threads = 0): Promise<Stage> {
-  const cluster = new TestCluster()
+async function staged(threads = 0, cluster = new TestCluster()): Promise<Stage> {
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load, threads })
   await cluster.until(() =>
     [a, b, c].every((one) => one!.cluster.mayAct && one!.cluster.facts.memberCount === 3),
@@ -158,3 +158,21 @@ for (const threads of [0, 1]) {
       )
   })
 }
+
+test('a target that learns of the decision after the source gets all messages in order, and returns none', async () => {
+  const shapeOf = (from, to) => ({ latencyMs: from === 'a' && to === 'c' ? 50 : 1 })
+  await using stage = await staged(0, new TestCluster({ shapeOf }))
+  const { a, b, cluster, at, move } = stage
+  expect(a.cluster.councilClient.council.role).toBe('leader')
+  await move('b')
+  using hold = vi.spyOn(RouteTable.prototype, 'hold')
+  const moved = b.node.move({ path: 'ada' }, { node: 'c' })
+  const sent = Array.from({ length: 300 }, (_, index) => `b ${index}`)
+  for (const note of sent) {
+    at(b).tell('note', note)
+    await cluster.advance(1)
+  }
+  await cluster.through(moved)
+  expect(await cluster.through(at(b).ask('gathered', 300, { timeoutMs: 10_000 }))).toEqual(sent)
+  expect(hold.mock.calls.filter(([, list]) => list === 'returned')).toHaveLength(0)
+})
