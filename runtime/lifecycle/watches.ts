@@ -34,13 +34,12 @@ export function watchCell(watcher: Cell, target: Cell, ref: Ref): void {
   else observe(target, token, onExit)
 }
 
-/** Removes a watch and any queued `down` for it. */
+/** Removes a watch. The caller removes a `down` that is already queued. */
 export function unwatchCell(watcher: Cell, target: Cell): void {
   const token = watcher.extrasIfAny?.watching?.get(target)
   if (token === undefined) return
   watcher.extrasIfAny?.watching?.delete(target)
   unobserve(target, token)
-  watcher.signals?.remove((signal) => signal.type === 'down' && signal.watched === target)
 }
 
 /**

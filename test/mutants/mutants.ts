@@ -214,8 +214,8 @@ const lives: readonly Mutant[] = [
   {
     name: 'unwatch leaves the signal in the lane',
     file: 'runtime/lifecycle/watches.ts',
-    find: "watcher.signals?.remove((signal) => signal.type === 'down' && signal.watched === target)",
-    plant: '',
+    find: "if (signal.type !== 'down' || signal.ref.path !== path) return false",
+    plant: 'if (signal !== undefined) return false',
     tests: ['test/runtime/lifecycle/watch.test.ts'],
   },
   {
