@@ -10,8 +10,8 @@ import type { Mutant } from './mutant.ts'
 
 /** The slower, multi-threaded tests. */
 export const threadTests: readonly string[] = [
+  'test/node/hosting/root-moves/thread/commit-flags.test.ts',
   'test/node/hosting/root-moves/thread/thread-loss.test.ts',
-
   'test/node/hosting/threads/actor-guarantees.test.ts',
   'test/properties/threads',
   'test/transports/link',
