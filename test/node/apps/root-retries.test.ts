@@ -68,9 +68,9 @@ test.each([
     children: [{ name: 'link', actor: link, backoff, place: { node: 'a' } }],
   })
   await using cluster = new TestCluster()
-  await cluster.start('a', { apps: [defineApp({ name: 'fleet', actors: [link] })] })
+  await cluster.start('a', { apps: [defineApp({ name: 'fleet', compatibility: '0.8', actors: [link] })] })
   const starting = cluster.start('b', {
-    apps: [defineApp({ name: 'fleet', actors: [link], singletons: { north } })],
+    apps: [defineApp({ name: 'fleet', compatibility: '0.8', actors: [link], singletons: { north } })],
   })
   expect(
     await starting.then(

@@ -58,7 +58,7 @@ test('the methods of flow take their arguments as they are at the call', async (
 })
 
 test.for([0, 60_000])('a shared child lasts until its last parent gives up, after %i ms', async (waitMs) => {
-  const { node, start, cancel, child, statusOf, undone } = await family()
+  const { node, start, cancel, child, statusOf, undone } = await family({ compatibility: '0.8' })
   const ids = Array.from({ length: 12 }, (_, index) => `p${index}`)
   for (const id of ids) await start(id)
   // A parent that is refused does not wait.
@@ -185,7 +185,7 @@ test.for([
   { length: 1_000_000, isDeleted: true },
   { length: 1_000_000, isDeleted: false },
 ])('idle parents write nothing, and all get the result: %j', async ({ length, isDeleted }) => {
-  await using node = await startTestNode()
+  await using node = await startTestNode({ compatibility: '0.8' })
   const rates = defineWorkflow('rates', (flow) => flow.waitFor('go').then(() => 'x'.repeat(length)))
   const invoice = defineWorkflow('invoice', async (flow) => (await flow.child(rates, 'today')).length)
   const parents = Array.from({ length: 20 }, (_, index) => node.entity(invoice, `p${index}`))
