@@ -63,12 +63,14 @@ interface Column {
   readonly values: readonly number[]
 }
 
-/** Reports each peer's median, and the median of Troupe's ratio to each other peer in the same round. */
+/** Reports each peer's median and range, and those of Troupe's ratio to each other peer in the same round. */
 function reportMedians(columns: readonly Column[], metric: string, unit: string, report: Report): void {
-  for (const { peer, values } of columns) report({ peer, metric, value: median(values), unit, runs })
+  const summary = (values: readonly number[]) =>
+    ({ metric, value: median(values), runs, range: [Math.min(...values), Math.max(...values)] }) as const
+  for (const { peer, values } of columns) report({ peer, unit, ...summary(values) })
   const [own, ...others] = columns
   for (const { peer, values } of others) {
     const ratios = values.map((value, round) => (own?.values[round] ?? Number.NaN) / value)
-    report({ peer: `troupe/${peer}`, metric, value: median(ratios), unit: 'ratio', runs })
+    report({ peer: `troupe/${peer}`, unit: 'ratio', ...summary(ratios) })
   }
 }
