@@ -13,7 +13,7 @@ test('acknowledged ⊆ recovered ⊆ attempted after any failover', async () => 
   for (let seed = from; seed < from + runs; seed++) {
     const writers = new Writers(seed, injectedFaults)
     try {
-      await writers.run(120)
+      await writers.run(300)
     } catch (error) {
       writers.flaws.push(String((error as Error).stack))
     }
