@@ -42,21 +42,23 @@ export function SourcePicker({
     ]),
   ]
   return (
-    <div role="group" aria-label="Sources" style={{ maxHeight: 240, overflowY: 'auto' }}>
+    <div role="group" aria-label="Sources">
       <span className="muted">
         {names.length === 0 ? 'The project has no files or connections yet' : 'Sources'}
       </span>
-      {names.map((name) => (
-        <Field
-          key={name}
-          type="checkbox"
-          label={name}
-          checked={chosen.includes(name)}
-          onChange={(value) =>
-            onChange(value === 'true' ? [...chosen, name] : chosen.filter((other) => other !== name))
-          }
-        />
-      ))}
+      <div style={{ maxHeight: 240, overflowY: 'auto' }}>
+        {names.map((name) => (
+          <Field
+            key={name}
+            type="checkbox"
+            label={name}
+            checked={chosen.includes(name)}
+            onChange={(value) =>
+              onChange(value === 'true' ? [...chosen, name] : chosen.filter((other) => other !== name))
+            }
+          />
+        ))}
+      </div>
       {isOwner && <Button onClick={() => setAdding(true)}>Add a file at a URL</Button>}
       {isAdding &&
         createPortal(
