@@ -37,7 +37,17 @@ async function expectResumed({ files = {}, observed }, ...args: string[]) {
 }
 
 describe.each(
-  variations(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1', '70f0c378', '252c4515']),
+  variations([
+    'ae06ed8',
+    '6582be52',
+    'cea627fa',
+    '5cc15380',
+    'b5fe44e1',
+    '70f0c378',
+    '252c4515',
+    'c106c6e4-pinned',
+    'c106c6e4',
+  ]),
 )('commit %s', (release) => {
   const { disk, postgres } = loadFixture(`${release}-apps.json.br`)
 

@@ -25,6 +25,8 @@ const releases = [
   'b5fe44e1',
   '70f0c378',
   '252c4515',
+  'c106c6e4-pinned',
+  'c106c6e4',
 ]
 
 describe.each(releases)('commit %s', (release) => {
