@@ -240,23 +240,14 @@ interface Span {
   readonly until?: Compatibility
 }
 
-const behaviours = new Map(compatibilities.map((value) => [value, behaviourWith(value)]))
-/** The scheduler asks for the behaviour whenever it starts, so a lookup by a string would slow every ask. */
-const last: { value?: Compatibility; behaviour?: Behaviour | undefined } = {}
+const only = behaviourWith('0.8')
 
-/** The value can change while a node runs, so call this at each use. Actor families read `self.node.behaviour`. */
-export function behaviourOf(host: { compatibility(): Compatibility }): Behaviour {
-  const value = host.compatibility()
-  if (value !== last.value) Object.assign(last, { value, behaviour: behaviours.get(value) })
-  return last.behaviour as Behaviour
+export function behaviourOf(_host: { compatibility(): Compatibility }): Behaviour {
+  return only
 }
 
-/** Set by `scripts/unpinned.ts`, so that this repository's tests and benchmarks run with the newest defaults. */
-const unpinnedKey = Symbol.for('troupe.unpinned-compatibility')
-
-/** What new data gets without a setting. For every program outside this repository, that is `0.4`. */
 export function unpinnedCompatibility(): Compatibility {
-  return (globalThis as { [unpinnedKey]?: Compatibility })[unpinnedKey] ?? 'current'
+  return '0.8'
 }
 
 export function isCompatibility(value: unknown): value is Compatibility {

@@ -4,7 +4,7 @@ import { Fault } from './fault.ts'
 /** The oldest level that this release can write, that of 0.2.0. */
 export const oldestFormatLevel = 3
 /** The level of this release. A lone node and a new cluster have it, and `cluster finalize` raises a cluster to it. */
-export const newestFormatLevel = 9
+export const newestFormatLevel = 10
 
 /**
  * The format level from which each feature of Troupe may store its data. Level 4 came with release 0.3.0, level 5 with

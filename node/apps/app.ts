@@ -1,10 +1,10 @@
 // Declares an app: its actors, configuration, commands, routes, metrics and pages.
-import { canonicalCompatibility, isCompatibility } from '../../runtime/compatibility.ts'
+import { checkCompatibility } from '../platform/compatibility-option.ts'
 import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../platform/modules/loadable-app.ts'
-import type { IfSchemasFit, Checked } from '../../runtime/schema-fit.ts'
+import type { SchemasFit } from '../../runtime/schema-fit.ts'
 import type { AppSettings } from '../hosting/threads/app-settings.ts'
 import type { AppFolder } from '../stores/backup/app-folders.ts'
 import type { AppMove } from '../platform/modules/loadable-app.ts'
@@ -90,18 +90,12 @@ export interface AppWeb {
 }
 
 /** `C` is the validated configuration, and `S` the result of `start`. */
-export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> extends AppParts<C, S, D> {
-  /**
-   * The release whose defaults the app is written for. It applies to the whole node that starts with the app, unless
-   * the node option or `TROUPE_COMPATIBILITY` is set, so leave it out in a library.
-   */
-  readonly compatibility?: Compatibility
-}
-
-interface AppParts<C, S, D> {
+export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   /** Lower-case letters, digits and dashes. */
   readonly name: string
   readonly summary?: string
+  /** Has no effect. */
+  readonly compatibility?: '0.7' | '0.8'
   /** Apps that start first. Built-in ones are loaded automatically. */
   readonly requires?: readonly string[]
   /** Definitions besides those in `entities`, `singletons` and `perNode`. */
@@ -190,9 +184,9 @@ const specKeys: readonly string[] = [
 ] satisfies (keyof AppSpec)[]
 
 /** The result of `defineApp`. */
-export class App<E = unknown, K = unknown, V = unknown> extends LoadableApp {
+export class App<E = unknown, K = unknown> extends LoadableApp {
   /** Phantom field for `connect<typeof app>`. */
-  declare readonly types?: { readonly entities: E; readonly commands: K; readonly compatibility?: V }
+  declare readonly types?: { readonly entities: E; readonly commands: K }
   readonly name: string
   readonly spec: AppSpec
   readonly entities: readonly EntityDeclaration[]
@@ -226,31 +220,23 @@ export class App<E = unknown, K = unknown, V = unknown> extends LoadableApp {
 
 /**
  * Defines an app. Export it, and run the module with `troupe serve --app FILE`, `--load FILE` or `startNode`.
- * @throws {Fault} `app-invalid` `definition-invalid` `name-invalid`
+ * @throws {Fault} `app-invalid` `argument-invalid` `definition-invalid` `name-invalid`
  * @example
- * export const app = defineApp({ name: 'bank', compatibility: '0.8', entities: [account] })
+ * export const app = defineApp({ name: 'bank', entities: [account] })
  */
-export function defineApp<
-  D extends ConfigSpec = ParameterTable,
-  S = undefined,
-  E = never,
-  K = never,
-  V extends Compatibility = Compatibility,
->(
-  given: AppParts<ConfigOf<D>, S, D> & {
+export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, E = never, K = never>(
+  given: AppSpec<ConfigOf<D>, S, D> & {
     readonly entities?: readonly E[]
     readonly commands?: readonly K[]
-    readonly compatibility?: IfSchemasFit<V, E>
-  },
-): App<E, K, [V] extends [Checked] ? V : unknown> {
+  } & NoInfer<SchemasFit<E>>,
+): App<E, K> {
   const spec = given as AppSpec
   if (typeof spec.name !== 'string' || !/^[a-z][a-z\d-]{0,63}$/.test(spec.name))
     throw appInvalid(spec.name, 'the name must be lower-case letters, digits and dashes')
   const unknown = Object.keys(spec).find((key) => !specKeys.includes(key))
   if (unknown !== undefined)
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
-  if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
-    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.8".')
+  checkCompatibility(spec.compatibility)
   for (const [path, endpoint] of Object.entries(spec.sockets ?? {})) {
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)
@@ -258,18 +244,8 @@ export function defineApp<
   return new App(spec)
 }
 
-/** @throws {Fault} `app-invalid` if the apps disagree */
-export function pinnedCompatibility(apps: readonly App[]): Compatibility | undefined {
-  const [first, ...others] = apps.flatMap(({ spec: { name, compatibility } }) =>
-    compatibility === undefined ? [] : { name, value: canonicalCompatibility(compatibility) },
-  )
-  const other = others.find(({ value }) => value !== first?.value)
-  if (other === undefined) return first?.value
-  throw appInvalid(
-    other.name,
-    `its compatibility differs from that of "${first?.name}"`,
-    'Give the apps of a node the same value, or set TROUPE_COMPATIBILITY.',
-  )
+export function pinnedCompatibility(_apps: readonly App[]): Compatibility | undefined {
+  return '0.8'
 }
 
 function rootsOf(table: AppSpec['singletons'] = {}): Map<string, RootDeclaration> {

@@ -2,7 +2,7 @@
 import type { Client, CommandOptions, RemoteEntity, RequestOptions } from './client.ts'
 import type { Definition, DefinitionProtocol } from '../../runtime/actor.ts'
 import type { FileContent, InputOf } from '../commands/framework/parameters.ts'
-import type { Checked, FullyChecked, SchemasOf, Unwrapped } from '../../runtime/schema-fit.ts'
+import type { SchemasOf, Unwrapped } from '../../runtime/schema-fit.ts'
 import type { Live } from './live.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
 
@@ -24,27 +24,18 @@ type ParsedProtocol<Protocol, P> = {
     : never
 }
 
-type EntityOf<D, Compatibility> =
+type EntityOf<D> =
   D extends Definition<never, infer _S, infer H, infer B, infer F, infer N, infer V, infer E, infer P>
     ? {
         name: N
-        protocol: [Compatibility] extends [Checked]
-          ? ParsedProtocol<DefinitionProtocol<H, B>, SchemasOf<P, Compatibility>>
-          : DefinitionProtocol<H, B>
+        protocol: ParsedProtocol<DefinitionProtocol<H, B>, SchemasOf<P>>
         fields: F
         view: V
         events: E
       }
     : never
 
-type Entities<A extends AppTypes> = EntityOf<Unwrapped<Declared<A>['entities']>, CompatibilityOf<A>>
-
-type CompatibilityOf<A extends AppTypes> =
-  Declared<A> extends { readonly compatibility?: FullyChecked }
-    ? FullyChecked
-    : Declared<A> extends { readonly compatibility?: Checked }
-      ? Checked
-      : unknown
+type Entities<A extends AppTypes> = EntityOf<Unwrapped<Declared<A>['entities']>>
 
 type ChangedByJson =
   | Date
@@ -71,15 +62,10 @@ type JsonOnly<T, Instead> = unknown extends T
           : T
 
 /** An input as a client may send it. */
-type Sent<A extends AppTypes, T, Instead = 'JSON would change this value, so let the schema take text'> =
-  CompatibilityOf<A> extends FullyChecked ? JsonOnly<T, Instead> : T
+type Sent<T> = JsonOnly<T, 'JSON would change this value, so let the schema take text'>
 
 /** A parameter has the type of its schema's output, and the schema may make such a value from any of these. */
-type SentParameters<A extends AppTypes, P> = Sent<
-  A,
-  Input<P>,
-  string | number | readonly unknown[] | Record<string, unknown>
->
+type SentParameters<P> = JsonOnly<Input<P>, string | number | readonly unknown[] | Record<string, unknown>>
 
 type Named<T, K> = T extends { name: infer N } ? (K extends N ? T : never) : never
 type Literal<T> = T extends { name: infer N } ? (string extends N ? never : T) : never
@@ -105,7 +91,7 @@ type Commands<A extends AppTypes> = Declared<A>['commands'] extends infer C
 type CommandName<A extends AppTypes> = Commands<A>['name']
 export type ReadName<A extends AppTypes> = Extract<Commands<A>, { input: unknown }>['name'] & string
 export type ReadResult<A extends AppTypes, K> = Part<Commands<A>, K, 'result'>
-export type ReadArguments<A extends AppTypes, K> = InputArgument<Sent<A, Part<Commands<A>, K, 'input'>>>
+export type ReadArguments<A extends AppTypes, K> = InputArgument<Sent<Part<Commands<A>, K, 'input'>>>
 type InputArgument<I> = Record<never, never> extends I ? [input?: I] : [input: I]
 
 type Given<T> = T extends FileContent
@@ -121,11 +107,11 @@ type OptionalKeys<P> = {
 type Input<P> = { readonly [K in Exclude<keyof P, OptionalKeys<P>>]: Given<InputOf<P>[K]> } & {
   readonly [K in OptionalKeys<P>]?: Given<InputOf<P>[K]> | undefined
 }
-type CommandArguments<A extends AppTypes, P> = [P] extends [{ readonly readInput: infer I }]
-  ? [...InputArgument<Sent<A, I>>, options?: CommandOptions & { readonly render?: false }]
+type CommandArguments<P> = [P] extends [{ readonly readInput: infer I }]
+  ? [...InputArgument<Sent<I>>, options?: CommandOptions & { readonly render?: false }]
   : [keyof P] extends [OptionalKeys<P>]
-    ? [input?: SentParameters<A, P>, options?: CommandOptions & { readonly render?: false }]
-    : [input: SentParameters<A, P>, options?: CommandOptions & { readonly render?: false }]
+    ? [input?: SentParameters<P>, options?: CommandOptions & { readonly render?: false }]
+    : [input: SentParameters<P>, options?: CommandOptions & { readonly render?: false }]
 
 /** A command's result as it arrives, which is as JSON. */
 type AsJson<T> = T extends Date | bigint
@@ -144,11 +130,11 @@ export interface TypedClient<A extends AppTypes> extends Omit<
 > {
   call<K extends CommandName<A>>(
     name: K,
-    ...rest: CommandArguments<A, Part<Commands<A>, K, 'parameters'>>
+    ...rest: CommandArguments<Part<Commands<A>, K, 'parameters'>>
   ): Promise<Result<A, K>>
   stream<K extends CommandName<A>>(
     name: K,
-    ...rest: CommandArguments<A, Part<Commands<A>, K, 'parameters'>>
+    ...rest: CommandArguments<Part<Commands<A>, K, 'parameters'>>
   ): AsyncGenerator<Result<A, K>>
   entity<K extends EntityName<A>>(
     type: K,

@@ -1,27 +1,34 @@
 // Reads the compatibility that the operator has chosen for this process.
-import {
-  behaviourOf,
-  canonicalCompatibility,
-  isCompatibility,
-  newestCompatibility,
-  unpinnedCompatibility,
-} from '../../runtime/compatibility.ts'
+import { behaviourOf, newestCompatibility, unpinnedCompatibility } from '../../runtime/compatibility.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 
+/** The values that programs written for Troupe 0.8.0 pass. They have no effect. */
+const accepted: readonly unknown[] = ['0.7', '0.8']
+
 /**
- * The option, or else `TROUPE_COMPATIBILITY`. Undefined leaves the choice to the stored data.
+ * Refuses a program that asks for the behaviour of an earlier release, by an option or by `TROUPE_COMPATIBILITY`.
  * @throws {Fault} `argument-invalid`
  */
+export function checkCompatibility(option?: unknown): void {
+  const variable = process.env['TROUPE_COMPATIBILITY']?.trim()
+  for (const value of [option, variable]) {
+    if (value === undefined || value === '' || accepted.includes(value)) continue
+    const shown = escapeText(JSON.stringify(value), 40)
+    throw new Fault(
+      'argument-invalid',
+      `The compatibility ${shown} is not supported: Troupe has one behaviour`,
+      {
+        hint: 'Read the steps in docs/operations/upgrade-troupe.md, then remove the option, flag or key "compatibility" and the variable TROUPE_COMPATIBILITY.',
+      },
+    )
+  }
+}
+
 export function chosenCompatibility(option: string | undefined): Compatibility | undefined {
-  const value = option ?? process.env['TROUPE_COMPATIBILITY']?.trim() ?? ''
-  if (value === '') return undefined
-  if (isCompatibility(value)) return canonicalCompatibility(value)
-  const shown = escapeText(JSON.stringify(value), 40)
-  throw new Fault('argument-invalid', `Cannot start a node: the compatibility ${shown} is unknown`, {
-    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5", "0.6", "0.7" or "0.8".',
-  })
+  checkCompatibility(option)
+  return '0.8'
 }
 
 /**

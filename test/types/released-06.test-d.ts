@@ -18,4 +18,4 @@ runs.push(
   defineWorkflow('echo', echo, { accepts: { start: takesText ? text : digits } }),
 )
 defineWorkflow<string, string>('echo', echo, { accepts: { start: digits } })
-defineApp({ name: 'echoes', compatibility: '0.6', entities: runs })
+defineApp({ name: 'echoes', entities: runs })

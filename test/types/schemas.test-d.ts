@@ -23,10 +23,9 @@ const user = defineEntity('user', {
   },
 })
 
-const checked = defineApp({ name: 'a', compatibility: '0.6', entities: [{ definition: cart }] })
-const earlier = defineApp({ name: 'a', compatibility: '0.5', entities: [cart, user] })
+const checked = defineApp({ name: 'a', entities: [{ definition: cart }] })
 // @ts-expect-error the schema of user.rename lacks the name
-defineApp({ name: 'a', compatibility: '0.6', entities: [cart, user] })
+defineApp({ name: 'a', entities: [cart, user] })
 defineEntity('typo', {
   // @ts-expect-error there is no such message
   accepts: { pay: z.string(), pya: z.string() },
@@ -34,7 +33,6 @@ defineEntity('typo', {
 })
 
 expectTypeOf(await connect<typeof checked>().entity('cart', 'a').ask('pay', '5')).toBeNumber()
-expectTypeOf(await connect<typeof earlier>().entity('cart', 'a').ask('pay', 5)).toBeNumber()
 expectTypeOf(await fetchClient<typeof checked>('').entity('cart', 'a').ask('owner')).toBeString()
 // @ts-expect-error the schema takes text
 await connect<typeof checked>().entity('cart', 'a').ask('pay', 5)
@@ -58,15 +56,11 @@ const commands = [
     run: ({ day }) => day.getDay(),
   }),
 ]
-const lenient = defineApp({ name: 'a', compatibility: '0.6', entities: [fitting, lacking], commands })
-const strict = defineApp({ name: 'a', compatibility: '0.7', entities: [fitting, ignoring], commands })
+const strict = defineApp({ name: 'a', entities: [fitting, ignoring], commands })
 // @ts-expect-error the schema lacks "to"
-defineApp({ name: 'a', compatibility: '0.7', entities: [fitting, lacking] })
+defineApp({ name: 'a', entities: [fitting, lacking] })
 
-const [before, client] = [connect<typeof lenient>(), connect<typeof strict>()]
-await before.entity('fitting', 'a').ask('start', { cents: 5 })
-await before.call('due', { days: [new Date()] })
-await before.call('plan', { day: new Date() })
+const client = connect<typeof strict>()
 await client.entity('fitting', 'a').ask('start', { cents: '5' })
 await client.call('due', { days: [], any: { deep: [1] } })
 await client.call('plan', { day: '2026-01-01' })

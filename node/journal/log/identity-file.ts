@@ -13,8 +13,8 @@ const name = 'identity.json'
 const copyHint =
   'If only this file is affected, copy it from a restored backup of this node, which loses no writes.'
 const firstFormat = 1
-/** Formats 2 to 7 are the same files, with records of format levels 4 to 9. Earlier releases refuse them. */
-const newestFormat = 7
+/** Formats 2 to 8 are the same files, with records of format levels 4 to 10. Earlier releases refuse them. */
+const newestFormat = 8
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
