@@ -179,8 +179,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     founds: leadsAlone,
     isRestored,
     restoredNodes: isRestored ? await readRestoredNodes(restoredMarker) : undefined,
-    isFromBackup: backupMarker !== undefined,
-    isFromJournalBackup: journalBackupMarker !== undefined,
+    isFromBackup: (backupMarker ?? journalBackupMarker) !== undefined,
     usage: systemUsage,
     machine: isTrusted(trust) ? machineName() : undefined,
     guest: (stream, request) =>

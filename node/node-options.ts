@@ -1,6 +1,5 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
-import type { Compatibility } from '../runtime/compatibility.ts'
 import type { IndexDatabase } from './features/queries/indexes/index-database.ts'
 import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
@@ -34,12 +33,8 @@ export interface NodeOptions {
    * false. Consoles and test nodes turn it on.
    */
   readonly strict?: boolean
-  /**
-   * The release whose defaults apply. The value is stored with the data. Default: `TROUPE_COMPATIBILITY`, or else what
-   * an app pins, or else the stored value, which starts as `0.2` for data of 0.2.0, as `0.3` for data of 0.3.0,
-   * and as `0.4` otherwise.
-   */
-  readonly compatibility?: Compatibility
+  /** Has no effect. */
+  readonly compatibility?: '0.7' | '0.8'
   /** How long the replaced states of entities without events are kept, for `revert` and their history. Default: not kept. */
   readonly historyKeepMs?: number
   /** Time every handler for `admin.latencies()`, at two clock reads per message. Default false; true in a service. */
@@ -57,7 +52,7 @@ export interface NodeOptions {
   readonly threadStallMs?: number
   /**
    * How long `stop()` may take, in milliseconds. Running handlers, workflow steps and streams get that time to finish,
-   * also when their shard moves. From one second to one hour. In a cluster with compatibility 0.6 the default is 25 s.
+   * also when their shard moves. From one second to one hour. In a cluster the default is 25 s.
    * Otherwise each stage of a stop has a fixed limit of 4 to 10 s.
    */
   readonly stopTimeoutMs?: number
@@ -110,8 +105,8 @@ export interface NodeContracts {
   readonly journal?: Journal
   /** Maintenance operations on the journal. */
   readonly journalUpkeep?: JournalMaintenance
-  /** The compatibility that is stored with the journal. */
-  readonly journalCompatibility?: Compatibility
+  /** Keeps earlier releases out of the journal. Returns whether one has written to it with other defaults. */
+  upgradeJournal?(): Promise<boolean>
   /** Where a shared journal's indexes are. */
   readonly indexDatabase?: IndexDatabase
   /** See `AppSettings.clusterKey`. */

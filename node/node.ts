@@ -1,7 +1,6 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
-import { behaviourOf } from '../runtime/compatibility.ts'
 import { transactOn } from '../runtime/durable/transaction/transact.ts'
-import { NodeCompatibility } from './node-compatibility.ts'
+import { checkCompatibility, upgradeNotice } from './platform/compatibility-option.ts'
 import { anyInput, rpcMethod } from './hosting/thread-rpc/rpc-table.ts'
 import { Apps } from './apps/apps.ts'
 import { Definitions } from './platform/modules/definitions.ts'
@@ -40,7 +39,6 @@ import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
 import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
 import { hostCodec } from './journal/host-codec.ts'
-import type { Behaviour } from '../runtime/compatibility.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -87,8 +85,6 @@ export class Node implements AsyncDisposable {
   /** @internal */
   readonly runtime: Runtime
   /** @internal */
-  readonly compatibility: NodeCompatibility
-  /** @internal */
   readonly definitions: Definitions = new Definitions()
   /** Actor operations for the console and inspector. @internal */
   readonly operator: Operator = new Operator()
@@ -110,7 +106,7 @@ export class Node implements AsyncDisposable {
     database: this.#contracts.indexDatabase,
     cluster: () => this.#cluster,
   }))
-  /** Gets its default once the stored compatibility is known. @internal */
+  /** A cluster and `troupe serve` give it a default. @internal */
   stopTimeoutMs: number | undefined
   #shutdown: Shutdown | undefined
   readonly #options: NodeOptions
@@ -131,6 +127,7 @@ export class Node implements AsyncDisposable {
     this.#options = options
     this.#contracts = contracts
     checkName(this.name)
+    checkCompatibility(options.compatibility)
     readQuarantine(options.quarantine)
     checkThreadOptions(options)
     checkStopTimeout(options.stopTimeoutMs)
@@ -143,15 +140,6 @@ export class Node implements AsyncDisposable {
       durability: this.#durability(contracts.journal),
       ...contracts,
     })
-    this.compatibility = new NodeCompatibility(
-      this.runtime.host,
-      options.compatibility,
-      contracts.journalCompatibility,
-      () => {
-        if (this.#cluster !== undefined && this.behaviour.hasStopTimeoutInCluster)
-          this.stopTimeoutMs ??= stopTimeoutMsDefault
-      },
-    )
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
@@ -167,7 +155,6 @@ export class Node implements AsyncDisposable {
       cluster: () => this.#cluster,
       formatLevel: () => this.formatLevel,
       hasOtherJournals: () => this.#cluster?.mirrors !== undefined,
-      behaviour: () => this.behaviour,
       warn: (message) => this.#warn(message),
     })
   }
@@ -204,7 +191,6 @@ export class Node implements AsyncDisposable {
       keySweep:
         durability &&
         new DeletedKeySweep({ host, durability, isEntity, warn: (message) => this.#warn(message) }),
-      hurries: () => this.behaviour.hurriesDueTimers,
     })
   }
 
@@ -320,9 +306,9 @@ export class Node implements AsyncDisposable {
     return this.runtime.host.formatLevel()
   }
 
-  /** The defaults that the option `compatibility` selects. In a cluster they can change while the node runs. */
-  get behaviour(): Behaviour {
-    return behaviourOf(this.runtime.host)
+  /** Call it once the apps have loaded, and before any actor runs. @internal */
+  async upgradeJournal(): Promise<void> {
+    if ((await this.#contracts.upgradeJournal?.()) === true) this.#warn(upgradeNotice)
   }
 
   /** Named sets of actors, with or without a cluster. */
@@ -411,6 +397,7 @@ export class Node implements AsyncDisposable {
   /** Attaches the cluster service, which is closed when the node stops. `live` saves a later import. @internal */
   enter(cluster: Cluster, live?: typeof liveServerOf): void {
     this.#cluster = cluster
+    this.stopTimeoutMs ??= stopTimeoutMsDefault
     cluster.shardHandoff.taskWaitMs = () => this.stopTimeoutMs
     this.queries.serve(cluster)
     this.entityManager.stuck.isElsewhere = (path) =>

@@ -3,14 +3,13 @@ import { outsideOfActors } from '../runtime/context.ts'
 import { Fault } from '../runtime/fault.ts'
 import { journalOfData } from './stores/backup/data-journal.ts'
 import { Node } from './node.ts'
-import { chosenCompatibility } from './platform/compatibility-option.ts'
+import { checkCompatibility } from './platform/compatibility-option.ts'
 import { requireNodeJs } from './platform/require-node.ts'
 import { SystemClock } from './platform/system/system-clock.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './hosting/threads/system-heap.ts'
 import { compiled } from '../runtime/definition.ts'
 import { loadedApps } from './apps/app.ts'
-import type { Compatibility } from '../runtime/compatibility.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
@@ -18,8 +17,6 @@ import type { Threads } from '../runtime/contracts/threads.ts'
 
 /** The longest time for which past states are kept. */
 export const historyKeepMsMax = 315_360_000_000
-
-type Upgrade = (decided: Compatibility) => Promise<void>
 
 /**
  * Starts a node.
@@ -29,16 +26,12 @@ type Upgrade = (decided: Compatibility) => Promise<void>
  * @throws {Fault} `trust-missing` `passphrase-wrong` `address-unusable` `cluster-unreachable` `name-taken` from `cluster`
  * @throws {Fault} `store-invalid` `store-unavailable` `store-denied` `store-newer` `cluster-secret-wrong` from `store`
  * @example
- * await using node = await startNode({ compatibility: '0.8', name: 'amsterdam' })
+ * await using node = await startNode({ name: 'amsterdam' })
  */
 export async function startNode(options: NodeOptions = {}): Promise<Node> {
-  return await startObservedNode(options, () => undefined)
-}
-
-/** @param loaded is called when the apps have loaded and chosen the compatibility, before the node joins its cluster */
-export async function startObservedNode(options: NodeOptions, loaded: (node: Node) => void): Promise<Node> {
   requireNodeJs()
   checkOptions(options)
+  checkCompatibility(options.compatibility)
   if (options.cluster !== undefined)
     (await import('./enter-cluster.ts')).requireClusterFolder(options.cluster)
   const clock = new SystemClock()
@@ -52,9 +45,7 @@ export async function startObservedNode(options: NodeOptions, loaded: (node: Nod
       ? undefined
       : await (await import('./stores/postgres/store.ts')).openStore(options.store, options)
   const name = options.name ?? store?.defaultName ?? 'local'
-  let upgradeFolder: Upgrade | undefined
-  const deferUpgrade = (upgrade: Upgrade): void => void (upgradeFolder = upgrade)
-  const journal = store?.contracts ?? (await openJournal(options, { name, clock, deferUpgrade }))
+  const journal = store?.contracts ?? (await openJournal(options, { name, clock }))
   const onStopping = (): void => {
     stopMonitoring()
     journal.onStopping?.()
@@ -74,9 +65,8 @@ export async function startObservedNode(options: NodeOptions, loaded: (node: Nod
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.apps.prepare()
-    loaded(node)
     // If the app does not load, the previous release of Troupe must still be able to run it.
-    await upgradeFolder?.(node.runtime.host.compatibility())
+    await node.upgradeJournal()
     await node.openThreads()
     const types = loadedApps(node.definitions).flatMap(({ entities }) =>
       entities.map(({ definition }) => compiled(definition)),
@@ -89,8 +79,7 @@ export async function startObservedNode(options: NodeOptions, loaded: (node: Nod
       await node.queries.rebuild(types)
       await attachCluster(node, clock, store.openCluster)
     }
-    await node.compatibility.open(node.cluster)
-    if (node.cluster === undefined && node.behaviour.buildsIndexesOnline) await node.queries.resume(types)
+    if (node.cluster === undefined) await node.queries.resume(types)
     await node.apps.start()
   } catch (fault) {
     await node.stop()
@@ -108,14 +97,14 @@ function hasPastStates(node: Node, id: string): boolean {
 
 /** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
 async function openJournal(
-  { journal, data, cluster, compatibility, log }: NodeOptions,
-  node: { readonly name: string; readonly clock: Clock; readonly deferUpgrade: (upgrade: Upgrade) => void },
+  { journal, data, cluster, log }: NodeOptions,
+  node: { readonly name: string; readonly clock: Clock },
 ): Promise<Partial<NodeContracts>> {
   if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
     const folder = journal ?? (data === undefined ? undefined : journalOfData(data))
     return folder === undefined
       ? {}
-      : await systemJournal(folder, { ...node, compatibility, log, isAlone: cluster === undefined })
+      : await systemJournal(folder, { ...node, log, isAlone: cluster === undefined })
   }
   if (journal !== undefined)
     throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
@@ -149,18 +138,16 @@ export async function systemJournal(
     readonly name: string
     readonly clock: Clock
     readonly isAlone: boolean
-    readonly compatibility?: Compatibility | undefined
-    readonly deferUpgrade?: (upgrade: Upgrade) => void
     readonly log?: NodeOptions['log']
   },
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
-  const chosen = chosenCompatibility(node.compatibility)
-  const { openNodeJournal } = await import('./journal/system-journal.ts')
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal'>> {
+  const { openSystemJournal, upgradeLoneJournal } = await import('./journal/system-journal.ts')
   const { openingProgress } = await import('./commands/framework/format/opening-progress.ts')
   const progress = openingProgress(node.name, node.clock, node.log ?? {})
-  const opening = openNodeJournal(folder, { ...node, compatibility: chosen, progress: progress?.report })
-  const { journal, compatibility } = await opening.finally(() => progress?.end())
-  return { journal, journalUpkeep: journal, journalCompatibility: compatibility }
+  const opening = openSystemJournal(folder, { ...node, progress: progress?.report })
+  const journal = await opening.finally(() => progress?.end())
+  const upgradeJournal = (): Promise<boolean> => upgradeLoneJournal(journal, node.name)
+  return { journal, journalUpkeep: journal, ...(node.isAlone && { upgradeJournal }) }
 }
 
 const optionNames: readonly string[] = [

@@ -58,13 +58,11 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   })
   inside.hosting?.(runtime.host)
   Object.assign(settingsTable(runtime.host), request.appSettings)
-  runtime.host.compatibility = () => request.compatibility ?? 'current'
   if (request.lease !== undefined) {
     const lease = new SharedLease(request.lease)
     enforceLease(lease, runtime.host.scheduler, contracts.clock, inside.aheadMs)
     runtime.host.isInCluster = true
     runtime.host.formatLevel = () => lease.formatLevel
-    runtime.host.compatibility = () => lease.compatibility
   }
   const fault = contracts.definitions === undefined ? await loadAll(definitions, request.load) : undefined
   const directory = new WorkerDirectory(() => rootHost, durability?.journal)

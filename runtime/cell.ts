@@ -19,9 +19,7 @@ import { Children } from './children.ts'
 import { Mailbox } from './messaging/mailbox.ts'
 import { notQueued } from './scheduling/scheduler.ts'
 import { SignalQueue } from './messaging/signal-queue.ts'
-import { behaviourOf } from './compatibility.ts'
 import type { RefTable } from './messaging/ref-table.ts'
-import type { Compatibility } from './compatibility.ts'
 import type { OperationMeter } from './diagnostics/operations.ts'
 import type { OutputGate } from './durable/output-gate.ts'
 import type { Owner } from './context.ts'
@@ -220,10 +218,6 @@ export interface Host {
   durability: Durability | undefined
   /** What this runtime may store; see `newestFormatLevel`. */
   formatLevel: () => number
-  /** Which release's behaviour applies; read it with `behaviourOf`. */
-  compatibility: () => Compatibility
-  /** On the main thread: the compatibility of the journal or cluster, which applies unless the operator chooses one. */
-  storedCompatibility: () => Compatibility
   /** Finds the first unserializable value in a payload. */
   findPayloadProblem(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {
@@ -373,8 +367,7 @@ export class Cell implements Runnable, Addressable {
 
   /** Lets the path lead to this cell's ref although the registry does not. Doing so at each spawn would be too slow. */
   retainRef(): void {
-    if (this.ref !== undefined && behaviourOf(this.host).hasUniqueRefs)
-      this.host.refs.add(this.path, this.ref)
+    if (this.ref !== undefined) this.host.refs.add(this.path, this.ref)
   }
 
   get extras(): CellExtras {

@@ -1,6 +1,5 @@
 // Tracks the current message, and the owner of the running code, across `await` with AsyncLocalStorage.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
-import { behaviourOf } from './compatibility.ts'
 import { emptyResource, hasLightFrames, inFrame, LightFrame } from './scheduling/light-frame.ts'
 import type { Clock } from './contracts/clock.ts'
 import type { Metadata } from './messaging/call-message.ts'
@@ -40,9 +39,7 @@ const errands = new AsyncLocalStorage<Errand>()
 const handled = new AsyncLocalStorage<Envelope | undefined>()
 const owners = new AsyncLocalStorage<Owner | undefined>()
 // Several times faster than `AsyncLocalStorage.snapshot()`.
-let outside = new AsyncResource('troupe')
-/** `outside` begins with the stores of the code that imports this module, which may be a request. */
-let keepsImportersStores = true
+const outside = emptyResource()
 
 /** False under `--no-async-context-frame`, where `enterWith` changes the `AsyncResource` for good. */
 const scopeUndoesEnter = ((): boolean => {
@@ -52,13 +49,6 @@ const scopeUndoesEnter = ((): boolean => {
   storage.disable()
   return isKept === undefined
 })()
-
-/** Call this before an actor's code runs. Once a node has asked for an empty context, its whole thread has one. */
-export function dropImportersStores(host: Parameters<typeof behaviourOf>[0]): void {
-  if (!keepsImportersStores || !behaviourOf(host).isolatesAsyncContext) return
-  keepsImportersStores = false
-  outside = emptyResource()
-}
 
 /** Returns a function that runs code with the application's current stores, but without a message or an owner. */
 export function captureAppStores(): <T>(run: () => T) => T {
@@ -165,30 +155,7 @@ export function outsideOfActors(run: () => void): () => void {
   return () => outside.runInAsyncScope(run)
 }
 
-/** Whether the application uses an AsyncLocalStorage of its own in this thread. */
-let hasOtherStorage = false
-
-// Node.js has no cheap way to see that the context changed, and resetting it after every turn slows a ping-pong between
-// two actors by a fifth. This wrapper notices the first use of another storage and then removes itself.
-const { prototype } = AsyncLocalStorage
-const { enterWith } = prototype
-function noticeStorage(this: AsyncLocalStorage<unknown>, store: unknown): void {
-  if (this !== handled && this !== owners && this !== errands) {
-    hasOtherStorage = true
-    if (prototype.enterWith === noticeStorage) prototype.enterWith = enterWith
-  }
-  enterWith.call(this, store)
-}
-if (!Reflect.set(prototype, 'enterWith', noticeStorage)) hasOtherStorage = true
-
-let tracksAllTurns = false
-
-/** From now on, the synchronous handlers of this thread have an owner with every compatibility. */
-export function trackTurns(): void {
-  tracksAllTurns = true
-}
-
-/** Gives the rest of a tracked turn to the incarnation that a restart within the turn has started. */
+/** Gives the rest of a turn to the incarnation that a restart within the turn has started. */
 export function replaceTurnOwner(owner: Owner): void {
   if (owners.getStore() !== undefined) owners.enterWith(owner)
 }
@@ -197,13 +164,9 @@ export function replaceTurnOwner(owner: Owner): void {
 export function isolated<A, B, R>(
   run: (first: A, second: B) => R,
   ownerOf: (first: A) => Owner,
-  turns: { readonly areOwned: boolean },
 ): (first: A, second: B) => R {
   return (first, second) => {
-    if (tracksAllTurns || turns.areOwned) {
-      if (hasLightFrames) return inFrame(new LightFrame(owners, ownerOf(first)), run, first, second)
-      return asOwner(ownerOf(first), run.bind(undefined, first, second))
-    }
-    return hasOtherStorage ? outside.runInAsyncScope(run, undefined, first, second) : run(first, second)
+    if (hasLightFrames) return inFrame(new LightFrame(owners, ownerOf(first)), run, first, second)
+    return asOwner(ownerOf(first), run.bind(undefined, first, second))
   }
 }

@@ -12,7 +12,7 @@ import { stopPermanently } from './lifecycle/termination.ts'
 import { HandlerLatencies } from './diagnostics/handler-latency.ts'
 import { EventLog } from './diagnostics/event-log.ts'
 import { STOPPED } from './lifecycle/exit.ts'
-import { afterActorCode, ownsCallbacks } from './lifecycle/hook.ts'
+import { afterActorCode } from './lifecycle/hook.ts'
 import { descendants, lookup } from './lookup.ts'
 import { findPayloadProblem } from './messaging/payload.ts'
 import { isRef, refOf } from './messaging/ref.ts'
@@ -24,12 +24,10 @@ import { TimerQueue } from './scheduling/timer-queue.ts'
 import { Traces } from './diagnostics/trace.ts'
 import { takeTurn } from './scheduling/turn.ts'
 import { ownerOf } from './lifecycle/actor-owner.ts'
-import { dropImportersStores, isolated } from './context.ts'
+import { isolated } from './context.ts'
 import { OperationMeter } from './diagnostics/operations.ts'
 import { LoadShedder } from './scheduling/load-shedder.ts'
 import { RefTable } from './messaging/ref-table.ts'
-import { behaviourOf, unpinnedCompatibility } from './compatibility.ts'
-import { copyFault } from './faults/copy-fault.ts'
 import { GivenUpActors } from './diagnostics/given-up.ts'
 import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
@@ -76,16 +74,10 @@ export class Runtime {
     const startedMs = Math.floor(clock.now())
     const nowMs = (): number => scheduler.recordMs - startedMs
     const timers = new TimerQueue(clock)
-    // Reading the compatibility in each turn would slow a ping-pong by a tenth.
-    const turns = { areOwned: false }
     const scheduler = new Scheduler<Cell>(
       clock,
       {
-        turn: isolated(takeTurn, ownerOf, turns),
-        begins: () => {
-          turns.areOwned = ownsCallbacks(this.guardian)
-          dropImportersStores(this.host)
-        },
+        turn: isolated(takeTurn, ownerOf),
         wants: (cell) => cell.wantsTurn,
         carry: (cell, microseconds) => {
           cell.extras.cpuMs += microseconds / 1_000
@@ -97,7 +89,6 @@ export class Runtime {
       },
       deps.shuffle,
     )
-    const compatibility = unpinnedCompatibility()
     this.host = {
       name: deps.name,
       clock,
@@ -118,8 +109,6 @@ export class Runtime {
       durability: deps.durability,
       isInCluster: false,
       formatLevel: () => newestFormatLevel,
-      compatibility: () => compatibility,
-      storedCompatibility: () => compatibility,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],
@@ -143,8 +132,6 @@ export class Runtime {
       postpones: undefined,
       makeSelf: (cell) => new ActorSelf(cell),
     }
-    this.host.asks.blamesCaller = () => ownsCallbacks(this.guardian)
-    this.host.asks.asDelivered = (fault) => (behaviourOf(this.host).deliversCopies ? copyFault(fault) : fault)
     this.guardian = guardianOf(this.host)
   }
 

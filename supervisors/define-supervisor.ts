@@ -5,8 +5,6 @@ import { Fault } from '../runtime/fault.ts'
 import { checkName } from '../runtime/path.ts'
 import { recordField, invalidField } from './spec-field.ts'
 import { admitChild, childSpec, listedDefaults, supervisionSpec } from './supervision-spec.ts'
-import { behaviourOf } from '../runtime/compatibility.ts'
-import { warnOnce } from '../runtime/diagnostics/warn-once.ts'
 import { localRef } from '../runtime/messaging/ref.ts'
 import { queued } from '../runtime/cell-flags.ts'
 import type { ClusterPlace, Definition, Self } from '../runtime/actor.ts'
@@ -98,15 +96,8 @@ function startListed(
   self: Self<SupervisorState>,
   { actor, args = [], directives, ...options }: ListedChild,
 ): Promise<unknown> {
-  const cell = cellOf(self)
-  const applies = behaviourOf(cell.host).appliesListedDirectives
-  if (directives !== undefined && !applies)
-    warnOnce(
-      cell,
-      `The directives of the listed child "${options.name}" are ignored. With compatibility '0.7', they apply.`,
-    )
   // Supervision reads the rules from the supervisor's definition, which a placed child's node may lack.
-  const portable = applies ? directives?.filter(({ error }) => error === undefined) : undefined
+  const portable = directives?.filter(({ error }) => error === undefined)
   return self.start(actor, { ...options, ...(portable && { directives: portable }) }, ...(args as never))
 }
 

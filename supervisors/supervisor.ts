@@ -13,7 +13,6 @@ import { RestartWindow } from './restart-window.ts'
 import { restarts } from './restart-type.ts'
 import { shutsDown } from './significance.ts'
 import { affected } from './strategy.ts'
-import { behaviourOf } from '../runtime/compatibility.ts'
 import { noteFailure } from '../runtime/diagnostics/crash-loop.ts'
 import type { Cell } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
@@ -112,9 +111,7 @@ export class Supervisor {
 
   /** Whether a child that exhausts its budget restarts after a backoff, as the workers of a pool do. */
   get replacesExhausted(): boolean {
-    const { definition, host } = this.#parent
-    if (definition.pool === undefined || this.spec.budget === 'shared') return false
-    return !definition.pool.hasOwnIntensity || behaviourOf(host).keepsPoolsServing
+    return this.#parent.definition.pool !== undefined && this.spec.budget !== 'shared'
   }
 
   /** Restarts one child without using the budget or the strategy. Skips any pending backoff. */

@@ -13,7 +13,6 @@ import {
 } from './supervision-spec.ts'
 import { haltAndReport, takeOrder } from './remote-child.ts'
 import { continueStarts } from '../runtime/lifecycle/start-order.ts'
-import { behaviourOf } from '../runtime/compatibility.ts'
 import type { Envelope } from '../runtime/messaging/envelope.ts'
 import type { CapturedChild, CapturedSupervisor } from './supervisor.ts'
 import type { Cell, Supervision } from '../runtime/cell.ts'
@@ -64,9 +63,7 @@ export class SupervisionTree implements Supervision {
         ? parent?.definition
         : host.services?.findDefinition(spec.remoteParent.definition)
     const rules = above === undefined ? [] : this.#specsOf(above).supervision.directives
-    const listed = behaviourOf(host).appliesListedDirectives
-      ? above?.listedDirectives?.get(cell.name)
-      : undefined
+    const listed = above?.listedDirectives?.get(cell.name)
     const own = listed ?? spec.directives
     return directiveFor(own === undefined ? rules : [...rules, ...own], error)
   }

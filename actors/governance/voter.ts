@@ -49,7 +49,7 @@ export async function pathOfVoter(
   name: string,
   { node }: Pick<AppContext, 'node'>,
 ): Promise<string | undefined> {
-  if (!node.behaviour.resolvesNamesFirst || name.includes('/')) return undefined
+  if (name.includes('/')) return undefined
   const { voters } = await node.lookup(registry, registryPath).ask('settings')
   if (!voters.some((one) => one.name === name && one.policy !== undefined)) return undefined
   const ref = node.entity(voter, name)

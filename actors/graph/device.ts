@@ -1,7 +1,7 @@
 // Opens the parts of one device from its folder: graph, sync and chat.
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { Fault, formatLevels, standaloneBehaviour } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { openSearchIndex } from 'troupe/search'
 import { ChunkStore } from './attachments/chunk-store.ts'
 import { BackgroundTask } from './background-task.ts'
@@ -23,7 +23,6 @@ import { parsePeer } from './sync/protocol.ts'
 import { Replicator } from './sync/replicator.ts'
 import { Sync } from './sync/sync.ts'
 import { messageOf } from './validation.ts'
-import type { Behaviour, Compatibility } from 'troupe'
 import type { Embedder } from 'troupe/search'
 import type { ExportReport } from './files/export.ts'
 import type { ImportReport } from './files/import-writer.ts'
@@ -42,10 +41,8 @@ export interface DeviceOptions extends SyncOptions {
   readonly ignore?: readonly string[] | undefined
   /** The properties that hold the time of a save. In a merge, the later value wins. Default `updated` and `modified`. */
   readonly stamps?: readonly string[] | undefined
-  /** The release whose rules imports and searches follow. Default `TROUPE_COMPATIBILITY`, or else `0.4`. */
-  readonly compatibility?: Compatibility | undefined
-  /** That of the device's node. @internal */
-  readonly behaviour?: () => Behaviour
+  /** Has no effect. */
+  readonly compatibility?: '0.7' | '0.8' | undefined
   /** Receives background failures. Default `process.emitWarning`. */
   readonly warn?: (message: string) => void
 }
@@ -91,7 +88,6 @@ export async function startDevice(
 ): Promise<Device> {
   const { name, embedder, warn = (message: string) => process.emitWarning(message) } = options
   const isIgnored = ignoring(options.ignore ?? [])
-  const { behaviour = (): Behaviour => standaloneBehaviour(options.compatibility) } = options
   const stamps = checkStamps(options.stamps)
   await using opening = new AsyncDisposableStack()
   const log = opening.adopt(openLog(folder, master), (opened) => opened.close())
@@ -118,7 +114,6 @@ export async function startDevice(
     formatLevel: () => source?.formatLevel() ?? formatLevels.graphPropertyMerge,
     stamps,
     queries: engine,
-    behaviour,
   })
   await graph.load()
   const queries = opening.adopt(new QueryThreads(indexFile, graph.index, engine), (threads) =>
@@ -169,8 +164,7 @@ export async function startDevice(
     import: async (path, author, given = {}) =>
       (await import('./files/import.ts')).importPath(graph, log, path, author, {
         ...given,
-        rules: behaviour().tracksGraphTables ? '0.5' : undefined,
-        refusesDisputedEdges: behaviour().refusesDisputedEdges,
+        rules: '0.5',
       }),
     export: async (path) => new (await import('./files/export.ts')).Exporter(graph, log).run(path),
     close,

@@ -167,7 +167,7 @@ export class GraphService {
     const device = await startDevice(
       dataDir,
       master,
-      { ...options, behaviour: () => node.behaviour },
+      options,
       catalog && {
         formatLevel: () => node.formatLevel,
         fillRoster: (roster) => journal?.mergeRosters(roster),

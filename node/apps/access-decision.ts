@@ -122,7 +122,7 @@ async function counted<T>(
     operation.end(
       Fault.wrap(error, 'request-failed', `Cannot check the access to "${escapeText(path, 100)}"`),
     )
-    // A refused watch must lose its value, whatever the compatibility.
+    // A refused watch must lose its value.
     if (isMessage !== true) throw asRefusal(error)
     classifyAppFault(error, host, path)
     throw error

@@ -5,7 +5,6 @@ import { isVisitor } from '../../runtime/cluster/state/member.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { readClusterPlace } from '../cluster/roots/cluster-place.ts'
-import { behaviourOf } from '../../runtime/compatibility.ts'
 import type { RespawnOptions } from '../../runtime/supervision.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { AppNode } from './app-node.ts'
@@ -56,7 +55,7 @@ function rootsOf(app: App, node: AppNode): Root[] {
   for (const [name, root] of app.singletons)
     if (!isLeftToOthers(root, node)) roots.push({ ...root, name, isSingleton: true })
   for (const [key, root] of app.perNode) {
-    const keepsRecords = root.onNodeLoss === undefined && behaviourOf(node.runtime.host).mirrorsPerNodeActors
+    const keepsRecords = root.onNodeLoss === undefined
     roots.push({ onNodeLoss: 'stop', ...root, name: `${key}/${node.name}`, keepsRecords })
   }
   return roots
@@ -74,7 +73,7 @@ async function spawn(
   node: AppNode,
   { definition, args = [], keepsRecords, ...options }: Root,
 ): Promise<void> {
-  const start: RespawnOptions = behaviourOf(node.runtime.host).retriesRootStarts ? { hasRun: 'declared' } : {}
+  const start: RespawnOptions = { hasRun: 'declared' }
   try {
     await node.spawnRoot({ definition, options: { ...options, ...start }, args, keepsRecords })
   } catch (error) {

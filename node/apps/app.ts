@@ -8,7 +8,6 @@ import type { SchemasFit } from '../../runtime/schema-fit.ts'
 import type { AppSettings } from '../hosting/threads/app-settings.ts'
 import type { AppFolder } from '../stores/backup/app-folders.ts'
 import type { AppMove } from '../platform/modules/loadable-app.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 import { socketProblem } from './app-socket.ts'
 import type { AppSocket, EntitySocket } from './app-socket.ts'
 import type { AccessRule, ExposedMessages, ExposedQuery, ExposedTopic, Rule } from './access-rules.ts'
@@ -242,10 +241,6 @@ export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, 
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)
   }
   return new App(spec)
-}
-
-export function pinnedCompatibility(_apps: readonly App[]): Compatibility | undefined {
-  return '0.8'
 }
 
 function rootsOf(table: AppSpec['singletons'] = {}): Map<string, RootDeclaration> {

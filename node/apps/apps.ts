@@ -14,7 +14,7 @@ import { appRef } from './app-ref.ts'
 import { respawnMissing, startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from '../hosting/threads/app-settings.ts'
 import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
-import { App, loadedApps, pinnedCompatibility } from './app.ts'
+import { App, loadedApps } from './app.ts'
 import { CommandRunner } from '../commands/runner.ts'
 import { familyModule, familyNames } from '../platform/modules/families.ts'
 import { appInvalid } from '../platform/modules/loadable-app.ts'
@@ -22,7 +22,6 @@ import { ClusterView } from './toolkit/cluster-view.ts'
 import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
-import { openDoors } from './room-doors.ts'
 import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { Log } from '../../runtime/actor.ts'
 import type { AppNode } from './app-node.ts'
@@ -199,7 +198,6 @@ export class Apps {
       else if (typeof app === 'string') await definitions.load(appModule(app))
       else throw appInvalid(app.name, 'it was not made by defineApp of this copy of Troupe')
     }
-    this.#node.compatibility.adopt(() => pinnedCompatibility(loadedApps(definitions)))
     await this.#configure()
     // An app may still be added later, so this is no reason to refuse.
     for (const { name, problem } of misspelledApps(this.#options.config ?? {}, loadedApps(definitions)))
@@ -312,7 +310,6 @@ export class Apps {
     if (refused !== undefined) throw appInvalid(app.name, refused.problem, refused.hint)
     for (const { problem, hint } of [
       ...(role ? [role] : []),
-      ...(this.#node.behaviour.guardsRooms ? [] : openDoors(app, apps)),
       ...commandProblems(app, apps, this.access.roles),
     ])
       logOf(this.#node, app.name).warn(`Check the app: ${problem}. ${hint}`)

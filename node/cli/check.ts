@@ -1,6 +1,7 @@
 // `troupe check`: tries a release on stored data before it is deployed.
 import { Fault } from '../../runtime/fault.ts'
-import { loadedApps, pinnedCompatibility } from '../apps/app.ts'
+import { loadedApps } from '../apps/app.ts'
+import { checkCompatibility } from '../platform/compatibility-option.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
 import { file, flag, option, repeated, text } from '../commands/framework/parameters.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
@@ -54,6 +55,7 @@ export const check: CliCommand = defineCliCommand({
       throw new Fault('argument-missing', 'Cannot check a release: no app is given', {
         hint: 'Add --app FILE or --config FILE.',
       })
+    checkCompatibility(settings.compatibility)
     const definitions = await loadDefinitions({ apps: settings.app, load: settings.load })
     const clock = new SystemClock()
     await using cleanup = new AsyncDisposableStack()
@@ -61,9 +63,7 @@ export const check: CliCommand = defineCliCommand({
       from.length > 0 ? from : [settings.store ?? settings.journal ?? settings.data ?? defaultDataFolder]
     let status = 'Reading the data'
     cleanup.use(setInterval(() => stderr.write(`${status}…\n`), progressMs))
-    const compatibility = settings.compatibility ?? pinnedCompatibility(loadedApps(definitions))
     const stores = await openStores(places, {
-      compatibility,
       clock,
       signal,
       cleanup,
@@ -72,12 +72,7 @@ export const check: CliCommand = defineCliCommand({
     })
     const progress = (paths: number): void =>
       void (status = `Checked ${paths.toLocaleString('en-US')} entities`)
-    const findings = await checkRelease(definitions, stores, {
-      clock,
-      signal,
-      progress,
-      compatibility: () => stores[0]?.compatibility ?? compatibility,
-    })
+    const findings = await checkRelease(definitions, stores, { clock, signal, progress })
     const hasIndex = findings.some(({ type }) => definitions.find(type)?.spec.index !== undefined)
     return { findings, lacksIndexes: hasIndex && stores.every(({ indexes }) => indexes === undefined) }
   },

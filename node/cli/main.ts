@@ -13,6 +13,7 @@ import { familyNames } from '../platform/modules/families.ts'
 import { targetOf } from './target.ts'
 import { nodesOnMachine } from '../platform/system/machine-share.ts'
 import { preventExitDeadlock } from '../platform/system/garbage-collector.ts'
+import { checkCompatibility } from '../platform/compatibility-option.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
@@ -78,7 +79,10 @@ async function optionsFrom(
     return undefined
   }
   const topic = rest[0]?.text === 'help' && rest.length === 2 ? (rest[1]?.text ?? '') : ''
-  if (!isHelp && topic !== 'options') return { input, isJson, words: rest }
+  if (!isHelp && topic !== 'options') {
+    checkCompatibility(input.compatibility)
+    return { input, isJson, words: rest }
+  }
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })
   stdout.write(`${isHelp ? programHelp(style, groups) : optionsHelp(style)}\n`)
   return undefined
@@ -302,12 +306,12 @@ async function threadsOf(
 
 /** Opened before the node is made. @throws {Fault} those of `openJournal` */
 async function journalOf(
-  { journal, cluster, compatibility, name = 'local' }: ProgramInput,
+  { journal, cluster, name = 'local' }: ProgramInput,
   clock: SystemClock,
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal'>> {
   if (journal === undefined) return {}
   const { systemJournal } = await import('../start-node.ts')
-  return await systemJournal(journal, { name, clock, compatibility, isAlone: cluster === undefined })
+  return await systemJournal(journal, { name, clock, isAlone: cluster === undefined })
 }
 
 async function printVersion(isJson: boolean): Promise<void> {

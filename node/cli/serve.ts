@@ -22,7 +22,7 @@ import { checkNodeCount, serveNodes } from './serve-nodes.ts'
 import { sharedPortStarter } from './shared-port/child.ts'
 import { noteProjectFile } from './unknown-command.ts'
 import { limitHeapGrowth } from '../platform/worker-limits.ts'
-import { prepareUnpinnedNotice } from '../service/unpinned-notice.ts'
+import { omittedFolders } from '../stores/backup/app-folders.ts'
 import type { AnySignature } from '../commands/framework/signature.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
@@ -74,7 +74,6 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     if (options.cluster !== undefined)
       stderr.write('Waiting for a majority of the cluster and for the apps to start\n')
   }, 10_000)
-  const noteIfUnpinned = prepareUnpinnedNotice(options)
   let service = await Promise.race([start(options), stopRequested.then(() => undefined)])
   clearTimeout(waiting)
   if (service === undefined) return 0
@@ -89,14 +88,16 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     log.warn(
       `The data is in ${served.data}, not in PostgreSQL. In a container, set TROUPE_STORE or mount a volume there, or the data ends with it.`,
     )
-  noteIfUnpinned(service)
+  if (options.backup !== undefined)
+    for (const what of await omittedFolders(service.node))
+      log.warn(`The backup leaves out these files: ${what}`)
   process.send?.('up')
   // A service that is killed would otherwise never write it.
   flushCompileCache()
   // This comes after the start, because V8 rejects all cached code once one of its flags has changed.
   limitHeapGrowth()
   for (;;) {
-    if (service.node.behaviour.hasStopTimeout) service.node.stopTimeoutMs ??= stopTimeoutMsDefault
+    service.node.stopTimeoutMs ??= stopTimeoutMsDefault
     const failure = await serviceFailure(service, stopRequested)
     if (failure === undefined) break
     const noticedMs = Date.now()

@@ -16,7 +16,6 @@ import { consoleCommands, withAppCommands } from '../console/console-commands.ts
 import { Terminal } from '../console/shell/terminal.ts'
 import { uncaughtText } from '../commands/framework/format/uncaught.ts'
 import { appConfiguration } from '../service/configuration.ts'
-import { unpinned } from '../platform/compatibility-option.ts'
 import type { Readable, Writable } from 'node:stream'
 import type { Command } from '../commands/framework/define.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
@@ -77,7 +76,6 @@ export class Session {
       // The console prints its own notifications, so the log is opt-in.
       log: deps.env['TROUPE_LOG'] !== undefined && {},
       ...(input.journal === undefined ? {} : { journal: input.journal }),
-      ...(input.compatibility === undefined ? {} : { compatibility: input.compatibility }),
       ...(name === undefined ? {} : { name }),
       ...(cluster === undefined ? {} : { cluster }),
       ...(input.threads === undefined ? {} : { threads: threadsFrom(input.threads) }),
@@ -135,8 +133,8 @@ export class Session {
 
   async #work(): Promise<ExitCode> {
     await this.#load()
+    await this.#node.upgradeJournal()
     await this.#enterCluster()
-    await this.#node.compatibility.open(this.#node.cluster)
     await this.#node.apps.start()
     this.#deps.ready?.()
     return await this.#runLines()
@@ -177,7 +175,6 @@ export class Session {
     const { stdin, disk, env } = this.#deps
     if (this.#terminal === undefined) return runLines(this.#console, linesOf(stdin))
     this.#terminal.write(banner(this.#node, packageVersion(), this.#style))
-    if (this.#node.compatibility.isDefault) this.notice(`${unpinned.message}. ${unpinned.hint}`)
     return this.#terminal.open(this.#console, new History(disk, historyPath(env)))
   }
 }

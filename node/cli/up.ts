@@ -116,12 +116,11 @@ async function consoleInput(nodes: LocalNodes, input: ProgramInput): Promise<Pro
 }
 
 /** Each node loads what the console loads. */
-function wordsFor(name: string, { load, threads, journal, noStrict, compatibility }: ProgramInput): string[] {
+function wordsFor(name: string, { load, threads, journal, noStrict }: ProgramInput): string[] {
   return [
     ...load.flatMap((path) => ['--load', path]),
     ...(threads === undefined ? [] : ['--threads', threads]),
     ...(journal === undefined ? [] : ['--journal', `${journal}/${name}`]),
-    ...(compatibility === undefined ? [] : ['--compatibility', compatibility]),
     ...(noStrict ? ['--no-strict'] : []),
   ]
 }

@@ -52,8 +52,6 @@ export interface ClusterDeps {
   readonly restoredNodes?: readonly string[] | undefined
   /** Whether this node alone was just restored, so that its journal may lack acknowledged records. */
   readonly isFromBackup?: boolean | undefined
-  /** The same for a backup that had no cluster folder. */
-  readonly isFromJournalBackup?: boolean | undefined
   /** Whether this node bootstraps the cluster on its first start. */
   readonly founds: boolean
   readonly entityManager: EntityManager

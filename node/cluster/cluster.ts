@@ -166,7 +166,7 @@ export class Cluster {
       rpcMethod('trusted', anyInput, () => this.refreshFormatLevel()),
     )
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
-    this.#floor = new FloorMonitor(this, deps)
+    this.#floor = new FloorMonitor(this)
     this.selfDrain = new SelfDrain(this, deps)
     this.catalogs = new CodeCatalogs(this, deps)
     this.handlerSearch = new HandlerSearch(this, deps)
@@ -295,7 +295,7 @@ export class Cluster {
     return this.#claims.takeovers.count
   }
 
-  /** Gives all threads the cluster's format level and compatibility. @returns the highest level that this release supports @internal */
+  /** Gives all threads the cluster's format level. @returns the highest level that this release supports @internal */
   async refreshFormatLevel(): Promise<number> {
     await this.councilClient.council.read()
     this.#threads.leaseChanged(this.#lifecycle)

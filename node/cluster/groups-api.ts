@@ -3,8 +3,6 @@
 import { gossipMs, Groups } from '../../runtime/cluster/groups/groups.ts'
 import { lookupRef, refAt } from '../../runtime/messaging/ref.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
-import { behaviourOf } from '../../runtime/compatibility.ts'
-import { formatLevels } from '../../runtime/format-level.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { GroupEntry } from '../../runtime/cluster/groups/groups.ts'
@@ -63,21 +61,15 @@ export class GroupsApi {
    * @param group a name like a path
    * @throws {Fault} `name-invalid` `groups-full`
    */
-  join(group: string, { path }: { readonly path: string }, isForOther: boolean = false): void {
-    const { host } = this.#deps
-    const isOwned =
-      isForOther &&
-      !behaviourOf(host).sharesGroupEntries &&
-      host.formatLevel() >= formatLevels.ownedGroupEntries
-    this.#groups.join(group, path, isOwned)
+  join(group: string, { path }: { readonly path: string }): void {
+    this.#groups.join(group, path)
     this.#watch(path)
   }
 
-  /** Removes an actor from a group, whichever node has added it. If this node owns an entry, it removes only that. */
+  /** Removes an actor from a group, whichever node has added it. */
   leave(group: string, { path }: { readonly path: string }): void {
-    const isOwned = this.#groups.owns(group, path)
     this.#removeOwn({ group, path })
-    if (!isOwned && this.#deps.mayWithdraw?.(this.#self, path) === true) this.#groups.withdraw(group, path)
+    if (this.#deps.mayWithdraw?.(this.#self, path) === true) this.#groups.withdraw(group, path)
   }
 
   /** Returns the group's members. The result is eventually consistent across nodes. */
@@ -167,11 +159,7 @@ export class GroupsApi {
   #inherit(from: number): void {
     const { clock, survivingOwnerOf: heirOf } = this.#deps
     const groups = this.#groups
-    const kept = groups.removePeer(
-      from,
-      (path, isOwned) =>
-        heirOf(path) !== undefined && !(isOwned && this.#deps.entityEpochOf?.(path) !== undefined),
-    )
+    const kept = groups.removePeer(from, (path) => heirOf(path) !== undefined)
     const isOwn = ({ path }: GroupEntry): boolean => heirOf(path) === this.#self
     const [own, open] = [kept.filter(isOwn), kept.filter(({ path }) => heirOf(path) === 0)]
     const isRetained = (entry: GroupEntry): boolean => groups.isRetained(from, entry)

@@ -1,5 +1,4 @@
 // Connects this node's threads to the cluster services, and passes on membership and lease changes.
-import { clusterCompatibility } from '../../runtime/cluster/state/compatibility-setting.ts'
 import { RemoteChildren } from './roots/remote-children.ts'
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
@@ -28,7 +27,6 @@ export class ThreadBridge {
     coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
     runtime.host.isInCluster = true
     runtime.host.formatLevel = () => services.facts().formatLevel
-    runtime.host.storedCompatibility = () => clusterCompatibility(services.facts())
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
   }
 

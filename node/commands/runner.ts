@@ -168,11 +168,11 @@ async function bindBuiltIns(node: CommandNode, access: Access): Promise<BoundCom
   const bind = (command: Command): BoundCommand => ({
     ...command,
     resolveName: (given, signal) =>
-      resolvesName(node, command.name) ? withResolvedName(node, command.name, given, signal) : undefined,
+      resolvesName(command.name) ? withResolvedName(node, command.name, given, signal) : undefined,
     run: (input, context) =>
       runOnNode(node, command, withSender(node.runtime.host, command.name, input, context.caller), {
         ...context,
-        isNameResolved: resolvesName(node, command.name),
+        isNameResolved: resolvesName(command.name),
         authorizePath: (actor) =>
           access.authorize(context.caller, accessRequest(command, { ...(input as object), actor })),
       }),

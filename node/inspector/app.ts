@@ -189,8 +189,6 @@ const commands = [
       level: param.option(param.choice('lowest level', ['debug', 'info', 'warn', 'error'] as const)),
     },
     async run(filter, { app, caller }: Context): Promise<LogView> {
-      if (app.node.behaviour.keepsLogsPrivate)
-        await app.authorize(caller, { action: 'inspector logs', role: 'admin' })
       const { entries, groups, incomplete } = await app.state.log.read(filter)
       // A policy that hides an actor's state also hides the entries about it, which can quote that state.
       const hidden = new Set<string>()

@@ -1,5 +1,4 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
-import { statesWithoutNewEntries } from '../../runtime/durable/state/state-fields.ts'
 import { fieldCount, parseCommit, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
@@ -9,10 +8,8 @@ import {
   findSharedObjects,
   replaceObjects,
   restoreSharedObjects,
-  eventsToUnshare,
 } from '../../runtime/durable/state/shared-objects.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
-import type { Behaviour } from '../../runtime/compatibility.ts'
 import type {
   Commit,
   CommitCause,
@@ -37,10 +34,6 @@ class StoredRef {
   }
 }
 
-type DecodingBehaviour = Pick<Behaviour, 'sharesEventObjects' | 'addsDictionaryEntries'>
-
-const asStored: DecodingBehaviour = { sharesEventObjects: true, addsDictionaryEntries: true }
-
 /**
  * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no
  * field names. Each body can be decoded independently.
@@ -49,7 +42,6 @@ export class BodyCodec implements CommitCodec {
   readonly #encoder: Encoder = new Encoder({ isWhole: true })
   readonly #causeEncoder: Encoder = new Encoder({ isWhole: true })
   readonly #refAt: (path: string) => unknown
-  readonly #behaviour: () => DecodingBehaviour
   /** Whether the body that is being decoded has refs. */
   #hasRefs = false
   readonly #decoder: Decoder = new Decoder({
@@ -60,8 +52,7 @@ export class BodyCodec implements CommitCodec {
   })
 
   /** @param refAt makes a ref of a path */
-  constructor(refAt: (path: string) => unknown, behaviour: () => DecodingBehaviour = () => asStored) {
-    this.#behaviour = behaviour
+  constructor(refAt: (path: string) => unknown) {
     this.#refAt = refAt
   }
 
@@ -109,14 +100,11 @@ export class BodyCodec implements CommitCodec {
 
   #restoreState(state: NonNullable<Commit['state']>): void {
     restoreSharedObjects(state.data, state.shared)
-    if (state.removed !== undefined && !this.#behaviour().addsDictionaryEntries)
-      statesWithoutNewEntries.add(state)
   }
 
   #restoreEvent(event: JournalEvent): void {
     if (event[3] === undefined) return
     restoreSharedObjects(event[1], event[3])
-    if (!this.#behaviour().sharesEventObjects) eventsToUnshare.add(event)
   }
 
   #row(commit: Commit, attempt: string): unknown[] {

@@ -1,12 +1,11 @@
 // Opens a journal on the real file system with a LevelDB index.
 import { openJournal } from './open-journal.ts'
 import { openCheckedTable } from './index/checked-table.ts'
-import { raiseFormat, readCompatibility } from './log/identity-file.ts'
+import { raiseFormat } from './log/identity-file.ts'
 import { requireFinishedImport } from './import-export/unfinished-import.ts'
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DiskJournal } from './disk-journal.ts'
 import { TipMark } from './maintenance/tip-mark.ts'
@@ -52,31 +51,13 @@ export async function openSystemJournal(folder: string, node: JournalOwner): Pro
   return journal
 }
 
-/** Opens the journal for a node that will run actors on it. @throws {Fault} those of `openJournal` */
-export async function openNodeJournal(
-  folder: string,
-  node: JournalOwner & {
-    /** A node without a cluster writes the newest formats, and has no council that stops an earlier release. */
-    readonly isAlone: boolean
-    /** Replaces the stored value. */
-    readonly compatibility: Compatibility | undefined
-    /** Takes the step that keeps earlier releases out, and must run it before anything is written. By default it runs at once. */
-    readonly deferUpgrade?: ((upgrade: (decided: Compatibility) => Promise<void>) => void) | undefined
-  },
-): Promise<{ readonly journal: DiskJournal; readonly compatibility: Compatibility }> {
-  const disk = new SystemDurableDisk()
-  const journal = await openSystemJournal(folder, node)
-  try {
-    const compatibility = node.compatibility ?? (await readCompatibility(disk, resolve(folder)))
-    const upgrade = async (decided = compatibility): Promise<void> => {
-      if (node.isAlone)
-        await raiseFormat(disk, resolve(folder), { cluster: noCluster, node: node.name }, decided)
-    }
-    if (node.deferUpgrade === undefined) await upgrade()
-    else node.deferUpgrade(upgrade)
-    return { journal, compatibility }
-  } catch (fault) {
-    await journal.close()
-    throw fault
-  }
+/**
+ * A node without a cluster writes the newest formats, and has no council that stops an earlier release. So call this
+ * before it writes anything.
+ * @returns whether the journal has records that an earlier release wrote with other defaults
+ * @throws {Fault} `disk-failed`
+ */
+export async function upgradeLoneJournal(journal: DiskJournal, name: string): Promise<boolean> {
+  const identity = { cluster: noCluster, node: name }
+  return (await raiseFormat(new SystemDurableDisk(), journal.folder, identity)) && journal.tip > 1
 }

@@ -1,8 +1,6 @@
-// Reads the compatibility that the operator has chosen for this process.
-import { behaviourOf, newestCompatibility, unpinnedCompatibility } from '../../runtime/compatibility.ts'
+// Checks the setting `compatibility`, which selects nothing: Troupe has one behaviour.
 import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 
 /** The values that programs written for Troupe 0.8.0 pass. They have no effect. */
 const accepted: readonly unknown[] = ['0.7', '0.8']
@@ -26,21 +24,6 @@ export function checkCompatibility(option?: unknown): void {
   }
 }
 
-export function chosenCompatibility(option: string | undefined): Compatibility | undefined {
-  checkCompatibility(option)
-  return '0.8'
-}
-
-/**
- * The defaults for a library that runs without a node: those of `compatibility`, or else of `TROUPE_COMPATIBILITY`.
- * @throws {Fault} `argument-invalid`
- */
-export function standaloneBehaviour(compatibility?: Compatibility): Behaviour {
-  return behaviourOf({ compatibility: () => chosenCompatibility(compatibility) ?? unpinnedCompatibility() })
-}
-
-/** For a node whose data may already exist. */
-export const unpinned: { readonly message: string; readonly hint: string } = {
-  message: 'The compatibility is not pinned, so the defaults of Troupe 0.4.0 apply',
-  hint: `Read docs/reference/compatibility.md, then pass --compatibility ${newestCompatibility}, or set it in defineApp.`,
-}
+/** Logged once for data that was last used with the defaults of an earlier release. */
+export const upgradeNotice: string =
+  'This data was last used with the defaults of an earlier release of Troupe. The upgrade steps are in docs/operations/upgrade-troupe.md.'

@@ -1,12 +1,10 @@
 // The options and help text of `troupe`.
-import { flag, option, repeated, text, file, choice } from '../commands/framework/parameters.ts'
+import { flag, option, repeated, text, file } from '../commands/framework/parameters.ts'
 import { familyNames } from '../platform/modules/families.ts'
 import { parameterLines, wrap } from '../commands/framework/format/help-page.ts'
 import { exitCodes } from '../console/shell/outcome.ts'
-import { compatibilities } from '../../runtime/compatibility.ts'
 import type { Signature } from '../commands/framework/signature.ts'
 import type { Style } from '../commands/framework/format/style.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 
 export interface ProgramInput {
   readonly load: readonly string[]
@@ -28,7 +26,7 @@ export interface ProgramInput {
   readonly config: string | undefined
   readonly set: readonly string[]
   readonly exec: readonly string[]
-  readonly compatibility?: Compatibility | undefined
+  readonly compatibility?: string | undefined
   readonly noStrict: boolean
   readonly color: boolean
   readonly noColor: boolean
@@ -64,9 +62,7 @@ export const program: Signature<ProgramInput> = {
     config: option(file('YAML or JSON configuration; default TROUPE_CONFIG')),
     set: repeated(text('configure an app: APP.KEY=VALUE; repeatable')),
     exec: repeated({ ...option(text('run a command and exit; repeatable')), short: 'e' }),
-    compatibility: option(
-      choice('the release whose defaults apply; default as stored with the data, or 0.4', compatibilities),
-    ),
+    compatibility: { ...option(text('has no effect')), isHidden: true },
     noStrict: flag('do not freeze payloads or check that they are serializable'),
     color: flag('use colour even without a terminal'),
     noColor: flag('disable colour; same as NO_COLOR=1'),

@@ -13,7 +13,7 @@ import { Listener } from '../server/http/listener.ts'
 import { createSharedLoginCode } from '../server/http/login/peer-login.ts'
 import { inspectorApp } from '../inspector/app.ts'
 import { pendingCopiesOf } from '../cluster/mirrors/catch-up/initial-copies.ts'
-import { startObservedNode } from '../start-node.ts'
+import { startNode } from '../start-node.ts'
 import { telemetryApp } from '../server/telemetry/app.ts'
 import { packageVersion } from '../platform/version.ts'
 import { ClientMoves } from '../cluster/shutdown/client-moves.ts'
@@ -58,28 +58,21 @@ export async function openService(
     open.close(),
   )
   if (dev === undefined) listener.holdRequests()
-  // Without a stop timeout, a starting node refuses requests as in 0.4.0. Only the loaded apps can tell.
-  const refuseUnlessTimed = ({ stopTimeoutMs, behaviour }: Node): void => {
-    if (stopTimeoutMs === undefined && !behaviour.hasStopTimeout) listener.releaseRequests()
-  }
   const { url } = listener
   const data = options.data ?? (await temporaryFolder(cleanup))
   const identity = familyModule('identity') === undefined ? [] : ['identity']
   const { cluster, store } = options
   const node = cleanup.use(
-    await startObservedNode(
-      {
-        threads: 'auto',
-        latencies: true,
-        threadStallMs: serviceStallMsDefault,
-        ...nodeOptions,
-        ...(cluster && { cluster: { ...cluster, tunnels: listener } }),
-        ...(typeof store === 'object' && { store: { ...store, tunnels: listener } }),
-        data,
-        apps: [...identity, ...apps],
-      },
-      refuseUnlessTimed,
-    ),
+    await startNode({
+      threads: 'auto',
+      latencies: true,
+      threadStallMs: serviceStallMsDefault,
+      ...nodeOptions,
+      ...(cluster && { cluster: { ...cluster, tunnels: listener } }),
+      ...(typeof store === 'object' && { store: { ...store, tunnels: listener } }),
+      data,
+      apps: [...identity, ...apps],
+    }),
   )
   // A reload must not wait for running work.
   if (dev !== undefined) node.stopTimeoutMs = undefined
@@ -140,7 +133,7 @@ export async function openService(
       authenticator,
       origins,
       frontEnd,
-      traces: new ServerSpans(node.runtime.host, traces),
+      traces: new ServerSpans(traces),
       nodeUrls: frontEnd && (() => nodeOrigins.all),
     }),
     (open) => open.close(),

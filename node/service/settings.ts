@@ -1,5 +1,5 @@
 // The settings of `troupe serve`. One table defines the flags, the variables and the keys of the file.
-import { compatibilities } from '../../runtime/compatibility.ts'
+import { checkCompatibility } from '../platform/compatibility-option.ts'
 import * as param from '../commands/framework/param.ts'
 import { hostOf, proxyHopsMax } from '../server/http/http-options.ts'
 import { clusterFrom, nodeNameFrom } from './cluster-input.ts'
@@ -50,7 +50,7 @@ export const settingTable = {
     }),
   ),
   stopTimeout: param.option(
-    param.duration('time in which a stop finishes running work; default 25s with compatibility 0.5', {
+    param.duration('time in which a stop finishes running work; default 25s', {
       min: stopTimeoutMsMin,
       max: stopTimeoutMsMax,
     }),
@@ -59,12 +59,7 @@ export const settingTable = {
   logLevel: param.option(
     param.choice('default TROUPE_LOG, or info', ['debug', 'info', 'warn', 'error', 'silent']),
   ),
-  compatibility: param.option(
-    param.choice(
-      'the release whose defaults apply; default as stored with the data, or 0.4',
-      compatibilities,
-    ),
-  ),
+  compatibility: { ...param.option(param.text('has no effect')), isHidden: true },
   strict: param.flag('freeze payloads and check that they are serializable'),
   noStrict: param.flag('override --strict'),
   noLatencies: param.flag('do not time handlers for the latency histograms'),
@@ -145,6 +140,7 @@ export function serviceOptionsOf(
     requestsPerSecondMax,
     socketsMax,
   } = settings
+  checkCompatibility(settings.compatibility)
   const nodeName = nodeNameFrom(settings)
   const store = storeFrom(settings)
   const clusterOptions = store === undefined ? clusterFrom(settings, env) : undefined
@@ -175,7 +171,6 @@ export function serviceOptionsOf(
     },
     ...(settings.logLevel !== undefined && { log: { level: settings.logLevel } }),
     ...(settings.historyKeep !== undefined && { historyKeepMs: settings.historyKeep }),
-    ...(settings.compatibility !== undefined && { compatibility: settings.compatibility }),
     ...(nodeName !== undefined && { name: nodeName }),
     ...(settings.journal !== undefined && { journal: settings.journal }),
     ...(threadStall !== undefined && { threadStallMs: threadStall }),

@@ -25,12 +25,7 @@ export type NodeRequest =
     }
   | { readonly type: 'move'; readonly path: string; readonly to: MoveDestination }
   | { readonly type: 'admin'; readonly method: string; readonly args: readonly unknown[] }
-  | {
-      readonly type: 'join' | 'leave'
-      readonly group: string
-      readonly path: string
-      readonly isForOther?: boolean
-    }
+  | { readonly type: 'join' | 'leave'; readonly group: string; readonly path: string }
   | { readonly type: 'query'; readonly definition: string; readonly query: unknown }
   | { readonly type: 'index'; readonly updates: readonly (readonly [update: IndexUpdate, version: number])[] }
   /** Replaces what the node lists as an actor's stuck work. Without a report, returns those items. */

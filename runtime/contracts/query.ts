@@ -58,7 +58,7 @@ export interface Query<F = IndexFields> {
   readonly count?: boolean | undefined
   /** How old the result may be. With the default, 0, it has every write that was acknowledged before the query. */
   readonly staleMs?: number | undefined
-  /** How long to wait for an index that is being built; default 5,000. With the compatibility `0.6`, PostgreSQL's statements get 2 s more. */
+  /** How long to wait for an index that is being built; default 5,000. PostgreSQL's statements get 2 s more. */
   readonly timeoutMs?: number | undefined
   /**
    * True answers from an incomplete index after `timeoutMs`, with `isComplete: false`, instead of failing. False also

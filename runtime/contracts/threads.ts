@@ -1,6 +1,5 @@
 // Interface for worker threads. node/ has the real ones and the test kit simulates them on one thread.
 import type { Host } from '../cell.ts'
-import type { Compatibility } from '../compatibility.ts'
 import type { Fault } from '../fault.ts'
 import type { Wire } from './wire.ts'
 
@@ -17,8 +16,6 @@ export interface ThreadRequest {
   /** The lowest level of the log records that it sends to the main thread; default `silent`. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent' | undefined
   readonly strict: boolean
-  /** In a cluster it can change, and the lease has the current value. */
-  readonly compatibility?: Compatibility
   readonly latencies?: boolean | undefined
   /** Whether the main thread hosts a journal. */
   readonly journal: boolean

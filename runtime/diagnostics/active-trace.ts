@@ -1,9 +1,6 @@
 // Makes a request's trace the active context of the app's OpenTelemetry SDK, so that the app's own spans join it.
-import { behaviourOf } from '../compatibility.ts'
 import type * as OpenTelemetry from '@opentelemetry/api'
 import type { Metadata } from '../messaging/call-message.ts'
-
-type Host = Parameters<typeof behaviourOf>[0]
 
 /** Where all copies of the API find the SDK. */
 const registry: unique symbol = Symbol.for('opentelemetry.js.api.1')
@@ -26,9 +23,9 @@ export interface Tracing {
 }
 
 /** Undefined unless this thread has an SDK that Troupe should use. Nothing is loaded otherwise. @internal */
-export function appTracing(host: Host): Tracing | undefined {
+export function appTracing(): Tracing | undefined {
   const sdk = (globalThis as { [registry]?: Registered })[registry]
-  if (sdk?.context === undefined || !behaviourOf(host).activatesTraces) return undefined
+  if (sdk?.context === undefined) return undefined
   api ??= load()
   if (api === 'missing') return undefined
   return { api, contexts: sdk.context, tracers: sdk.trace ?? api.trace.getTracerProvider() }
@@ -46,9 +43,9 @@ function load(): typeof OpenTelemetry | 'missing' {
 }
 
 /** Baggage is left out, because a client chooses it, and the SDK would send it to every service that the app calls. */
-export function inTrace<T>(host: Host, metadata: Metadata | undefined, run: () => T): T {
+export function inTrace<T>(metadata: Metadata | undefined, run: () => T): T {
   const traceparent = metadata?.['traceparent']
-  const tracing = traceparent === undefined ? undefined : appTracing(host)
+  const tracing = traceparent === undefined ? undefined : appTracing()
   if (traceparent === undefined || tracing === undefined) return run()
   const { api: otel, contexts } = tracing
   const [, traceId = '', spanId = '', flags = ''] = traceparent.split('-')

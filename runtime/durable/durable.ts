@@ -11,8 +11,6 @@ import { CommitLog } from './writes/commit-log.ts'
 import { GatedWrites } from './writes/gated-writes.ts'
 import { StuckWork } from './reliable/stuck-work.ts'
 import { isConnectionTimer } from './room-context.ts'
-import { behaviourOf } from '../compatibility.ts'
-import { warnOnce } from '../diagnostics/warn-once.ts'
 import type { RoomContext } from './room-context.ts'
 import type { Cell } from '../cell.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
@@ -44,7 +42,7 @@ export class Durable implements DurableContext, LogOwner {
     this.#cell = cell
     this.durability = durability
     this.deliveryState = deliveryState
-    this.gate = hasOutputGate ? new OutputGate(durability.codec, this) : undefined
+    this.gate = hasOutputGate ? new OutputGate(durability.codec) : undefined
     this.#log = new CommitLog(cell, this, captured)
     this.stored = new StoredState(cell, this.#log, captured.snapshotSeq)
     if (this.gate === undefined) this.#mode = new ActorWrites(cell, this.stored)
@@ -174,15 +172,6 @@ export class Durable implements DurableContext, LogOwner {
     this.#outbox?.stop()
     this.#reminders?.stop()
     this.#log.release()
-  }
-
-  refusesBrokenText(): boolean {
-    if (behaviourOf(this.#cell.host).deliversCopies) return true
-    warnOnce(
-      this.#cell,
-      'A reply or message has half a character, so it fails between threads. Call toWellFormed() on text that you cut.',
-    )
-    return false
   }
 
   capture(): CapturedDurable {

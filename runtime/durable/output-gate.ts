@@ -30,13 +30,8 @@ export interface Gate {
   askOnce?(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> | undefined
 }
 
-interface GateOwner {
-  refusesBrokenText(): boolean
-}
-
 export class OutputGate implements Gate {
   readonly #codec: CommitCodec
-  readonly #owner: GateOwner | undefined
   readonly #held: { readonly seq: number; readonly output: Output }[] = []
   /** The last record that the state reflects, and the last durable one. */
   #appliedSeq = 0
@@ -46,9 +41,7 @@ export class OutputGate implements Gate {
   /** What waits for a record that has yet to be appended. */
   #paused: Output[] | undefined = undefined
 
-  /** @param owner decides on a string with half a character, which only a receiver in this thread could get */
-  constructor(codec: CommitCodec, owner?: GateOwner) {
-    this.#owner = owner
+  constructor(codec: CommitCodec) {
     this.#codec = codec
   }
 
@@ -106,8 +99,7 @@ export class OutputGate implements Gate {
   }
 
   copy<T>(value: T): T {
-    const isRefusedText =
-      typeof value === 'string' && !value.isWellFormed() && this.#owner?.refusesBrokenText() === true
+    const isRefusedText = typeof value === 'string' && !value.isWellFormed()
     if (Object(value) !== value && typeof value !== 'symbol' && !isRefusedText) return value
     const bytes = this.#codec.encode({ replies: [['', value]] }, 'send a message or reply')
     return this.#codec.decode(Uint8Array.from(bytes)).replies?.[0]?.[1] as T

@@ -3,7 +3,6 @@ import { readHistory } from './state/history.ts'
 import { checkPayload } from '../messaging/ref.ts'
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { storedCopy } from './state/stored-copy.ts'
 import type { Cell } from '../cell.ts'
 import type { DurableContext } from './durable-context.ts'
@@ -47,9 +46,8 @@ function checked(cell: Cell, name: string, payload: unknown): JournalEvent {
   if (!definition.events.has(name)) throw unknownEvent(cell, name)
   if (host.isStrict) checkPayload(host, `persist "${name}" in "${cell.path}"`, payload)
   // A replayed event shares no object with the state or with other events. Entities and workflows see to that themselves.
-  const isCopied =
-    typeof payload === 'object' && !definition.ownsPayloads && behaviourOf(host).keepsStateAsStored
-  return [name, isCopied ? storedCopy(host, payload) : payload, definition.eventVersion(name)]
+  const isCopied = typeof payload === 'object' && !definition.ownsPayloads
+  return [name, isCopied ? storedCopy(payload) : payload, definition.eventVersion(name)]
 }
 
 /** Writes the state as it is. @throws {Fault} those of `Self.save` */

@@ -1,7 +1,6 @@
 // Recovers a durable actor from its journal or from a capture.
 import { Participant, participantOf } from './transaction/participant.ts'
 import { isTransactionTimer, transactionAborted } from './transaction/protocol.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { invariant } from '../invariant.ts'
 import { formatLevels } from '../format-level.ts'
 import { noteGate } from './gate-of.ts'
@@ -164,7 +163,6 @@ async function recovered(
     definition,
     id: path,
     fresh: () => runHook(host, () => definition.spec.state?.(...cell.args)),
-    marksNewerRecords: behaviourOf(host).retriesUntilNewerCode,
   }
   const source = claimingSource(journal, path)
   try {

@@ -1,5 +1,5 @@
 // How Troupe reads what an app throws. An app declares no codes, so these conventions stand in for the fault table.
-// Released apps rely on them: change nothing here without a row in the compatibility table.
+// Apps rely on them, so a change here needs an upgrade step in the changelog.
 import { describeThrown } from './thrown.ts'
 import type { FaultTrait } from './fault-table.ts'
 

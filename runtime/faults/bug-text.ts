@@ -9,12 +9,11 @@ const refusingCodes: ReadonlySet<string> = new Set(['handler-failed', 'step-fail
 /** `JSON.parse` refuses a message without being a bug, but it quotes its input, which may be stored data. */
 const quotedJson = /\bSyntaxError: .* is not valid JSON/
 
-/** @param judgesOwnText whether the wording also decides for a fault that an app has written */
-export function quotesBug(fault: Fault | FaultRecord, judgesOwnText: boolean = false): boolean {
+export function quotesBug(fault: Fault | FaultRecord): boolean {
   const { code, message, details, cause } = fault
   const mark = textMarkOf(fault)
   if (mark === 'bug') return true
-  if (mark === 'own' && !judgesOwnText) return details?.['isBug'] === true
+  if (mark === 'own') return details?.['isBug'] === true
   // These describe the caller's own input, unless the code of a schema has failed.
   if (code === 'payload-refused' && cause === undefined) return false
   if (code === 'request-invalid' || code === 'argument-invalid')

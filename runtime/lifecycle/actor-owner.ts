@@ -3,9 +3,7 @@ import { closed, down, detached, ended, starting } from '../cell-flags.ts'
 import { outOfContext } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { publishIfBug, referenceNote } from '../faults/bug-reports.ts'
-import { capacityFault } from '../work/activities.ts'
-import { failBeforeNextMessage, startTask } from '../work/tasks.ts'
-import { ownsCallbacks } from './hook.ts'
+import { failBeforeNextMessage } from '../work/tasks.ts'
 import { failStart } from './start.ts'
 import { describeThrown } from '../faults/thrown.ts'
 import { Bug } from '../invariant.ts'
@@ -38,14 +36,14 @@ class ActorOwner implements Owner {
   rejected(reason: unknown): void {
     const cell = this.#cell
     cell.host.events.emit('log', cell, rejectionLine(reason))
-    if (mustFail(cell, this.#incarnation, reason)) outOfContext(() => failAsTask(cell, reason))
+    if (mustFail(cell, this.#incarnation, reason)) outOfContext(() => failBeforeNextMessage(cell, reason))
   }
 
   threw(error: unknown): boolean {
     const cell = this.#cell
     // A detached actor lives on where it has moved.
     const isAlive = (cell.flags & (ended | detached)) !== ended
-    if (!isAlive || error instanceof Bug || !ownsCallbacks(cell)) return false
+    if (!isAlive || error instanceof Bug) return false
     publishIfBug(error, 'handler-failed')
     const message = `Uncaught exception in a callback: ${describeThrown(error).message}${referenceNote(error)}`
     const stack = Error.isError(error) ? error.stack : undefined
@@ -68,17 +66,8 @@ function failRunningCode(cell: Cell, error: unknown): void {
     const { incarnation } = cell
     cell.failHandler?.(error)
     // An entity only undoes a failed message, so it needs the failed task as well.
-    if (mustFail(cell, incarnation, error)) failAsTask(cell, error)
+    if (mustFail(cell, incarnation, error)) failBeforeNextMessage(cell, error)
   }
-}
-
-function failAsTask(cell: Cell, error: unknown): void {
-  const fail = (): never => {
-    throw error
-  }
-  // A queued message might wait for ever on the socket that has just failed.
-  if (ownsCallbacks(cell)) failBeforeNextMessage(cell, error)
-  else if (capacityFault(cell) === undefined) startTask(cell, fail, {})
 }
 
 /** The log line for a rejection that nothing awaits. */

@@ -14,7 +14,6 @@ import { unwatchAll, whenEnded } from './watches.ts'
 import { KILLED } from './exit.ts'
 import { destroyResources, disposeResources } from './resources.ts'
 import { abortActivities, abortSignalForDisposal } from '../work/activities.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { descendants } from '../lookup.ts'
 import type { Cell } from '../cell.ts'
 import type { Exit } from './exit.ts'
@@ -221,10 +220,10 @@ export class Halt {
 }
 
 /** A list of children, or a strategy that restarts groups, declares that the children depend on each other. */
-function stopsChildrenTogether({ parent, definition, host }: Cell): boolean {
+function stopsChildrenTogether({ parent, definition }: Cell): boolean {
   if (parent === undefined || definition.childList !== undefined) return false
   const { strategy = 'one-for-one' } = definition.spec.supervision ?? {}
-  return strategy === 'one-for-one' && behaviourOf(host).stopsChildrenTogether
+  return strategy === 'one-for-one'
 }
 
 /** Call before an actor is killed for exceeding its shutdown timeout. */

@@ -1,5 +1,4 @@
 // Runs lifecycle hooks, and defers termination while actor code is on the stack.
-import { behaviourOf } from '../compatibility.ts'
 import { contextMessage, outOfContext, withOwner } from '../context.ts'
 import type { Cell, Host } from '../cell.ts'
 
@@ -16,11 +15,7 @@ export function runHook<T>(host: Host, run: () => T): T {
 /** Like `runHook`, for an actor's code that can run outside its turn. The actor owns the callbacks of that code. */
 export function runOwnedHook<T>(cell: Cell, run: () => T): T {
   const { host } = cell
-  return runHook(host, ownsCallbacks(cell) ? () => withOwner(host.ownerOf(cell), run) : run)
-}
-
-export function ownsCallbacks({ host }: Cell): boolean {
-  return behaviourOf(host).containsCallbackErrors
+  return runHook(host, () => withOwner(host.ownerOf(cell), run))
 }
 
 /** Runs code that the current message does not await, so its asks are not mistaken for a cycle. */

@@ -9,7 +9,6 @@ import { invariant } from '../invariant.ts'
 import { kill } from './termination.ts'
 import { localRef, refAt, refOf } from '../messaging/ref.ts'
 import { spawnAndWait } from './spawn.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { warnOnce } from '../diagnostics/warn-once.ts'
 import { formatLevels } from '../format-level.ts'
 import { childOrderName } from '../contracts/remote-spawner.ts'
@@ -144,8 +143,7 @@ export async function startRemoteChild(
   const path = name ?? `${of}.${host.random.integer(36 ** 8).toString(36)}`
   checkPath(path)
   const own = { ...childOptions, name: proxyNameOf(path) }
-  const restartsInPlace =
-    behaviourOf(host).restartsRemoteChildInPlace && host.formatLevel() >= formatLevels.remoteRestarts
+  const restartsInPlace = host.formatLevel() >= formatLevels.remoteRestarts
   const remoteParent = { proxy: `${parent.path}/${own.name}`, definition: parent.definition.name }
   const child: RemoteChild = {
     path,

@@ -1,6 +1,5 @@
 // Owns the callbacks of one open resource, so that what they do after its disposal has begun can be recognized.
 import { resourcesClosed } from '../cell-flags.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { contextOwner } from '../context.ts'
 import { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
@@ -37,7 +36,7 @@ export class ResourceOwner implements Owner {
   beginClosing(): void {
     const { host } = this.#cell
     this.#phase = 'closing'
-    host.dropsResourceTells ||= behaviourOf(host).dropsTellsOfClosingResources
+    host.dropsResourceTells = true
   }
 
   /** A resource that emits events is the connection itself. */

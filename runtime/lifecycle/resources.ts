@@ -4,7 +4,6 @@ import { isThenable } from '../thenable.ts'
 import { runHook } from './hook.ts'
 import { ResourceOwner } from './resource-owner.ts'
 import { disposeStream, hasNodeDisposer, isOpeningFile } from './stream-disposal.ts'
-import { behaviourOf } from '../compatibility.ts'
 import type { Cell } from '../cell.ts'
 import type { Flush } from './stream-disposal.ts'
 
@@ -42,7 +41,6 @@ export async function openResources(cell: Cell): Promise<void> {
 
 function openResource(cell: Cell, owner: ResourceOwner, open: () => unknown): unknown {
   const result = runAs(cell, owner, open)
-  if (!behaviourOf(cell.host).awaitsOpenFiles) return result
   return isThenable(result) ? result.then(onceOpen) : onceOpen(result)
 }
 

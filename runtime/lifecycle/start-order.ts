@@ -8,7 +8,6 @@
 //
 // No hook waits for any of this, so a waiting tree can stop and move like any other.
 import { booting, down, ended, halting, queued, recovering, starting, unready } from '../cell-flags.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { formatLevels } from '../format-level.ts'
 import { isBug } from '../faults/app-faults.ts'
 import { hasTrait } from '../faults/declaration.ts'
@@ -16,11 +15,8 @@ import type { Cell } from '../cell.ts'
 import type { Fault } from '../fault.ts'
 
 /** Whether the children that `parent` starts now belong to a tree that has run before. */
-export function recoversChildren({ flags, definition, host }: Cell): boolean {
-  if ((flags & recovering) === 0) return false
-  // An app's own hook may catch the failed start.
-  const isBuiltIn = definition.childList !== undefined || definition.pool !== undefined
-  return isBuiltIn || behaviourOf(host).retriesStartsInHooks
+export function recoversChildren({ flags }: Cell): boolean {
+  return (flags & recovering) !== 0
 }
 
 /** Whether a failed start of this new cell goes to its supervisor instead of its spawner. */

@@ -1,4 +1,5 @@
 // Starts an incarnation: state factory, `started` hook, then message processing.
+import { asOwner } from '../context.ts'
 import {
   booting,
   busy,
@@ -11,7 +12,6 @@ import {
   recovering,
   unready,
 } from '../cell-flags.ts'
-import { asOwner, dropImportersStores } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
 import { recoverActor } from '../durable/recovery.ts'
@@ -35,7 +35,6 @@ export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   cell.flags &= ~(down | closed | committing)
   if ((cell.extrasIfAny?.restarts ?? 0) > 0) cell.flags = (cell.flags | recovering) & ~booting
   else if ((cell.flags & unready) !== 0) cell.flags |= recovering
-  dropImportersStores(host)
   // The actor outlives the request that starts it, so its hooks do not inherit that request's context.
   if (cell.definition.isDurable) {
     awaitStart(

@@ -1,5 +1,4 @@
 // In strict mode, a spawn shows what would go wrong once its tree has to run in another thread or on another node.
-import { behaviourOf } from '../compatibility.ts'
 import { warnOnce } from '../diagnostics/warn-once.ts'
 import { asDelivered } from '../messaging/delivered-value.ts'
 import { checkPayload } from '../messaging/ref.ts'
@@ -12,12 +11,7 @@ export function strictRootArgs(
   { name, spec }: ActorDefinition,
   args: readonly unknown[],
 ): readonly unknown[] {
-  if (
-    !behaviourOf(host).deliversCopies ||
-    spec.moves === false ||
-    host.findPayloadProblem(args) !== undefined
-  )
-    return args
+  if (spec.moves === false || host.findPayloadProblem(args) !== undefined) return args
   const attempt = `spawn "${name}"`
   checkPayload(host, attempt, args)
   return asDelivered(host, attempt, args) as readonly unknown[]
@@ -26,7 +20,6 @@ export function strictRootArgs(
 /** Call when the actor has its first state. */
 export function warnIfUnmovable(cell: Cell): void {
   const { host, definition, args, state } = cell
-  if (!behaviourOf(host).deliversCopies) return
   const root = unpinnedRootOf(cell)
   // An entity does not move with its children, but starts them again.
   if (root === undefined || host.services?.findEntityType(root.path) === root.definition) return

@@ -1,4 +1,5 @@
 // Pending request/response state and its timeout.
+import { copyFault } from '../faults/copy-fault.ts'
 import { askExtensionMsMax, extendCallers, extendsBelowMs } from './ask-extension.ts'
 import { unsentReply } from './late-fault.ts'
 import { contextOwner, rejectAs } from '../context.ts'
@@ -21,11 +22,6 @@ export class AskCounters {
   explainTimeout: ((path: string) => Fault | undefined) | undefined = undefined
   /** Set by the entity manager: why an entity last failed. */
   failureOf: ((path: string) => FaultRecord | undefined) | undefined = undefined
-
-  /** Set by the runtime: a fault as the caller gets it. */
-  asDelivered: (fault: Fault) => Fault = (fault) => fault
-  /** Set by the runtime: whether a failed ask that nothing awaits fails its caller. */
-  blamesCaller: () => boolean = () => false
 
   get waiting(): number {
     return this.opened - this.replied - this.faulted - this.expired
@@ -148,9 +144,7 @@ export class Ask implements Origin, TimerEntry {
 
   #fail(fault: Fault): void {
     this.operation?.end(fault)
-    const delivered = this.#counters.asDelivered(fault)
-    if (this.#counters.blamesCaller()) rejectAs(this.#caller, this.#reject, delivered)
-    else this.#reject?.(delivered)
+    rejectAs(this.#caller, this.#reject, copyFault(fault))
   }
 
   #close(): boolean {

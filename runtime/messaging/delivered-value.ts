@@ -1,5 +1,4 @@
 // Gives a receiver in the sender's thread what a receiver in another thread would get.
-import { behaviourOf } from '../compatibility.ts'
 import { Fault } from '../fault.ts'
 import type { Host } from '../cell.ts'
 
@@ -20,7 +19,7 @@ export function asDelivered(
   transfer?: readonly ArrayBuffer[],
 ): unknown {
   const { services } = host
-  if (services === undefined || !behaviourOf(host).deliversCopies) return value
+  if (services === undefined) return value
   return services.roundTrip(value, attempt, transfer)
 }
 

@@ -29,7 +29,7 @@ class Offer implements TimerEntry, WaitingOffer {
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       const caller = contextOwner()
-      this.#reject = cell.host.asks.blamesCaller() ? (fault) => rejectAs(caller, reject, fault) : reject
+      this.#reject = (fault) => rejectAs(caller, reject, fault)
     })
     cell.host.timers.add(this, cell.host.clock.now() + timeoutMs)
   }

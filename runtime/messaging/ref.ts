@@ -23,7 +23,6 @@ import { askCancellably, randomId, readStream } from './outgoing-call.ts'
 import { checkWritable } from '../work/activities.ts'
 import { checkPath, isPath } from '../path.ts'
 import { Operation } from '../diagnostics/operations.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
 import { runningResource } from '../lifecycle/resource-owner.ts'
 import type { SendVerb } from './delivered-value.ts'
@@ -133,7 +132,7 @@ export class LocalRef implements Ref {
     const ownsPayloads =
       this.#cell?.definition.ownsPayloads ??
       (this.remoteAddress.ownsPayloads ??= host.services?.findEntityType(this.path)?.ownsPayloads === true)
-    return (host.isStrict || ownsPayloads) && behaviourOf(host).deliversCopies
+    return host.isStrict || ownsPayloads
   }
 
   /** Sends with an explicit sender, outside a handler. Never throws. */
@@ -462,7 +461,6 @@ export function adoptRef(cell: Cell): void {
 export function refAt(host: Host, path: string): LocalRef {
   const cell = host.registry.get(path)
   if (cell !== undefined) return refOf(cell)
-  if (!behaviourOf(host).hasUniqueRefs) return new LocalRef(host, undefined, path)
   const known = host.refs.get(path)
   if (known instanceof LocalRef) return known
   const anonymous = host.cellAt(path)

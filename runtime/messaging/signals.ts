@@ -1,7 +1,6 @@
 // Processes `down` and restart signals.
 import { runIdleCallback } from '../lifecycle/start.ts'
 import { busy, committing, signalsBlocked, down, halting } from '../cell-flags.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { inContextOf, withOwner } from '../context.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from '../fault.ts'
@@ -62,7 +61,7 @@ function runDownHook(cell: Cell, signal: Signal & { type: 'down' }): void {
 function runInActorContext(cell: Cell, self: unknown, run: () => unknown): unknown {
   if (cell.extrasIfAny?.durable !== undefined)
     return inContextOf(new Envelope(cell, 'down', undefined, undefined, undefined), run, self)
-  return behaviourOf(cell.host).containsCallbackErrors ? withOwner(cell.host.ownerOf(cell), run) : run()
+  return withOwner(cell.host.ownerOf(cell), run)
 }
 
 /** A hook completes only when its writes are durable. */

@@ -1,5 +1,4 @@
 // Rebuilds a captured subtree in this runtime, paused.
-import { behaviourOf } from '../compatibility.ts'
 import { RestoredSubtree, removeRestoredCell } from './restored-subtree.ts'
 import { Cell, keysPerThread } from '../cell.ts'
 import { closed, down, ended, paused, remotelySupervised, resourcesClosed, suspended } from '../cell-flags.ts'
@@ -98,9 +97,7 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
   if (data.durable !== undefined && data.durable.isReshaped !== true) {
     const { removed } = data.durable
     const initial = runHook(host, () => definition.spec.state?.(...data.args))
-    hasNewFields =
-      gainsFields(initial, removed, behaviourOf(host).addsDictionaryEntries) &&
-      addNewFields(state, initial, removed)
+    hasNewFields = gainsFields(initial, removed) && addNewFields(state, initial, removed)
   }
   const behaviour = definition.behaviours.get(data.behaviour)
   if (behaviour === undefined) {

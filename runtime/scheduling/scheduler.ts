@@ -35,7 +35,6 @@ export class Scheduler<R extends Runnable> {
   readonly #turn: Turn<R>
   readonly #wants: (runnable: R) => boolean
   readonly #resumes: ((nowMs: number) => void) | undefined
-  readonly #begins: (() => void) | undefined
   readonly #shuffle: Random | undefined
   readonly #meter: CpuMeter<R>
   #first: R | undefined = undefined
@@ -77,7 +76,6 @@ export class Scheduler<R extends Runnable> {
    * @param on.wants whether to requeue it
    * @param on.carry receives microseconds that overflow `cpu`
    * @param on.resumes called with the time after each yield; must not throw
-   * @param on.begins called before each pump's first turn; must not throw
    * @param shuffle for tests: randomizes the order across actors
    */
   constructor(
@@ -87,7 +85,6 @@ export class Scheduler<R extends Runnable> {
       wants: (runnable: R) => boolean
       carry?: (runnable: R, microseconds: number) => void
       resumes?: (nowMs: number) => void
-      begins?: () => void
     },
     shuffle?: Random,
   ) {
@@ -95,7 +92,6 @@ export class Scheduler<R extends Runnable> {
     this.#turn = on.turn
     this.#wants = on.wants
     this.#resumes = on.resumes
-    this.#begins = on.begins
     this.#shuffle = shuffle
     this.#meter = new CpuMeter(clock, on.carry ?? (() => undefined))
     this.#readClock()
@@ -191,7 +187,6 @@ export class Scheduler<R extends Runnable> {
     }
     this.#isRunning = true
     this.#isRecordFresh = false
-    this.#begins?.()
     this.#takeTurns()
     this.#isRunning = false
   }

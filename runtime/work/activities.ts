@@ -1,6 +1,5 @@
 // Tracks an incarnation's work outside its running handler: tasks, deferred replies, calls and subscriptions.
 import { quiescePending, replying, working } from '../cell-flags.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { contextMessage } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { runOwnedHook } from '../lifecycle/hook.ts'
@@ -85,7 +84,6 @@ export function abortActivities(cell: Cell): void {
 
 /** Keeps `self.signal` aborted while the resources close, until the incarnation ends or they reopen. */
 export function abortSignalForDisposal(cell: Cell): void {
-  if (!behaviourOf(cell.host).abortsSignalBeforeMove) return
   const lifetime = (workOf(cell).lifetime ??= new AbortController())
   runOwnedHook(cell, () => lifetime.abort(abandonedFault(cell)))
 }

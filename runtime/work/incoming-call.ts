@@ -1,11 +1,11 @@
 // The receiver's side of a cancellable ask or a stream.
+import { copyFault } from '../faults/copy-fault.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { cancelledFault } from '../messaging/call-message.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { addActivity, findActivity, removeActivity } from './activities.ts'
 import { strictReply } from '../messaging/delivered-value.ts'
-import { behaviourOf } from '../compatibility.ts'
 import { copyData } from '../durable/state/copy-data.ts'
 import type { Cell } from '../cell.ts'
 import type { CallMessage, StreamBatch } from '../messaging/call-message.ts'
@@ -82,7 +82,7 @@ export class IncomingCall implements Origin, Activity {
     else
       this.release()?.settle({
         items: this.#items,
-        fault: this.#cell.host.asks.asDelivered(fault),
+        fault: copyFault(fault),
       } satisfies StreamBatch)
     // The handler may still be running if it was abandoned.
     this.#abortSignal(fault)
@@ -146,7 +146,7 @@ export class IncomingCall implements Origin, Activity {
     const { host, path, gate } = this.#cell
     if (host.isStrict) item = strictReply(host, `stream "${this.#message.name}" from "${path}"`, item)
     if (gate !== undefined) return gate.copy(item)
-    return !host.isStrict && behaviourOf(host).deliversCopies ? copyData(item) : item
+    return host.isStrict ? item : copyData(item)
   }
 
   async #until(isMet: () => boolean): Promise<void> {

@@ -90,8 +90,7 @@ function intercept(
 ): unknown {
   const metadata = invocation.envelope.call?.metadata
   const parent = metadata?.['traceparent']
-  if (parent !== activeParent)
-    return inTrace(invocation.cell.host, metadata, () => intercept(invocation, payload, chain, parent))
+  if (parent !== activeParent) return inTrace(metadata, () => intercept(invocation, payload, chain, parent))
   const { self, envelope } = invocation
   const [interceptor, ...inner] = chain
   if (interceptor === undefined) return runHandler(invocation, payload)

@@ -1,5 +1,4 @@
 // Implements `self.node` as requests to the node's main thread.
-import { behaviourOf } from '../compatibility.ts'
 import { transactOn } from '../durable/transaction/transact.ts'
 import { contextMessage } from '../context.ts'
 import { compiled } from '../definition.ts'
@@ -7,7 +6,6 @@ import { invariant } from '../invariant.ts'
 import { withoutMessageContext } from '../lifecycle/hook.ts'
 import { gateOf } from '../durable/gate-of.ts'
 import { Fault } from '../fault.ts'
-import type { Behaviour } from '../compatibility.ts'
 import type { MoveDestination } from '../handler-api.ts'
 import type { Log, NodeAccess, Ref } from '../actor.ts'
 import type { Cell, Host } from '../cell.ts'
@@ -51,19 +49,10 @@ export async function callNode(host: Host, request: NodeRequest): Promise<unknow
   })
 }
 
-/** Whether an actor's handler is running, and that actor has another path. */
-function isOtherActor(host: Host, path: string): boolean {
-  const running = (host.current ?? contextMessage())?.to.path
-  return running !== undefined && running !== path
-}
-
 function createAccess(host: Host): NodeAccess {
   const call = (request: NodeRequest): Promise<unknown> => callNode(host, request)
   return {
     name: host.name,
-    get behaviour(): Behaviour {
-      return behaviourOf(host)
-    },
     get formatLevel(): number {
       return host.formatLevel()
     },
@@ -71,8 +60,7 @@ function createAccess(host: Host): NodeAccess {
       (await call({ type: 'spawn', definition: compiled(definition), options, args })) as never,
     transact: transactOn(host),
     groups: {
-      join: async (group, { path }) =>
-        void (await call({ type: 'join', group, path, isForOther: isOtherActor(host, path) })),
+      join: async (group, { path }) => void (await call({ type: 'join', group, path })),
       leave: async (group, { path }) => void (await call({ type: 'leave', group, path })),
       members: async (group) => (await call({ type: 'members', group })) as Ref[],
     },

@@ -16,7 +16,6 @@ import {
   workOf,
 } from './activities.ts'
 import { findCall } from './incoming-call.ts'
-import { behaviourOf } from '../compatibility.ts'
 import type { Cell } from '../cell.ts'
 import type { Message } from '../messaging/call-message.ts'
 import type { Envelope, Origin } from '../messaging/envelope.ts'
@@ -77,9 +76,7 @@ export function prepareForward(cell: Cell, message: Message): (target: LocalRef)
   const isUntrusted = envelope.call?.isUntrusted === true
   // The first handler that has a schema parses the payload.
   const isExternal =
-    envelope.call?.isExternal === true &&
-    !Object.hasOwn(cell.definition.spec.accepts ?? {}, envelope.name) &&
-    behaviourOf(cell.host).parsesOnlyExternal
+    envelope.call?.isExternal === true && !Object.hasOwn(cell.definition.spec.accepts ?? {}, envelope.name)
   const retryKey = envelope.origin?.isAsk === true ? envelope.origin.receipt?.id : undefined
   const outgoing = withHeader(message, {
     metadata,

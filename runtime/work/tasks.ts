@@ -65,7 +65,7 @@ export function withMetadata<T>(metadata: Metadata | undefined, run: () => T): T
   invariant(task?.call !== undefined, 'Metadata was replaced outside a task')
   return inContextOf(
     new CallEnvelope(task, { ...task.call, metadata }),
-    () => inTrace((task.to as Cell).host, metadata, run),
+    () => inTrace(metadata, run),
     undefined,
   )
 }
@@ -125,11 +125,7 @@ class Task implements Activity {
     const context = new CallEnvelope(marker, { wrapper: marker, metadata: this.#metadata, signal })
     try {
       this.outcome = {
-        reply: await inContextOf(
-          context,
-          () => inTrace(cell.host, this.#metadata, () => body(signal)),
-          undefined,
-        ),
+        reply: await inContextOf(context, () => inTrace(this.#metadata, () => body(signal)), undefined),
       }
     } catch (error) {
       this.outcome = { error }

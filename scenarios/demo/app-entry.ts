@@ -33,7 +33,6 @@ function ignoreRunning(error: unknown): void {
 
 export const app = defineApp({
   name: 'demo',
-  compatibility: '0.8',
   summary: 'Run a sample shop.',
   config: { tour: param.option(param.json<Tour>('what this run of the demo has')) },
   actors: [shop, payments, inventory, ...departments],

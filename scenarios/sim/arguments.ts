@@ -1,7 +1,5 @@
 // Parses the arguments of `npm run sim`.
 import { parseArgs } from 'node:util'
-import { isCompatibility } from '../../runtime/compatibility.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 
 export const usage = `npm run sim -- [--seeds N] [--from N]     runs N seeds (default 100), from the first one (default 1)
 npm run sim -- --replay SEED [--only N,…] runs one seed, with only these faults, and writes its history
@@ -13,7 +11,6 @@ npm run sim -- --replay SEED [--only N,…] runs one seed, with only these fault
   --reads          queries and gets from every node, with one mirror or two, which must be exact
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
-  --compatibility VALUE  of the nodes; default: the newest
   --no-shrink      does not minimize the faults of a failing seed
   --cores N        how many seeds run at once; default: as many as there are cores
   --first          runs seeds sequentially and stops at the first failure
@@ -40,7 +37,6 @@ export interface SimRequest {
   readonly checksMargin?: boolean
   readonly changesMachines?: boolean
   readonly hasReads?: boolean
-  readonly compatibility?: Compatibility
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
   readonly isFirst: boolean
@@ -63,7 +59,6 @@ export function readArguments(args: readonly string[]): Arguments {
   const options = {
     ...numbers,
     folder: text,
-    compatibility: text,
     busy: flag,
     database: flag,
     transactions: flag,
@@ -80,9 +75,7 @@ export function readArguments(args: readonly string[]): Arguments {
   try {
     const { values } = parseArgs({ args: [...args], options })
     if (values.help) return { type: 'help' }
-    const { replay, only, folder, cores, compatibility } = values
-    if (compatibility !== undefined && !isCompatibility(compatibility))
-      throw new Error(`"${compatibility}" is not a compatibility`)
+    const { replay, only, folder, cores } = values
     return {
       type: 'run',
       from: wholeNumber(replay ?? values.from ?? '1'),
@@ -97,7 +90,6 @@ export function readArguments(args: readonly string[]): Arguments {
       ...(values.margin && { checksMargin: true }),
       ...(values.machines && { changesMachines: true }),
       ...(values.reads && { hasReads: true }),
-      ...(compatibility && { compatibility }),
       isTwice: values.twice,
       isFirst: values.first,
       shrinks: !values['no-shrink'] && !values.database && !values.machines,

@@ -6,7 +6,6 @@ import { mirroredFrom } from '../../runtime/cluster/placement/next-mirrors.ts'
 import type { InjectedFault, InjectedFaultKind } from './injected-fault.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 
 /** Maximum concurrent faults. */
 const atOnceMax = 2
@@ -39,8 +38,6 @@ export interface Plan {
   readonly mishaps: readonly InjectedFault[]
   /** Follows the recovery from the other faults, for a story with a `probe`. */
   readonly outage?: InjectedFault | undefined
-  /** The nodes' compatibility, unless the story sets one. @internal */
-  readonly compatibility?: Compatibility
   /** Whether the copies and votes are checked too. @internal */
   readonly checksMargin?: boolean
 }

@@ -16,7 +16,6 @@ type ReportOptions = Pick<
   | 'checksMargin'
   | 'changesMachines'
   | 'hasReads'
-  | 'compatibility'
 >
 
 /** Violations printed per seed. */
@@ -104,8 +103,7 @@ export class Report {
     return (
       this.#workload +
       (this.#options.hasSickNodes === true ? '--sick ' : '') +
-      (this.#options.checksMargin === true ? '--margin ' : '') +
-      (this.#options.compatibility === undefined ? '' : `--compatibility ${this.#options.compatibility} `)
+      (this.#options.checksMargin === true ? '--margin ' : '')
     )
   }
 

@@ -11,7 +11,6 @@ import { containRejection } from '../../node/platform/stray-errors.ts'
 import { runLineText } from '../testing/history/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
-import { newestCompatibility } from '../../runtime/compatibility.ts'
 import { runMachinesSimulation } from './machines/machines-run.ts'
 import { planForReads, ReadWorkload } from './reads/read-workload.ts'
 import type { Outcome } from './simulation.ts'
@@ -31,7 +30,6 @@ export interface SeedOptions extends Partial<
     | 'checksMargin'
     | 'changesMachines'
     | 'hasReads'
-    | 'compatibility'
     | 'isTwice'
     | 'isFirst'
     | 'isReplay'
@@ -71,7 +69,7 @@ export async function minimalFaults(
 }
 
 function planOf(seed: number, options: SeedOptions): Plan {
-  return { ...faultsOf(seed, options), compatibility: options.compatibility ?? newestCompatibility }
+  return faultsOf(seed, options)
 }
 
 function faultsOf(

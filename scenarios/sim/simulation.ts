@@ -314,10 +314,9 @@ class Simulation implements Arena {
   }
 
   #optionsOf(name: string, load: readonly string[]): ClusterNodeOptions {
-    const { threads, compatibility } = this.plan
+    const { threads } = this.plan
     const own = this.#story.nodeOptions?.(this.#nemesis.upgraded.has(name))
     return {
-      ...(compatibility && { compatibility }),
       ...own,
       load,
       threads,

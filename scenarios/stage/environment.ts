@@ -6,7 +6,6 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { AppTest } from '../testing/app/app-test.ts'
 import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Node } from '../../node/node.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 
 /** `sim`: simulated time and network. `local`: local processes. `attach`: an existing cluster. */
 export type Mode = 'sim' | 'local' | 'attach'
@@ -25,7 +24,6 @@ export interface EnvironmentOptions {
   readonly kinds: Kinds
   readonly threads: number
   readonly isDurable: boolean
-  readonly compatibility?: Compatibility | undefined
   readonly serves?: boolean | undefined
   /** File URLs of the modules that every node loads. */
   readonly load: readonly string[]

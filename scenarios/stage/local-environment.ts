@@ -155,7 +155,7 @@ export class LocalEnvironment implements Environment {
 }
 
 function ownOptions(
-  { threads, load, config = {}, isDurable, store, compatibility }: EnvironmentOptions,
+  { threads, load, config = {}, isDurable, store }: EnvironmentOptions,
   folder: string,
 ): NodeOptions {
   return {
@@ -164,7 +164,6 @@ function ownOptions(
     load,
     config,
     strict: true,
-    ...(compatibility && { compatibility }),
     ...(isDurable && store === undefined ? { journal: `${folder}/stage` } : {}),
   }
 }
@@ -172,7 +171,6 @@ function ownOptions(
 function nodeWords(options: EnvironmentOptions): string[] {
   const { threads, load } = options
   const words = [...load.flatMap((file) => ['--load', file]), '--threads', String(threads)]
-  if (options.compatibility !== undefined) words.push('--compatibility', options.compatibility)
   for (const [app, config] of Object.entries(options.config ?? {}))
     words.push('--set', `${app}=${JSON.stringify(config)}`)
   return words

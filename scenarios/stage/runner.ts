@@ -72,7 +72,6 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
     kinds,
     threads,
     isDurable,
-    compatibility: loaded.compatibility,
     acts: loaded.acts,
     serves: loaded.serves,
     load,

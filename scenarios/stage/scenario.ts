@@ -1,8 +1,8 @@
 // A scenario is a script with an expected result that runs on a simulated or real cluster.
+import { checkCompatibility } from '../../node/platform/compatibility-option.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Act, Kinds, Mode } from './environment.ts'
 import type { Stage } from './stage.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 
 export interface ScenarioSpec {
   /** A one-sentence description. */
@@ -14,8 +14,8 @@ export interface ScenarioSpec {
    * simulator, where all links are direct.
    */
   readonly kinds?: Kinds
-  /** The release whose defaults apply on the nodes that the scenario starts. An attached cluster keeps its own. */
-  readonly compatibility?: Compatibility
+  /** Has no effect. */
+  readonly compatibility?: '0.7' | '0.8'
   /** Worker threads of each node; default none. */
   readonly threads?: number
   /** Gives each node a journal for durable actors. Default false. */
@@ -57,9 +57,10 @@ export class Scenario {
  * Defines a scenario. Export it to run it with `troupe scenario run FILE`.
  * @throws {Fault} `scenario-invalid`
  * @example
- * export const hello = defineScenario({ compatibility: '0.8', summary: 'Says hello.', promise: 'hello', play: async () => 'hello' })
+ * export const hello = defineScenario({ summary: 'Says hello.', promise: 'hello', play: async () => 'hello' })
  */
 export function defineScenario(spec: ScenarioSpec): Scenario {
+  checkCompatibility(spec.compatibility)
   const { summary, promise, play, nodes = 0 } = spec
   const wrong =
     typeof play !== 'function'

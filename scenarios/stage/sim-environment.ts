@@ -3,8 +3,6 @@ import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { identityStub } from '../testing/app/app-test.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
-import { loadedApps } from '../../node/apps/app.ts'
-import { behaviourOf, unpinnedCompatibility } from '../../runtime/compatibility.ts'
 import { installDeterminismGuard } from '../sim/determinism-guard.ts'
 import { noConnections } from '../sim/substitutes/no-connections.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
@@ -27,20 +25,9 @@ export class SimEnvironment implements Environment {
   #own: ClusterNode | undefined
   readonly #heals: (() => void)[] = []
 
-  private constructor({
-    seed,
-    count,
-    kinds,
-    threads,
-    load,
-    config = {},
-    signal,
-    test,
-    compatibility,
-  }: EnvironmentOptions) {
+  private constructor({ seed, count, kinds, threads, load, config = {}, signal, test }: EnvironmentOptions) {
     this.#cluster = new TestCluster({ seed })
     this.#options = {
-      ...(compatibility && { compatibility }),
       load,
       config,
       threads,
@@ -62,18 +49,15 @@ export class SimEnvironment implements Environment {
     return environment
   }
 
-  async #open({ test, load, seed, compatibility }: EnvironmentOptions): Promise<void> {
+  async #open({ test, load, seed }: EnvironmentOptions): Promise<void> {
     const cluster = this.#cluster
     if (test !== undefined) {
       const scripted = await import('../sim/app/scripted-test.ts')
       await cluster.load(load)
       this.#test = this.#guards.use(new scripted.ScriptedTest(test, cluster, ['stage', ...this.names], seed))
     } else {
-      const definitions = await cluster.load(load)
-      const pinned =
-        compatibility ?? loadedApps(definitions).find(({ spec }) => spec.compatibility)?.spec.compatibility
-      if (behaviourOf({ compatibility: () => pinned ?? unpinnedCompatibility() }).guardsSimulatedScenarios)
-        this.#guards.defer(installDeterminismGuard((what) => void this.#refused.push(what), noConnections))
+      await cluster.load(load)
+      this.#guards.defer(installDeterminismGuard((what) => void this.#refused.push(what), noConnections))
     }
     this.#own = await cluster.start('stage', { ...this.#options, startBlocked: this.#test?.startBlocked })
     for (const name of this.names) await cluster.start(name, this.#optionsOf(name))

@@ -7,9 +7,6 @@ import { compiled } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../node/journal/walk.ts'
 import { replayFault } from '../../node/features/workflows/check-replay.ts'
-import { chosenCompatibility } from '../../node/platform/compatibility-option.ts'
-import { exportHead } from '../../node/journal/import-export/journal-import.ts'
-import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
 import { startNode } from '../../node/start-node.ts'
 import { workflowInvalid } from '../../node/features/workflows/faults.ts'
 import type { Definition } from '../../runtime/actor.ts'
@@ -32,9 +29,7 @@ export async function replayRuns(workflow: Pick<Definition, 'name'>, file: strin
   const journal = cleanup.adopt(await mkdtemp(join(tmpdir(), 'troupe-replay-')), (path) =>
     rm(path, { recursive: true }),
   )
-  const compatibility =
-    chosenCompatibility(undefined) ?? (await exportHead(new SystemDurableDisk(), file)).compatibility
-  const node = cleanup.use(await startNode({ journal, log: false, ...(compatibility && { compatibility }) }))
+  const node = cleanup.use(await startNode({ journal, log: false }))
   const { durability, clock } = node.runtime.host
   if (body === undefined || durability === undefined)
     throw workflowInvalid(`"${definition.name}" is not a workflow`)
@@ -51,11 +46,7 @@ export async function replayRuns(workflow: Pick<Definition, 'name'>, file: strin
       const replay = await readEntity(durability, storedEntity(definition, id))
       if (!replay.hasData) continue
       replayed++
-      const fault = await replayFault(
-        body,
-        { path: id, history: replay.state as History, copy, behaviour: node.behaviour },
-        clock,
-      )
+      const fault = await replayFault(body, { path: id, history: replay.state as History, copy }, clock)
       if (fault !== undefined) failures.push({ key, fault })
     }
   if (replayed > 0) return { replayed, failures }

@@ -19,7 +19,6 @@ import { simulatedServices } from './simulated-service.ts'
 import { processClock } from './process-context.ts'
 import type { App } from '../../node/apps/app.ts'
 import type { ClusterDeps } from '../../node/cluster/cluster-deps.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { CrashDisk } from './disk/crash-disk.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
@@ -82,8 +81,8 @@ export interface ClusterNodeOptions {
   readonly apps?: readonly App[]
   /** The configuration of each loaded app, by its name. */
   readonly config?: Readonly<Record<string, unknown>>
-  /** Like the node option. */
-  readonly compatibility?: Compatibility
+  /** Has no effect. */
+  readonly compatibility?: '0.7' | '0.8'
   /** Default `trusted`; the first node is `initial`. */
   readonly kind?: NodeKind
   /** Seed node names. Default: all other nodes started so far. */
@@ -355,8 +354,10 @@ export class TestCluster implements AsyncDisposable {
     const { hasJournal = true } = options
     const contracts = { clock, random, shuffle, threads, ...(hasJournal ? { journal } : {}) }
     preload()
-    const { compatibility } = options
-    const node = new Node({ ...settings, ...(compatibility && { compatibility }) }, contracts)
+    const node = new Node(
+      { ...settings, ...(options.compatibility && { compatibility: options.compatibility }) },
+      contracts,
+    )
     node.definitions.acceptsCopies = true
     node.definitions.adopt(await this.load(load))
     for (const app of options.apps ?? []) await node.definitions.addApp(app)
@@ -414,7 +415,6 @@ export class TestCluster implements AsyncDisposable {
     })
     store?.attach(cluster)
     node.enter(cluster, liveServerOf)
-    await node.compatibility.open(cluster)
     serveAdminCommands(node, cluster)
     if (hasApps) {
       const starting = processClock.run(clock, () => node.apps.start())

@@ -218,7 +218,7 @@ function unstoppable(node: TestNode): Fault {
  * @param options those of `startNode`, and a seed; `strict` is on unless it is switched off
  * @throws {Fault} `name-invalid` `file-unloadable` `file-empty` `definition-taken`
  * @example
- * await using node = await startTestNode({ compatibility: '0.8', seed: 7 })
+ * await using node = await startTestNode({ seed: 7 })
  */
 export async function startTestNode(options: TestNodeOptions = {}): Promise<TestNode> {
   const node = new TestNode(options)

@@ -2,12 +2,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import { configureGlobal } from 'fast-check'
 import { expect, vi } from 'vitest'
-import { resetDefaults } from './defaults.ts'
 
 configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) })
 // The previous file in this worker may have left fake timers installed.
 vi.useRealTimers()
-resetDefaults(expect.getState().testPath!)
 
 // Vitest makes a string of every index to compare typed arrays. It still decides and reports whatever is not equal here.
 // This file runs again for each test file, and the worker keeps its testers.

@@ -9,10 +9,9 @@ const reviewIntervalMs = 5_000
 
 /** A node that hosts avatars only answers requests, so it needs no message but the one that fetches the policy. */
 export function confineLaptops(app: AppContext<Config>): void {
-  const { cluster, config, node } = app
+  const { cluster, config } = app
   if (cluster.messageFilters === undefined) return
-  const isConfined = (): boolean =>
-    config.laptops === undefined ? node.behaviour.confinesLaptops : config.laptops === 'confined'
+  const isConfined = (): boolean => (config.laptops ?? 'confined') === 'confined'
   cluster.messageFilters.set('academy', ({ kind, path, message }) => {
     if (kind === 'local' && isConfined()) return path === 'governance/registry' && message === 'poll'
     return isTrusted({ kind }) || !protectedPaths.test(path)

@@ -11,8 +11,6 @@ import type { ToolContext } from './types.ts'
 
 /** Characters of earlier turns that an agent sends to its model. */
 export const contextLengthDefault = 400_000
-/** The default length and the most turns with the compatibility `0.3`. */
-export const shortContext = { length: 60_000, turns: 60 }
 /** Characters of JSON in the turns that an agent sends to its model whole, with their files and whole results. */
 const contextStoredLengthMax = 2_400_000
 /** The default room for a digest's summary, and for its calls. Every snapshot has the digest, so it stays small. */
@@ -44,12 +42,7 @@ export async function fitContext(
   lengthMax: number,
   context: ToolContext,
 ): Promise<Context> {
-  const turnsMax = context.self.node.behaviour.hasShortAgentContext ? shortContext.turns : Infinity
-  if (
-    earlier.length <= turnsMax &&
-    lengthOf({ digest, earlier }) <= lengthMax &&
-    sizeOf(earlier) <= contextStoredLengthMax
-  )
+  if (lengthOf({ digest, earlier }) <= lengthMax && sizeOf(earlier) <= contextStoredLengthMax)
     return { digest, earlier }
   let kept = 0
   let stored = 0
@@ -59,7 +52,6 @@ export async function fitContext(
     earlier.findLastIndex(
       (turn, index) =>
         (kept += turnLength(turn)) > lengthMax * shareOf(index) ||
-        earlier.length - index > turnsMax / 2 ||
         (stored += sizeOf([turn])) > contextStoredLengthMax / 2,
     ) + 1
   const old = earlier.slice(0, cut)

@@ -294,8 +294,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       status: (self, id: string) => runOf(self.state, id),
       view: (self, page?: Page) => pageOf(self, spec, page?.before),
       async history(self, page?: Page & { file?: string }) {
-        if (page?.file !== undefined)
-          return { turns: [], ...(await readFile(self, page.file, self.node.behaviour)) }
+        if (page?.file !== undefined) return { turns: [], ...(await readFile(self, page.file)) }
         return forCustomer(await pageOf(self, spec, page?.before))
       },
       async decide(self, given: AgentDecision) {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault, formatLevels, requireFormatLevel } from 'troupe'
 import { chat } from 'troupe/gateway'
 import { childOf, runChild } from './child.ts'
-import { contextLengthDefault, fitContext, lengthOf, shortContext } from './context.ts'
+import { contextLengthDefault, fitContext, lengthOf } from './context.ts'
 import { parseExactly, validatorOf } from './json-schema.ts'
 import { PreliminaryWriter } from './preliminary.ts'
 import { denial, requestOf } from './request.ts'
@@ -90,10 +90,7 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
     context.self.node.formatLevel < formatLevels.agentChildren
       ? undefined
       : { ...input.address, id: task.id, caller: task.caller, mayOutlast: true }
-  const showsValues =
-    task.isTurn &&
-    !context.self.node.behaviour.hidesAgentAttachments &&
-    context.self.node.formatLevel >= formatLevels.agentStreamedParts
+  const showsValues = task.isTurn && context.self.node.formatLevel >= formatLevels.agentStreamedParts
   using values = new PreliminaryWriter((preliminary) => input.report({ changes: [], preliminary }))
   const output = await callingTask.run(parent, () =>
     toolbox.call(call, context, {
@@ -150,10 +147,7 @@ function draftOptions(input: StepInput, { self }: ToolContext) {
 /** Halves the context for as long as it is too long for the model, or for the turn's spend limit. */
 async function callModel(input: StepInput, context: ToolContext): Promise<Step> {
   const { spec, task, run } = input
-  const lengthDefault = context.self.node.behaviour.hasShortAgentContext
-    ? shortContext.length
-    : contextLengthDefault
-  const { spendUsdMax = 1, stepsMax = 10, contextLengthMax = lengthDefault } = spec
+  const { spendUsdMax = 1, stepsMax = 10, contextLengthMax = contextLengthDefault } = spec
   const validator = task.schema && (await validatorOf(task.schema, 'the answer'))
   const settings = await spec.prepareStep?.({ stepNumber: run.steps, body: task.body }, context)
   for (let lengthMax = contextLengthMax; ;) {

@@ -1,11 +1,9 @@
 // Large files: attachments, generated images and tool results. Their parts are stored once, as `attached` events, so
 // that snapshots and views stay small. The turns hold only a reference, `data:TYPE;upload,ID`.
 import { hash } from 'node:crypto'
-import { Fault } from 'troupe'
 import { findTurn } from './archive.ts'
 import { checkTexts, invalid } from './input.ts'
 import { agentFilesLengthMax, filesLength } from './tool-output.ts'
-import type { Behaviour } from 'troupe'
 import type { Archived } from './archive.ts'
 import type { AgentState, Step } from './state.ts'
 import type { AgentFile, AgentFilePart, AgentView } from './types.ts'
@@ -86,18 +84,11 @@ export async function readUpload(self: Uploaded, id: string): Promise<string> {
 export async function readFile(
   self: Uploaded & Archived,
   file: string,
-  { hidesAgentAttachments }: Behaviour,
 ): Promise<Pick<AgentView, 'base64' | 'reference'>> {
   checkTexts({ file }, 2_000)
   const outputId = uploadIdOf(file)
   if (outputId?.startsWith(outputPrefix) && self.state.uploads?.has(outputId))
     return { base64: await readUpload(self, outputId) }
-  if (hidesAgentAttachments)
-    throw new Fault(
-      'access-denied',
-      'Cannot read an attachment: the compatibility keeps its content private',
-      { hint: 'Set the compatibility to "0.4" or later.' },
-    )
   const [, index, turnId] = /^(\d+):(.*)/s.exec(file) ?? []
   const turn = turnId === undefined ? undefined : await findTurn(self, turnId)
   const url = turn?.task.files?.[Number(index)]?.url

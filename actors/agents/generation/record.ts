@@ -71,7 +71,6 @@ export interface Generation {
   sources?: readonly Endpoint[]
   explores?: boolean
   /** Approval creates a strict pipeline. */
-  isStrict?: boolean
   check?: CheckReport
   suggestions?: string[]
   error?: string

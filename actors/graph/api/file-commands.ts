@@ -70,10 +70,9 @@ export const fileCommands: readonly AppCommand[] = [
       graph.get(id)
       const stored = graph.storeFile(file.bytes, context.caller.id)
       const name = basename(file.name || 'attachment')
-      const put =
-        linked && graph.storesPicturesAsNodes
-          ? fileBeside(id, name, stored)
-          : ({ op: 'put', id, attachments: { [name]: stored } } as const)
+      const put = linked
+        ? fileBeside(id, name, stored)
+        : ({ op: 'put', id, attachments: { [name]: stored } } as const)
       const { version } = graph.update([put], context.caller.id)
       return { name, ...stored, version }
     },

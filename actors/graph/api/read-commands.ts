@@ -26,7 +26,7 @@ export const readCommands: readonly AppCommand[] = [
       type: ofType,
       mode: param.option(param.choice('vector needs graph.embedder', ['hybrid', 'text', 'vector'])),
       prefix: param.flag('treat the last word as a prefix'),
-      wordForms: param.flag('find other forms of Russian words, as compatibility 0.7 always does'),
+      wordForms: param.flag('has no effect: every search finds other forms of Russian words'),
       ...paging,
     },
     run: ({ words, type, wordForms, ...options }, context) =>

@@ -146,16 +146,16 @@ export class ImportWriter {
   }
 
   /** Reports a row with an unknown or disputed end. Call it once the nodes are stored. */
-  acceptsEnds(file: string, table: string, { from, to }: Omit<Edge, 'properties'>): boolean {
+  acceptsEnds(file: string, { from, to }: Omit<Edge, 'properties'>): boolean {
     const missing = [from, to].filter((id) => this.#graph.index.typeOf(id) === undefined)
     const unknown = missing.find((id) => !this.#leftOut.has(id))
     if (unknown !== undefined) this.reportProblem(file, `there is no node "${unknown}"`)
-    return unknown === undefined && this.#hasUndisputedEnds(file, table, { from, to })
+    return unknown === undefined && this.#hasUndisputedEnds(file, { from, to })
   }
 
-  #hasUndisputedEnds(file: string, table: string, { from, to }: Pick<Edge, 'from' | 'to'>): boolean {
+  #hasUndisputedEnds(file: string, { from, to }: Pick<Edge, 'from' | 'to'>): boolean {
     const id = [from, to].find((end) => this.#nodeRows.disputed.has(end))
-    if (id === undefined || !this.#tableFiles.refusesDisputedEdges(table)) return true
+    if (id === undefined) return true
     this.reportProblem(file, `the tables disagree about the node "${id}", so this edge may mean another`)
     return false
   }
@@ -235,12 +235,8 @@ export class ImportWriter {
     const name = edgeName(operation)
     const { properties = {} } = operation
     const earlier = name === this.#lastEdge?.name ? this.#lastEdge : undefined
-    if (!this.#hasUndisputedEnds(file, table, operation)) return
-    if (
-      earlier &&
-      this.#tableFiles.refusesDisputedEdges(table) &&
-      !includesValues(properties, earlier.properties)
-    )
+    if (!this.#hasUndisputedEnds(file, operation)) return
+    if (earlier && !includesValues(properties, earlier.properties))
       throw new Error(
         `the edge ${name} has other values in ${earlier.file}; to keep both, import with --type '{file}' or --edges-as-nodes`,
       )

@@ -46,7 +46,7 @@ export interface ImportOptions extends TableDeclarations {
   readonly signal?: AbortSignal | undefined
 }
 
-type Settings = ImportOptions & { readonly refusesDisputedEdges?: boolean; readonly reading: TableReading }
+type Settings = ImportOptions & { readonly reading: TableReading }
 
 /** Without `rules`, the graph's earlier imports decide. */
 export async function importPath(
@@ -56,7 +56,6 @@ export async function importPath(
   author: string | undefined,
   options: ImportOptions & {
     readonly rules: ImportRules | undefined
-    readonly refusesDisputedEdges?: boolean
   },
 ): Promise<ImportReport> {
   const declared = checkedDeclarations(options)
@@ -102,7 +101,7 @@ class Importer {
     this.#root = root
     this.#author = author
     this.#options = options
-    this.#tableFiles = new TableFiles(log, options.reading.rules, options.refusesDisputedEdges)
+    this.#tableFiles = new TableFiles(log, options.reading.rules)
     this.#writer = new ImportWriter(graph, this.#reimport, this.#tableFiles, root, author)
     this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
@@ -193,7 +192,7 @@ class Importer {
       for (const { record, content, edge } of rows) {
         const place = placeOf(file, record)
         if (typeof content === 'string') this.#writer.reportProblem(place, content)
-        else if (edge === undefined || this.#writer.acceptsEnds(place, table.key, edge))
+        else if (edge === undefined || this.#writer.acceptsEnds(place, edge))
           await this.#addNode(place, content, { table, edge })
       }
       this.#advance(rows.length)

@@ -16,12 +16,10 @@ export class TableFiles {
   readonly ofLaterKind: Set<string> = new Set()
   /** By table, its declared type, and the types that its edges may have had before and have no longer. */
   readonly types: Map<string, { readonly current: string; readonly former: readonly string[] }> = new Map()
-  readonly #refusesDisputedEdges: boolean
   readonly #log: FeedLog
   readonly #presences = new Map<string, 'present' | 'gone' | 'unknown'>()
 
-  constructor(log: FeedLog, rules: ImportRules, refusesDisputedEdges: boolean = false) {
-    this.#refusesDisputedEdges = refusesDisputedEdges
+  constructor(log: FeedLog, rules: ImportRules) {
     this.#log = log
     this.rules = rules
   }
@@ -29,11 +27,6 @@ export class TableFiles {
   /** Whether the table's rows apply as in 0.4.0, also if they have not changed since it was last imported. */
   refreshes(table: string): boolean {
     return this.rules === '0.4' && !this.ofLaterKind.has(table)
-  }
-
-  /** Whether an edge is a bad row if tables disagree about it or its ends. No earlier release took a declared type. */
-  refusesDisputedEdges(table: string): boolean {
-    return this.#refusesDisputedEdges || this.types.has(table)
   }
 
   /** The JSON to store for the record of a row or an edge. */

@@ -20,7 +20,6 @@ import { russianForms } from './russian-forms.ts'
 import { Transaction } from './transaction.ts'
 import type { SearchHit, SearchOptions } from 'troupe/search'
 import { keepBorrowedFiles } from './shared-files.ts'
-import type { Behaviour } from 'troupe'
 import type { Announcement } from '../attachments/arrival-gate.ts'
 import type { AttachmentEntry } from '../attachments/attachments.ts'
 import type { ChunkStore } from '../attachments/chunk-store.ts'
@@ -63,7 +62,6 @@ interface GraphParts {
   readonly formatLevel: () => number
   readonly stamps: readonly string[]
   readonly queries: QueryEngine
-  readonly behaviour: () => Behaviour
 }
 
 export class Graph extends EventEmitter<{ changed: [] }> {
@@ -72,7 +70,6 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   readonly attachments: Attachments
   readonly #formatLevel: () => number
   readonly #stamps: readonly string[]
-  readonly #behaviour: () => Behaviour
   readonly #gate: ArrivalGate
   readonly #log: FeedLog
   readonly #roster: Roster
@@ -85,12 +82,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     log: FeedLog,
     roster: Roster,
     index: GraphIndex,
-    { warn, chunks, formatLevel, stamps, queries, behaviour }: GraphParts,
+    { warn, chunks, formatLevel, stamps, queries }: GraphParts,
   ) {
     super()
     this.setMaxListeners(0)
     this.index = index
-    this.#behaviour = behaviour
     this.#log = log
     this.#roster = roster
     this.#warn = warn
@@ -110,11 +106,6 @@ export class Graph extends EventEmitter<{ changed: [] }> {
       resume: () => this.applyAfterAttachments(),
       onError: (error) => warn(`Cannot fetch an attachment: ${messageOf(error)}`),
     })
-  }
-
-  /** @internal */
-  get storesPicturesAsNodes(): boolean {
-    return this.#behaviour().storesPicturesAsNodes && this.format === '3'
   }
 
   /** Format 2 is written while a cluster may roll back. @internal */
@@ -158,11 +149,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   /** Understands `-word`, `OR`, `tag:` and `path:`. `scope` is a node type. A `vector` search first waits until all nodes are embedded. */
   async search(words: string, options: SearchOptions = {}): Promise<SearchHit[]> {
     if (options.mode === 'vector') await this.index.search.embedPending(options.signal)
-    return searchNotes(
-      this.index,
-      words,
-      this.#behaviour().stemsRussianQueries ? { ...options, formsOf: russianForms } : options,
-    )
+    return searchNotes(this.index, words, { ...options, formsOf: russianForms })
   }
 
   /** The nodes with unresolved conflicts, in the order of their IDs. */
@@ -234,7 +221,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     const stamps = this.#formatLevel() < formatLevels.graphPropertyMerge ? undefined : this.#stamps
     using transaction = new Transaction(this.index, this.format, stamps)
     work(transaction)
-    if (this.storesPicturesAsNodes) keepBorrowedFiles(this.index, transaction)
+    keepBorrowedFiles(this.index, transaction)
     const [atMs, { format }] = [Date.now(), transaction]
     const updates = transaction.finish(this.#writer, atMs)
     const idOf = (name: string): string | never[] => this.index.documents.get(name)?.id ?? []

@@ -25,7 +25,7 @@ export class ProposalAlerts {
   /** Does not wait, because governance runs in the apps' threads, which may be blocked. */
   start(nowMs: number): void {
     const { node, config, app } = this.#service
-    if (config.alerts.length === 0 || !node.behaviour.announcesProposals) return
+    if (config.alerts.length === 0) return
     if (node.formatLevel < formatLevels.healingProposals) return
     if (this.#sending !== undefined) return
     this.#sending = this.#send(nowMs)

@@ -62,7 +62,7 @@ export function addUpgradeAction(loop: Loop): void {
         if (!(await judge(loop, { name, percent, known: before.findings }, signal))) untried.push(name)
       }
       const problem = `The release is untried on ${untried.join(', ')}, where no request has succeeded`
-      const needsTrial = loop.app.node.behaviour.refusesUntriedRelease && args.isRollback !== true
+      const needsTrial = args.isRollback !== true
       if (needsTrial && untried.length === before.nodes.length) throw actionFailed(problem)
       const notes = [...(untried.length > 0 ? [problem] : []), ...unmanagedNotes(loop, before)]
       return notes.length === 0 ? undefined : { note: notes.join('. ') }

@@ -79,7 +79,7 @@ class LocalProvider implements NodeProvider {
   }
 
   isFull(): boolean {
-    return this.#app.node.behaviour.sparesFullMachine && this.#cpu.read() > fullCpuShare
+    return this.#cpu.read() > fullCpuShare
   }
 
   list(): Promise<ManagedNode[]> {

@@ -57,8 +57,6 @@ export interface ReadContext extends ConnectorContext {
   readonly upsertKey?: readonly string[] | undefined
   /** Every sign that a listing is incomplete fails the task. Otherwise some signs only alert. */
   readonly isStrict?: boolean | undefined
-  /** What the last successful run has alerted of is only a warning. */
-  readonly alertsOnce?: boolean | undefined
   /** The task's policy for changed columns. */
   readonly drift?: string | undefined
   /** Set in a run. See `WriteContext`. */

@@ -24,21 +24,14 @@ const taskTimeoutMsDefault = 3_600_000
 /** Files that the status of a pipeline task lists. */
 const taskFilesMax = 1_000
 
-export function timeoutOf(
-  pipeline: Pipeline,
-  task: TaskSpec,
-): Pick<TaskJob, 'timeoutMs' | 'isTimeoutExplicit'> {
-  const explicitMs = task.timeoutMs ?? pipeline.timeoutMs
-  return {
-    timeoutMs: explicitMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0),
-    isTimeoutExplicit: explicitMs !== undefined,
-  }
+export function timeoutOf(pipeline: Pipeline, task: TaskSpec): Pick<TaskJob, 'timeoutMs'> {
+  return { timeoutMs: task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0) }
 }
 
 export interface TaskJob
   extends
-    Pick<ReadContext, 'isStrict' | 'alertsOnce'>,
-    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins' | 'emptiedSources'> {
+    Pick<ReadContext, 'isStrict'>,
+    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'emptiedSources'> {
   readonly project: string
   readonly name: string
   readonly task: TaskSpec
@@ -55,8 +48,6 @@ export interface TaskJob
   readonly consumers?: Consumers | undefined
   readonly sourceCursor?: string | undefined
   readonly timeoutMs: number
-  /** The definition sets `timeoutMs`. */
-  readonly isTimeoutExplicit?: boolean
   readonly timeZone?: string | undefined
 }
 
@@ -88,8 +79,6 @@ export async function runAttempt(
   const { name, task, timeoutMs } = job
   using timeout = new AttemptTimeout(timeoutMs)
   const signal = AbortSignal.any([cancel, timeout.signal])
-  const countsWaits =
-    job.isTimeoutExplicit === true && job.isStrict !== true && environment.pausesExplicitTimeouts !== true
   const outcome: Outcome = {}
   try {
     await using workspace = new Workspace({
@@ -97,7 +86,7 @@ export async function runAttempt(
       log,
       onWait(reason) {
         if (reason === undefined) timeout.resume()
-        else if (!countsWaits) timeout.pause()
+        else timeout.pause()
         onWait?.(reason)
       },
       memoryMiB: task.memoryMiB,

@@ -27,7 +27,6 @@ export interface BaselineContext extends EndpointScope {
   readonly onMissing?: 'fail' | 'warn' | undefined
   /** The input has only the rows that are new in this run, so it is often empty. */
   readonly isIncrement?: boolean | undefined
-  readonly checksJoins?: boolean | undefined
   /** Those of a sink's sources that `hasEmptied` finds. */
   readonly emptiedSources?: readonly string[] | undefined
 }
@@ -133,9 +132,9 @@ export async function judgeTarget(
 export async function judgeJoins(
   subject: unknown,
   sql: string,
-  { workspace, checkpoint, checksJoins }: BaselineContext,
+  { workspace, checkpoint, onMissing }: BaselineContext,
 ): Promise<Baseline | undefined> {
-  if (checksJoins !== true) return undefined
+  if (onMissing === undefined) return undefined
   const of = digestOf(subject)
   const before = checkpoint?.baseline?.of === of ? checkpoint.baseline.joins : undefined
   const joins = []

@@ -52,15 +52,13 @@ interface SeenRows extends Entries {
   readonly hasTies?: boolean
 }
 
-interface CursorContext extends ConnectorContext, Pick<ReadContext, 'isStrict'> {
+interface CursorContext extends ConnectorContext {
   /** The folder for stored entries. A preview has none. */
   readonly folder: string | undefined
   /** The query was edited, so the columns of delivered rows may differ now. */
   readonly isEdited: boolean
   /** Every sink keeps the last row of each key, so a row that may have changed can be delivered again. */
   readonly isUpserted: boolean
-  /** After edits or deletions during a reading, the cursor stays until a run meets none, as if it were strict. */
-  readonly holdsCursor?: boolean | undefined
   /** The columns of the last run. */
   readonly previous: readonly Column[]
 }
@@ -173,11 +171,10 @@ export async function applyCursor(
   const isComplete = isChecked(options)
   const whole = index ?? all
   const start = await valueOf(whole, column, windowStart(column, options, startedMs), context)
-  const holdsCursor = context.holdsCursor === true || context.isStrict === true
   // Without the check, the rows before the window are forgotten, so it never moves back.
   // After a shift it stays, and the next run finds the skipped rows among the remembered ones.
   // A source that changes during every reading may stay one run behind instead, so each row is still requested twice.
-  const confirmed = shift?.hasOnlyGrown === true || !holdsCursor ? seen?.postponed : undefined
+  const confirmed = shift?.hasOnlyGrown === true ? seen?.postponed : undefined
   const cursor = isComplete
     ? start
     : await later(shift === undefined ? start : confirmed, last.cursor, context)

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
-import { appSettings, Fault, standaloneBehaviour } from 'troupe'
+import { appSettings, Fault } from 'troupe'
 import { clusterKey, vault } from 'troupe/identity'
 import { namePattern } from '../definition/pipeline.ts'
 import { prefixed, substitute } from '../definition/variables.ts'
@@ -38,13 +38,6 @@ export interface Environment {
   readonly isConfined: boolean
   readonly variables: Params
   readonly temporaryFolder?: string
-  /** Whether JSON fields are named and typed as with the compatibility `0.3`. */
-  readonly infersFieldsPerRun?: boolean | undefined
-  /** These two rows of the compatibility apply to a strict pipeline anyway. */
-  readonly holdsCursorAfterEdits?: boolean | undefined
-  readonly pausesExplicitTimeouts?: boolean | undefined
-  readonly warnsOnlyOfLostRows?: boolean | undefined
-  readonly warnsOfUnusedSchedule?: boolean | undefined
   resolvePath(path: string): string
   connection(name: string, declared: Pipeline['connections']): Promise<Endpoint>
   hashKey(): Promise<string | undefined>
@@ -75,8 +68,6 @@ export function localEnvironment(
   const keyFile = join(dataDir, 'hash-key')
   return {
     isConfined: false,
-    // A task of an outside scheduler runs without a node.
-    ...rowsOf(standaloneBehaviour()),
     variables,
     resolvePath: (path) => resolve(folder, path),
     async connection(name, declared = {}) {
@@ -89,32 +80,13 @@ export function localEnvironment(
   }
 }
 
-export function actorEnvironment(
-  self: Pick<Self, 'ref' | 'lookup'> & Partial<Pick<Self, 'node'>>,
-  project: string,
-): Environment {
-  return {
-    ...environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self),
-    ...(self.node && rowsOf(self.node.behaviour)),
-  }
+export function actorEnvironment(self: Pick<Self, 'ref' | 'lookup'>, project: string): Environment {
+  return environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self)
 }
 
 /** The environment of a project on a node that runs the pipelines app. The caller checks the user's role. */
 export function projectEnvironment(node: Node, project: string): Environment {
-  return {
-    ...environmentOf(node.apps.get<PipelinesConfig>('pipelines'), project, node),
-    ...rowsOf(node.behaviour),
-  }
-}
-
-function rowsOf(behaviour: Node['behaviour']): Partial<Environment> {
-  return {
-    infersFieldsPerRun: behaviour.infersFieldsPerRun,
-    holdsCursorAfterEdits: behaviour.holdsCursorAfterEdits,
-    pausesExplicitTimeouts: behaviour.pausesExplicitTimeouts,
-    warnsOnlyOfLostRows: behaviour.warnsOnlyOfLostRows,
-    warnsOfUnusedSchedule: behaviour.warnsOfUnusedSchedule,
-  }
+  return environmentOf(node.apps.get<PipelinesConfig>('pipelines'), project, node)
 }
 
 function environmentOf(

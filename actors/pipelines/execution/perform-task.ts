@@ -34,8 +34,8 @@ export interface TaskContext
   extends
     WriteContext,
     EndpointScope,
-    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'checksJoins' | 'emptiedSources'>,
-    Pick<ReadContext, 'onFiles' | 'transforms' | 'isStrict' | 'alertsOnce'> {
+    Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'emptiedSources'>,
+    Pick<ReadContext, 'onFiles' | 'transforms' | 'isStrict'> {
   readonly timeZone?: string | undefined
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */
   readonly mode: 'run' | 'dry-run' | 'validate'
@@ -74,8 +74,6 @@ export async function performTask(
     if (isIncremental(source))
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
     const result = await readSource(source, {
-      infersFieldsPerRun: context.environment.infersFieldsPerRun,
-      holdsCursor: context.environment.holdsCursorAfterEdits,
       ...context,
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,
@@ -161,7 +159,7 @@ function withBaseline(table: Table, baseline: Baseline | undefined): Result {
 function alertOfUnreadFiles(
   read: Endpoint,
   { connector, options }: Resolved,
-  { consumers, workspace, checkpoint, alertsOnce }: TaskContext,
+  { consumers, workspace, checkpoint }: TaskContext,
 ): string | undefined {
   // A path with variables chooses its file on purpose.
   if (
@@ -175,7 +173,7 @@ function alertOfUnreadFiles(
     unreadFilesWarning(String(options['path']), options['series'] === true, consumers.paths)
   if (warning === undefined) return undefined
   const digest = hash('sha256', warning).slice(0, 12)
-  if (alertsOnce === true && checkpoint?.unread === digest) workspace.warn(warning)
+  if (checkpoint?.unread === digest) workspace.warn(warning)
   else workspace.alertOfLoss(warning)
   return digest
 }

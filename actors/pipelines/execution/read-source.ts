@@ -25,7 +25,7 @@ export interface SourceRequest
   extends
     ConnectorContext,
     Partial<SinkNeeds>,
-    Pick<ReadContext, 'transforms' | 'onFiles' | 'cursorField' | 'isStrict' | 'alertsOnce'> {
+    Pick<ReadContext, 'transforms' | 'onFiles' | 'cursorField' | 'isStrict'> {
   readonly checkpoint?: Checkpoint | undefined
   readonly formerCheckpoints?: Checkpoints | undefined
   /** Identifies the selected data. Default: by the resolved options. */
@@ -36,9 +36,6 @@ export interface SourceRequest
   readonly loadId?: string | undefined
   readonly drift?: TaskSpec['drift']
   readonly limit?: number | undefined
-  readonly infersFieldsPerRun?: boolean | undefined
-  /** See `CursorContext`. */
-  readonly holdsCursor?: boolean | undefined
 }
 
 export async function readSource(
@@ -149,12 +146,10 @@ function withHidden(columns: readonly Column[], { options }: Resolved): Column[]
 /** What a source of records remembers if its rows join those of earlier runs. */
 function memoryOf(
   resolved: Resolved,
-  { isAccumulated, checkpoint, infersFieldsPerRun }: SourceRequest,
+  { isAccumulated, checkpoint }: SourceRequest,
   known: readonly Column[],
 ): { history?: FieldHistory; fieldNames?: FieldNames } {
   if (isAccumulated !== true || !hasOptionalFields(resolved)) return {}
-  // A source that already remembers its fields goes on, since its targets have columns for them.
-  if (infersFieldsPerRun === true && checkpoint?.fields === undefined) return {}
   const fieldNames = new FieldNames(checkpoint?.fields ?? [], known)
   // Entities are read again when a field changes its type.
   return resolved.connector.name === 'entities'

@@ -51,8 +51,7 @@ export async function validateDefinition(
   const variables = variablesOf(pipeline, resolveParams(pipeline, options.params), 0, Date.now())
   const scope = { environment, variables, connections: pipeline.connections }
   const issues = environment.isConfined ? credentialIssues(pipeline) : []
-  const checksSchedule = environment.warnsOfUnusedSchedule === true && pipeline.schedule !== undefined
-  if (checksSchedule && nextScheduled(pipeline, Date.now()) === undefined)
+  if (pipeline.schedule !== undefined && nextScheduled(pipeline, Date.now()) === undefined)
     issues.push({
       severity: 'warning',
       path: 'schedule',

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault, standaloneBehaviour } from 'troupe'
+import { Fault } from 'troupe'
 import { consumersOf, cursorOf, sourcesOf } from '../definition/graph.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
 import { runAttempt, settleSource, timeoutOf } from '../execution/attempt.ts'
@@ -93,9 +93,7 @@ export async function runExternalTask(
     }
   }
 
-  /** The baselines are part of the checkpoints, which an earlier compatibility stores as they were. */
   async function comparisonOf({ name, connections, variables }: TaskJob): Promise<Partial<TaskJob>> {
-    if (!standaloneBehaviour().keepsLastGoodResult) return {}
     let isIncrement = false
     const emptiedSources: string[] = []
     for (const [source, task] of pipeline.tasks[name]?.write ? sourcesOf(pipeline, name) : []) {
@@ -108,7 +106,6 @@ export async function runExternalTask(
       onMissing: request.accept === true ? 'warn' : 'fail',
       isIncrement,
       emptiedSources,
-      checksJoins: true,
     }
   }
 

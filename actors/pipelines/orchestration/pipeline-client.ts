@@ -60,8 +60,6 @@ export interface SaveOptions {
   readonly author: string
   readonly message?: string | undefined
   readonly baseVersion?: number | undefined
-  /** Applies only to a new pipeline. Default: by the compatibility. */
-  readonly isStrict?: boolean | undefined
   readonly params?: Params | undefined
   readonly signal: AbortSignal
 }
@@ -90,8 +88,7 @@ export async function savePipeline(
   source: unknown,
   options: SaveOptions,
 ): Promise<Saved> {
-  const { signal, params, isStrict: wantsStrict, ...details } = options
-  const isStrict = wantsStrict === true || node.behaviour.createsStrictPipelines
+  const { signal, params, ...details } = options
   const { name } = await parsePipeline(source)
   const client = new PipelineClient(node, project, name)
   const environment = projectEnvironment(node, project)
@@ -106,8 +103,7 @@ export async function savePipeline(
   })
   if (pipeline === undefined || !isValid) throw pipelineInvalid(issues)
   const keyIssues = current ? await changedKeyIssues(current.pipeline, pipeline, { environment, signal }) : []
-  if (node.behaviour.refusesUnfitKeys && keyIssues.some(({ severity }) => severity === 'error'))
-    throw pipelineInvalid(keyIssues)
+  if (keyIssues.some(({ severity }) => severity === 'error')) throw pipelineInvalid(keyIssues)
   if (needsLevel7(pipeline))
     requireFormatLevel(
       node,
@@ -143,7 +139,7 @@ export async function savePipeline(
   }
   await askCatalog(node, (ref) => ref.ask('addPipeline', { project, name }))
   const version = await client.ask((ref) =>
-    ref.ask('save', { pipeline, incremental, text, ...details, ...(isStrict && { isStrict }) }),
+    ref.ask('save', { pipeline, incremental, text, ...details, isStrict: true }),
   )
   return {
     project,

@@ -178,17 +178,15 @@ function poll(self: RunSelf, name: string, starts = false): void {
 /** How the task compares its outcome with earlier runs. */
 function comparisonOf({ node, state }: RunSelf, job: RunJob, name: string): Partial<TaskJob> {
   if (node.formatLevel < formatLevels.pipelineDelivery) return {}
-  const { keepsLastGoodResult } = node.behaviour
   const sources = sourcesOf(job.pipeline, name)
   const emptied = sources.filter(
     ([source, task]) =>
       !job.incremental.includes(source) && hasEmptied(task, state.tasks[source]?.checkpoint),
   )
   return {
-    ...(keepsLastGoodResult && { emptiedSources: emptied.map(([source]) => source) }),
-    onMissing: keepsLastGoodResult && state.tasks[name]?.isAccepted !== true ? 'fail' : 'warn',
+    emptiedSources: emptied.map(([source]) => source),
+    onMissing: state.tasks[name]?.isAccepted !== true ? 'fail' : 'warn',
     isIncrement: sources.some(([source]) => job.incremental.includes(source)),
-    checksJoins: keepsLastGoodResult,
   }
 }
 

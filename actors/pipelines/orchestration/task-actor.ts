@@ -93,16 +93,9 @@ function start(self: TaskSelf, number: number, job: TaskJob): void {
     if (attempt.logs.length < taskLogLinesMax)
       attempt.logs.push({ atMs: Date.now(), message: message.slice(0, 1000) })
   }
-  const alertsOnce = job.isStrict === true || self.node.behaviour.alertsOnceOfFiles
   const onWait = (reason: string | undefined): void => void (attempt.waitingFor = reason)
   const run = (signal: AbortSignal): Promise<Outcome> =>
-    runAttempt(
-      { ...job, alertsOnce },
-      environment,
-      AbortSignal.any([signal, attempt.cancel.signal]),
-      log,
-      onWait,
-    )
+    runAttempt(job, environment, AbortSignal.any([signal, attempt.cancel.signal]), log, onWait)
   self.task(run, {
     key: 'attempt',
     done: 'done',

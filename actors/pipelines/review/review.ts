@@ -115,7 +115,6 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
     const { deployed } = options
     const write = pipeline.tasks[name]?.write
     return (
-      environment.warnsOnlyOfLostRows === true &&
       Object.values(deployed?.tasks ?? {}).some((task) => isDeepStrictEqual(task.write, write)) &&
       !(await readsIncrements(name))
     )

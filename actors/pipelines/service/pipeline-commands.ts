@@ -131,7 +131,7 @@ export const pipelineCommands: readonly AppCommand[] = [
       definition,
       message: param.option(param.text('what has changed')),
       baseVersion: versionNumber('fail unless this is the latest version; 0 for a new pipeline'),
-      strict: param.flag('create the pipeline as the compatibility 0.7 does'),
+      strict: param.flag('has no effect: every new pipeline is strict'),
     },
     http: { method: 'POST', path: '/pipelines', status: 201 },
     async run(input, { app, node, project, caller, signal }) {
@@ -140,7 +140,6 @@ export const pipelineCommands: readonly AppCommand[] = [
         author: caller.id,
         message: input.message?.slice(0, 500),
         baseVersion: input.baseVersion,
-        isStrict: input.strict,
         signal,
       }
       const saved = await savePipeline(node, project, text, options)

@@ -89,7 +89,6 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
           transforms: transformsForFileNames(pipeline, name),
           drift: pipeline.tasks[name]?.drift,
           cursorField: options['cursor'] as string | undefined,
-          infersFieldsPerRun: environment.infersFieldsPerRun,
         },
       )
     ).table

@@ -1,13 +1,12 @@
 // Rehearses a release on stored data. It reads every entity with the new definitions, and changes nothing.
 import { isDeepStrictEqual } from 'node:util'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { commitOf, journalSource, Replay } from '../../../runtime/durable/state/replay.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { unwrapped } from '../../../runtime/messaging/call-message.ts'
-import { loadedApps, pinnedCompatibility } from '../app.ts'
+import { loadedApps } from '../app.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../journal/walk.ts'
 import { familyNames } from '../../platform/modules/families.ts'
 import { isActive } from '../../features/workflows/history.ts'
@@ -25,9 +24,7 @@ import {
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../../runtime/definition-options.ts'
-import { openDoors } from '../room-doors.ts'
 import type { IndexStore } from '../../features/queries/indexes/stored-states.ts'
-import type { Behaviour, Compatibility } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
@@ -48,16 +45,12 @@ const comparedReplays = { entities: 100, records: 10_000 }
 export interface CheckedStore extends Durability {
   /** A backup has no indexes. */
   readonly indexes?: IndexDatabase | undefined
-  /** The value with which `codec` reads. */
-  readonly compatibility?: Compatibility
   /** False for a replica that another of the stores has too. */
   isAuthoritative?(path: string): Promise<boolean>
 }
 
 export interface CheckOptions {
   readonly clock: Clock
-  /** Default: what the apps pin. */
-  readonly compatibility?: () => Compatibility | undefined
   readonly signal?: AbortSignal | undefined
   readonly progress?: ((paths: number) => void) | undefined
 }
@@ -95,20 +88,16 @@ interface TypeCheck {
 class ReleaseCheck {
   readonly #definitions: Definitions
   readonly #clock: Clock
-  readonly #behaviour: Behaviour
   readonly #types = new Map<string, TypeCheck>()
   /** The first segments of the apps' declared roots. */
   readonly #roots: ReadonlySet<string>
   /** An actor that an app spawns can have any path, so data without a type may belong to it. */
   readonly #spawnsActors: boolean
 
-  constructor(definitions: Definitions, { clock, compatibility }: CheckOptions) {
+  constructor(definitions: Definitions, { clock }: CheckOptions) {
     const apps = loadedApps(definitions)
     this.#definitions = definitions
     this.#clock = clock
-    this.#behaviour = behaviourOf({
-      compatibility: () => compatibility?.() ?? pinnedCompatibility(apps) ?? 'current',
-    })
     this.#roots = new Set(
       apps.flatMap(({ singletons, perNode }) => [...singletons.keys(), ...perNode.keys()].map(typeOf)),
     )
@@ -146,10 +135,6 @@ class ReleaseCheck {
   }
 
   findings(): ReleaseFinding[] {
-    const apps = this.#behaviour.guardsRooms ? [] : loadedApps(this.#definitions)
-    for (const app of apps)
-      for (const { type, problem, hint } of openDoors(app, apps))
-        this.#checkOf(type).found.note(`${problem}. ${hint}`)
     for (const { definition } of this.#definitions.list())
       for (const warning of optionWarnings(definition))
         this.#checkOf(definition.name).found.note(`it ${warning}`)
@@ -169,9 +154,8 @@ class ReleaseCheck {
 
   /** Has a `previous` table only if that table would answer queries. */
   async #tablesIn(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
-    const buildsOnline = this.#behaviour.buildsIndexesOnline
-    const { previous, ...choice } = await chooseTable(store, definition, { buildsOnline })
-    const isOnline = buildsOnline && previous !== undefined && canAnswerMeanwhile(store.database, previous)
+    const { previous, ...choice } = await chooseTable(store, definition)
+    const isOnline = previous !== undefined && canAnswerMeanwhile(store.database, previous)
     return { ...choice, previous: isOnline ? previous : undefined }
   }
 
@@ -240,7 +224,7 @@ class ReleaseCheck {
         )
     } else if (isActive(replay.state as History)) {
       found.openRuns++
-      add(await runProblem(body, id, replay.state as History, this.#clock, this.#behaviour))
+      add(await runProblem(body, id, replay.state as History, this.#clock))
     }
   }
 

@@ -17,12 +17,9 @@ import { PostgresIndexDatabase } from '../../stores/postgres/index-database.ts'
 import { PostgresJournal } from '../../stores/postgres/journal/postgres-journal.ts'
 import { newestCopy, openSource } from '../../stores/postgres/store-transfer/source.ts'
 import { supportedVersion } from '../../stores/postgres/schema.ts'
-import { readFacts } from '../../stores/postgres/untrusted/admission.ts'
-import { clusterCompatibility } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { parseStoreUrl } from '../../store-options.ts'
 import { SqliteDatabase } from '../../features/queries/sqlite/sqlite-database.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
-import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { CheckedStore } from './check-release.ts'
 
@@ -35,8 +32,6 @@ export interface OpenOptions {
   /** A database without Troupe's schema is no fault. */
   readonly allowEmpty?: boolean
   readonly cleanup: AsyncDisposableStack
-  /** What the operator has chosen or the apps pin. Default: the value that is stored with the data. */
-  readonly compatibility?: Compatibility | undefined
 }
 
 /** @param places one store or backup, or the data folders of all nodes @throws {Fault} `data-missing`, and those of the place */
@@ -50,20 +45,12 @@ export async function openStores(places: readonly string[], options: OpenOptions
     supervision: new SupervisionTree(),
   })
   const codec = hostCodec(() => host)
-  function adopt(stored: Compatibility): Compatibility {
-    host.compatibility = () => options.compatibility ?? stored
-    return host.compatibility()
-  }
   const url = places.find((place) => /^postgres(ql)?:/.test(place))
   if (url !== undefined) {
     const database = new Database(parseStoreUrl(url))
     const journal = cleanup.adopt(new PostgresJournal(database), (opened) => opened.close())
-    if ((await supportedVersion(database)) > 0) {
-      const facts = await readFacts(database)
-      // A store on which no node has started has no format level yet.
-      const compatibility = adopt(clusterCompatibility(facts, facts.lastMember === 0 ? 'current' : undefined))
-      return [{ journal, codec, compatibility, indexes: new PostgresIndexDatabase(database) }]
-    }
+    if ((await supportedVersion(database)) > 0)
+      return [{ journal, codec, indexes: new PostgresIndexDatabase(database) }]
     if (options.allowEmpty === true) return []
     throw nothingAt(
       database.address.label,
@@ -82,11 +69,6 @@ export async function openStores(places: readonly string[], options: OpenOptions
   for (const { place, copy } of copies) folders.push(...(await copyNodes(place, copy, options)))
   const source = await openSource(folders, cleanup).catch(explainIncomplete)
   const journals = folders.map((folder) => join(folder, 'journal')).filter((folder) => existsSync(folder))
-  const compatibility = adopt(
-    source.facts === undefined
-      ? (source.nodes[0]?.compatibility ?? 'current')
-      : clusterCompatibility(source.facts),
-  )
   return source.nodes.map((node, index) => {
     const hasIndexes = indexFiles.some((name) => existsSync(join(journals[index] ?? '', name)))
     const indexes = hasIndexes
@@ -95,7 +77,6 @@ export async function openStores(places: readonly string[], options: OpenOptions
     return {
       journal: node.journal,
       codec,
-      compatibility,
       indexes,
       isAuthoritative: async (path) => (await newestCopy(source, path)) === node,
     }

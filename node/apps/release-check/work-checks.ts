@@ -4,7 +4,6 @@ import { escapeText } from '../../../runtime/faults/escape.ts'
 import { validatePayload } from '../../../runtime/messaging/validation.ts'
 import { replayFault } from '../../features/workflows/check-replay.ts'
 import { thrownProblem } from './state-checks.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Message } from '../../../runtime/messaging/call-message.ts'
@@ -47,9 +46,8 @@ export async function runProblem(
   path: string,
   history: History,
   clock: Clock,
-  behaviour: Behaviour,
 ): Promise<Problem | undefined> {
-  const fault = await replayFault(body, { path, history, copy: copyData, behaviour }, clock)
+  const fault = await replayFault(body, { path, history, copy: copyData }, clock)
   if (fault === undefined) return undefined
   if (fault.code === 'workflow-broken')
     return { ...thrownProblem('fail in their function', fault), unit: 'open runs' }

@@ -72,11 +72,8 @@ async function start(): Promise<Started> {
   const { session, options } = loaded
   closeDebugPort = session.debugAddress && listenForDebugger(session.debugAddress)
   const listener = await Listener.open({ ...options.http, listen: '127.0.0.1:0' }, session.address)
-  const { prepareUnpinnedNotice } = await import('../../service/unpinned-notice.ts')
-  const noteIfUnpinned = prepareUnpinnedNotice(options)
   const service = await openService(options, { ...session, listener })
   running = { service, listener }
-  noteIfUnpinned(service)
   void checkData(service)
   return {
     url: service.url,
@@ -94,10 +91,7 @@ async function checkData({ node }: Service): Promise<void> {
   try {
     const { checkRelease } = await import('../../apps/release-check/check-release.ts')
     const store = { ...durability, indexes: await node.queries.database() }
-    const findings = await checkRelease(node.definitions, [store], {
-      clock,
-      compatibility: () => node.runtime.host.compatibility(),
-    })
+    const findings = await checkRelease(node.definitions, [store], { clock })
     const lines = findingLines(
       findings.filter(({ example, type }) => example !== undefined && type !== '(actors)'),
     )

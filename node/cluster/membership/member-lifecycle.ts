@@ -17,7 +17,6 @@ import {
 import { joinRetryMs, Membership } from './membership.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { MonitorDriver } from './monitor-driver.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
@@ -194,9 +193,9 @@ export class MemberLifecycle {
   }
 
   get #doesRestartEndDrain(): boolean {
-    const { councilClient, transport, runtime } = this.#deps
+    const { councilClient, transport } = this.#deps
     const { until } = councilClient.facts.keptDrainOf(transport.peer) ?? {}
-    return until === 'restart' || (until === 'undo' && !behaviourOf(runtime.host).keepsDrains)
+    return until === 'restart'
   }
 
   /** Marks the member as up once its checks pass. Returns early if it ends. */

@@ -4,10 +4,6 @@ import { FailureCodec } from './failure-codec.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { FailureMonitor } from '../../../runtime/cluster/failure/failure-monitor.ts'
 import { leaseTimingDefault, tickEveryMs } from '../../../runtime/cluster/failure/timing.ts'
-import {
-  toleratedDeafnessMs,
-  toleratedSilenceMs,
-} from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { leaseMsOf } from '../../../runtime/cluster/state/member.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -52,8 +48,6 @@ export class MonitorDriver {
       clock,
       random,
       timing: { ...leaseTimingDefault, leaseMs },
-      silenceMs: () => toleratedSilenceMs(deps.facts()),
-      deafnessMs: () => toleratedDeafnessMs(deps.facts()),
       send: (to, message) => deps.send(to, this.#codec.encode(message)),
       onFrozen: () => {
         deps.leaseChanged()

@@ -83,12 +83,9 @@ export class MirrorMonitor {
     this.#alarm?.cancel()
   }
 
-  /** Without held placement, the next restart would undo it. */
   #evensOut(): boolean {
-    const { facts, journal, holdsPlacement } = this.#deps
-    return (
-      holdsPlacement?.() === true && facts().heldPlacement === undefined && journal.tip < evenedOutRecords
-    )
+    const { facts, journal } = this.#deps
+    return facts().heldPlacement === undefined && journal.tip < evenedOutRecords
   }
 
   /**
@@ -96,9 +93,9 @@ export class MirrorMonitor {
    * gets only what it has missed. Otherwise its replacement would get a copy of everything.
    */
   #lateMsOf(peer: number): number {
-    const { facts, waitsForMirrorRemoval } = this.#deps
+    const { facts } = this.#deps
     const member = facts().member(peer)
-    if (member === undefined || waitsForMirrorRemoval?.() !== true) return mirrorLateMs
+    if (member === undefined) return mirrorLateMs
     return Math.min(replicaStallMsMax, mirrorLateMs + leaseMsOf(member) - leaseMsDefault)
   }
 

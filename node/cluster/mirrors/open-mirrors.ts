@@ -12,8 +12,6 @@ import { recordsUnavailable } from '../../hosting/thread-rpc/unavailable.ts'
 import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
 import { recordVersions } from './failover/record-versions.ts'
 import { removeDivergedCopies, saveDivergedCopy } from './failover/diverged-copies.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
-import { clusterCompatibility } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { listStreams, parseListing } from './catch-up/stream-listing.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
@@ -71,17 +69,9 @@ export function openMirrors(
     count,
     rejoin: deps.rejoin,
     isRestored: deps.isRestored,
-    restoredNodes: behaviourOf(runtime.host).backsUpWithoutAbsentRoots ? deps.restoredNodes : undefined,
-    isFromBackup:
-      (deps.isFromBackup === true && behaviourOf(runtime.host).distrustsBackups) ||
-      (deps.isFromJournalBackup === true && behaviourOf(runtime.host).distrustsRestoredJournals),
-    holdsPlacement: () => behaviourOf(runtime.host).holdsPlacement,
-    waitsForMirrorRemoval: () => behaviourOf(runtime.host).waitsForMirrorRemoval,
-    keepsCopiesAfterCrash: () => behaviourOf(runtime.host).keepsCopiesAfterTornWrite,
-    awaitsInheritedRecords: () => behaviourOf(runtime.host).awaitsInheritedRecords,
-    hasReadLeases: () =>
-      councilClient.facts.formatLevel >= formatLevels.replicaReads &&
-      behaviourOf({ compatibility: () => clusterCompatibility(councilClient.facts) }).leasesCopies,
+    restoredNodes: deps.restoredNodes,
+    isFromBackup: deps.isFromBackup,
+    hasReadLeases: () => councilClient.facts.formatLevel >= formatLevels.replicaReads,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.

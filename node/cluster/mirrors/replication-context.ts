@@ -21,16 +21,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   readonly restoredNodes?: readonly string[] | undefined
   /** See `ClusterDeps`. */
   readonly isFromBackup?: boolean | undefined
-  /** Whether the cluster should wait for this node's return before it makes new copies. Default: no. */
-  holdsPlacement?(): boolean
-  /** Whether a node keeps its copies after a torn write. */
-  keepsCopiesAfterCrash?(): boolean
-  /** Whether a longer lease delays the replacement of a lagging mirror. */
-  waitsForMirrorRemoval?(): boolean
-  /** Whether the cluster's stored compatibility, which is the same on all nodes, has read leases. */
+  /** Whether the cluster has read leases. */
   hasReadLeases?(): boolean
-  /** Whether a read fails instead of showing an inherited record that a stalled replica lacks. */
-  awaitsInheritedRecords?(): boolean
   /** The number of the council's voters. */
   voters?(): number
   /** Resolves after the command is applied locally. */

@@ -3,7 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { handoffGraceMsMax } from '../../hosting/shard-handoff/timings.ts'
 import type { DrainLimits } from './drain.ts'
 
-/** The `--stop-timeout` of `troupe serve` with compatibility 0.5, and of every node in a cluster with 0.6. */
+/** The `--stop-timeout` of `troupe serve` and of every node in a cluster. */
 export const stopTimeoutMsDefault = 25_000
 /** The shortest stop timeout. */
 export const stopTimeoutMsMin = 1_000

@@ -16,7 +16,6 @@ import type { Cluster } from '../cluster.ts'
 export const shutdownDrainTriesMax = 3
 /** Minimum time to stay after the last move, for senders with stale routes. */
 const lingerMs = 100
-const informMs = 1_000
 /** The target of a move has begun to stop, or is gone. The next attempt chooses another. */
 const lostTargetCodes = new Set(['node-draining', 'member-draining', 'member-unknown', 'node-lost'])
 
@@ -36,8 +35,6 @@ export interface DrainLimits {
 interface Drain extends DrainLimits {
   readonly cluster: Cluster
   readonly clock: Clock
-  /** Whether the drain waits for other moves to and from this node, and for a brief partition to heal. */
-  readonly isThorough: boolean
   /** Whether a root here is arriving or leaving, and so refuses another move. */
   hasRootInTransit(): boolean
   owesReplies(): boolean
@@ -50,19 +47,19 @@ export async function drainBeforeShutdown(drain: Drain): Promise<void> {
   if (cluster.member === 0) return
   const over = new AbortController()
   // In-flight moves may be waiting for a response that never arrives.
-  if (hasConnectedTarget(cluster) || (drain.isThorough && eligibleTargets(cluster).length > 0))
+  if (hasConnectedTarget(cluster) || eligibleTargets(cluster).length > 0)
     await Promise.race([moveAll(drain, over.signal).catch(() => undefined), timeOut(drain, over.signal)])
   over.abort()
   warnOfLastReplicas(cluster)
 }
 
 async function moveAll(drain: Drain, signal: AbortSignal): Promise<void> {
-  const { cluster, clock, isThorough } = drain
+  const { cluster, clock } = drain
   const until = (isSo: () => boolean): Promise<void> => pollUntil(clock, () => isSo() || signal.aborted)
   // Even a passivated entity may receive a message at any time.
   const hasEntities = [...cluster.facts.settings()].some(([key]) => entityNameIn(key) !== undefined)
   // A root can arrive until the council knows of the drain.
-  const mayGetRoots = isThorough && (hasConnectedTarget(cluster) || drain.hasRootInTransit())
+  const mayGetRoots = hasConnectedTarget(cluster) || drain.hasRootInTransit()
   if (
     !hasEntities &&
     !mayGetRoots &&
@@ -83,16 +80,14 @@ async function moveAll(drain: Drain, signal: AbortSignal): Promise<void> {
   await until(() =>
     cluster.facts.shards().every(({ owner, from }) => ![owner, from].includes(cluster.member)),
   )
-  await within(clock, { ms: isThorough ? drain.stuckMs : informMs }, makePeersReadCouncilLog(cluster))
+  await within(clock, { ms: drain.stuckMs }, makePeersReadCouncilLog(cluster))
   await pause(clock, lingerMs)
   await until(() => !drain.owesReplies())
 }
 
 function isWorthWaiting(drain: Drain, faults: readonly Fault[]): boolean {
   if (drain.awaitsBusyRoots && faults.some(({ code }) => code === 'move-busy')) return true
-  return (
-    drain.isThorough && (faults.some(({ code }) => lostTargetCodes.has(code)) || drain.hasRootInTransit())
-  )
+  return faults.some(({ code }) => lostTargetCodes.has(code)) || drain.hasRootInTransit()
 }
 
 /**

@@ -8,7 +8,6 @@ import { drainBeforeShutdown, hasConnectedTarget } from './drain.ts'
 import { pollUntil } from './poll.ts'
 import { JointStop } from './joint-stop.ts'
 import { hasFloor } from '../../../runtime/cluster/state/redundancy.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Cluster } from '../cluster.ts'
@@ -25,7 +24,6 @@ export const namesPerLogLine = 50
 export interface StoppingNode {
   readonly name: string
   readonly stopTimeoutMs: number | undefined
-  readonly behaviour: Behaviour
   readonly runtime: Runtime
   readonly cluster: Cluster | undefined
   readonly coordinator: ThreadCoordinator | undefined
@@ -62,15 +60,14 @@ export class Shutdown {
   /** The stages of a service, which precede its node's. @returns how many requests and clients' moves did not finish */
   async stopService(service: StoppingService): Promise<number> {
     const { gate, clients, untilSiblingsDrained } = service
-    const { cluster, behaviour } = this.#node
+    const { cluster } = this.#node
     this.#around = {
       hasSuccessor: cluster !== undefined && hasConnectedTarget(cluster) && this.#joint?.endsQuorum !== true,
       hasSockets: clients.sessions.size > 0,
       hasSiblings: untilSiblingsDrained !== undefined,
     }
     // When all nodes stop, they wait for this one with closed ports, so one busy client would keep all others out.
-    const mayServeStragglers = (): boolean =>
-      !behaviour.refusesStragglersInFullStop || (cluster !== undefined && hasConnectedTarget(cluster))
+    const mayServeStragglers = (): boolean => cluster !== undefined && hasConnectedTarget(cluster)
     const moved = this.#stage('clientsMs', (ms) => clients.moveAll(ms, mayServeStragglers))
     const left = this.#stage('openPortMs', (ms) => this.#drainAndClosePort(service, moved, ms)) ?? moved
     if (left !== undefined) await left
@@ -149,13 +146,12 @@ export class Shutdown {
   }
 
   #drain(limits: DrainLimits): Promise<void> | undefined {
-    const { cluster, behaviour } = this.#node
+    const { cluster } = this.#node
     if (cluster === undefined || this.#joint?.endsQuorum === true) return undefined
     return drainBeforeShutdown({
       ...limits,
       cluster,
       clock: this.#clock,
-      isThorough: behaviour.drainsThoroughly,
       hasRootInTransit: () => this.#hasRootInTransit,
       owesReplies: () => this.#owesReplies,
     })

@@ -43,6 +43,8 @@ export interface AnyParameter {
   readonly schema?: StandardSchemaV1
   /** Keeps the value out of audit events. */
   readonly isSecret?: boolean
+  /** Accepted, but left out of help. @internal */
+  readonly isHidden?: boolean
   /** Accepts the empty text. */
   readonly mayBeEmpty?: boolean
   /** Also accepts a number in place of the text, which the command receives as it is. @internal */

@@ -9,11 +9,18 @@ export function parametersOf(
   return Object.entries(signature.parameters)
 }
 
+/** Those that help and completion show. */
+export function shownParametersOf(
+  signature: Pick<AnySignature, 'parameters'>,
+): [name: string, parameter: AnyParameter][] {
+  return parametersOf(signature).filter(([, { isHidden }]) => isHidden !== true)
+}
+
 /** `tell ACTOR MESSAGE [PAYLOAD]`. */
 export function usageOf(signature: Pick<AnySignature, 'name' | 'parameters'>): string {
   return [
     signature.name,
-    ...parametersOf(signature).map(([name, parameter]) => partOf(name, parameter)),
+    ...shownParametersOf(signature).map(([name, parameter]) => partOf(name, parameter)),
   ].join(' ')
 }
 
@@ -32,7 +39,7 @@ export function optionOf(name: string, parameter: AnyParameter): string {
 
 /** The words that name the options on a command line. */
 export function optionWords(signature: Pick<AnySignature, 'parameters'>): string[] {
-  return parametersOf(signature)
+  return shownParametersOf(signature)
     .filter(([, { place }]) => place === 'option')
     .flatMap(([name, parameter]) =>
       (isNegatable(parameter) ? ['--', '--no-'] : ['--']).map((prefix) => prefix + optionName(name)),

@@ -189,7 +189,7 @@ export class Console implements Shell {
       isJson: this.#isJsonNow,
       isBackground,
     }
-    const isNameResolved = command.runsIn !== 'console' && resolvesName(this.node, command.name)
+    const isNameResolved = command.runsIn !== 'console' && resolvesName(command.name)
     if (isNameResolved) input = await withResolvedName(this.node, command.name, input, signal)
     const run = (given: unknown, context: CommandContext): unknown =>
       command.runsIn === 'console'

@@ -86,7 +86,7 @@ export class MainServices implements NodeServices {
       case 'hung':
         return node.entityManager.hung.report(request.items, request.ended)
       case 'join':
-        return this.#groups.join(request.group, request, request.isForOther)
+        return this.#groups.join(request.group, request)
       case 'leave':
         return this.#groups.leave(request.group, request)
       case 'members': {

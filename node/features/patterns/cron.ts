@@ -124,11 +124,10 @@ async function schedule<P>(self: CronSelf<P>, job: CronJob<P>): Promise<CronStat
   if (!['once', 'each', 'skip'].includes(job.catchUp ?? 'once'))
     throw cronInvalid('catchUp is not once, each or skip')
   const previous = self.state.job
-  const unset = self.node.behaviour.answersUnchangedSchedule ? 'UTC' : undefined
-  if (previous?.pattern !== job.pattern || (previous.timeZone ?? unset) !== (job.timeZone ?? unset))
+  if (previous?.pattern !== job.pattern || (previous.timeZone ?? 'UTC') !== (job.timeZone ?? 'UTC'))
     setNext(self, nextMs)
   // If the state had the caller's object, a later change of that object would look stored.
-  self.state = { ...self.state, job: self.node.behaviour.answersUnchangedSchedule ? copyData(job) : job }
+  self.state = { ...self.state, job: copyData(job) }
   await self.save()
   return self.state
 }
@@ -136,8 +135,7 @@ async function schedule<P>(self: CronSelf<P>, job: CronJob<P>): Promise<CronStat
 /** An app repeats its schedules at each start, which must not wait for an overdue job. */
 function repeatsRunningJob<P>(self: CronSelf<P>, job: CronJob<P>): boolean {
   const stored = self.state.job
-  if (stored === undefined || !running.has(self) || !self.node.behaviour.answersUnchangedSchedule)
-    return false
+  if (stored === undefined || !running.has(self)) return false
   const digestOf = ({ pattern, timeZone = 'UTC', payload, catchUp = 'once' }: CronJob<P>): string =>
     payloadDigest([pattern, timeZone, payload, catchUp])
   try {
@@ -178,7 +176,7 @@ async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
       return
     }
     self.state = { ...self.state, failures: failures + 1 }
-    if ((isBug(error) || reportsBug(fault)) && !self.node.behaviour.givesUpFailingWork) {
+    if (isBug(error) || reportsBug(fault)) {
       const codeId = codeIdOf(spec, localRef(self.ref).host)
       self.state = { ...self.state, stuck: { codeId, fault: stuckFaultOf(fault) } }
       if (!keepsWaiting(self, spec)) setNext(self, self.state.nextMs)

@@ -1,11 +1,10 @@
 // Tells a pool which of its workers can take jobs.
-import { down, queued, starting } from '../../../runtime/cell-flags.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { down, starting } from '../../../runtime/cell-flags.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { awaitsRespawn, proxyNameOf } from '../../../runtime/lifecycle/remote-child-proxy.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import type { Ref } from '../../../runtime/actor.ts'
-import type { Cell, Host } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell.ts'
 
 /** Both fields are absent while the worker runs. */
 export interface WorkerHealth {
@@ -31,12 +30,9 @@ export function healthOf(cell: Cell | undefined): WorkerHealth {
 }
 
 /** Jobs without a key go to the workers with the lowest rank: running, then restarting, then stopped. */
-export function rankOf(host: Host, cell: Cell | undefined): 0 | 1 | 2 {
+export function rankOf(cell: Cell | undefined): 0 | 1 | 2 {
   if (cell !== undefined && (cell.flags & (down | starting)) === 0) return 0
-  if (behaviourOf(host).keepsPoolsServing) return cell === undefined ? 2 : 1
-  if (cell === undefined) return 0
-  const awaitsReplacement = cell.spec.backoff === undefined && cell.extras.nextStartMs !== undefined
-  return awaitsReplacement || (cell.flags & queued) !== 0 ? 1 : 0
+  return cell === undefined ? 2 : 1
 }
 
 /** Whether the pool must keep a placed worker's jobs, because the worker has no mailbox for now. */

@@ -148,10 +148,9 @@ function route(self: PoolSelf, spec: PoolSpec, message: string, payload: unknown
 
 function slotWithoutKey(self: PoolSelf, spec: PoolSpec): number {
   const { workers, next } = self.state
-  const { host } = localRef(self.ref)
   const start = next % workers.length
   const isLeastBusy = spec.routing === 'least-busy'
-  const rank = (worker: PoolWorker): number => rankOf(host, cellOf(self, spec, worker))
+  const rank = (worker: PoolWorker): number => rankOf(cellOf(self, spec, worker))
   if (!isLeastBusy && rank(workers[start] as PoolWorker) === 0) return start
   const ranks = workers.map(rank)
   if (!isLeastBusy) return leastBusySlot(ranks, start)

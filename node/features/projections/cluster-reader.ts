@@ -6,7 +6,6 @@ import { isReadable, ownerOf, reportingMembers } from '../../cluster/commit-feed
 import { isForgetting, isRewrite, commitOf } from '../../../runtime/durable/state/replay.ts'
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { ActorSeq, EventCluster } from '../../cluster/commit-feed/committed-records.ts'
 import type { ActorRecords, Changes, ScanCursor } from '../../cluster/commit-feed/cluster-server.ts'
 import type { CompiledFilter } from './event-filter.ts'
@@ -24,7 +23,6 @@ export interface ClusterReaderContext extends JournalReaderContext {
   /** Undefined on a standalone node. */
   cluster?(): EventCluster | undefined
   readonly codec: CommitCodec
-  behaviour?(): Behaviour
   formatLevel?(): number
 }
 
@@ -42,8 +40,8 @@ export interface ClusterReaderOptions {
 type Pages = AsyncGenerator<FeedPage, void, void>
 
 /** A shared journal has every node's records in one order, so one position replaces the cursor of each actor. */
-export function prefersPositions({ journal, behaviour }: ClusterReaderContext): boolean {
-  return journal.isShared === true && behaviour?.().readsStoreByPosition === true
+export function prefersPositions({ journal }: ClusterReaderContext): boolean {
+  return journal.isShared === true
 }
 
 /** For a single sequential consumer. */
@@ -119,10 +117,6 @@ export class ClusterReader implements RecordReader {
     return this.#context.journal.isShared === true ? undefined : this.#context.cluster?.()
   }
 
-  get #wantsDeleted(): boolean {
-    return this.#options.isLive && this.#context.behaviour?.().readsEventsOfAllNodes === true
-  }
-
   async *#run(): Pages {
     const { clock } = this.#context
     let outageSinceMs: number | undefined
@@ -186,7 +180,7 @@ export class ClusterReader implements RecordReader {
   async *#scan(member: number): Pages {
     let end: number | undefined
     for (;;) {
-      const request = { cursor: this.#cursors.get(member) ?? null, isLive: this.#wantsDeleted }
+      const request = { cursor: this.#cursors.get(member) ?? null, isLive: this.#options.isLive }
       const { actors, cursor, tip } = (await this.#request(member, request)) as Changes
       end ??= tip
       yield* this.#fetch(
@@ -206,7 +200,7 @@ export class ClusterReader implements RecordReader {
     // The owner has no such record: the reported one was never acknowledged.
     const exhausted = new Set<string>()
     // A reader does not get what was deleted before it began.
-    const isLive = this.#wantsDeleted && this.#hasScanned
+    const isLive = this.#options.isLive && this.#hasScanned
     for (;;) {
       const behind = actors.filter(([id, seq]) => seq > lastRead(id) && !exhausted.has(id))
       this.lag = behind.reduce((sum, [id, seq]) => sum + seq - lastRead(id), 0)

@@ -119,7 +119,6 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
       }
       if (archive !== undefined && reader instanceof ClusterReader) await archiveCursors(reader, archive)
     }
-    if (this.#context.behaviour?.().acceptsEventlessFilter === true) return
     const isWholeHistory = this.#options.live !== true && this.#options.from === undefined && !reader.isClosed
     if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
   }

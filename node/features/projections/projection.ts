@@ -216,7 +216,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     }
     this.#advance(record.position + 1)
     if (this.#reader instanceof ClusterReader || record.id.startsWith(checkpointPrefix)) return
-    this.#hasPassedRecords ||= this.#context.behaviour?.().expiresKeysOfDeleted === true
+    this.#hasPassedRecords = true
     // After a crash and a compaction, this record would count as a deletion.
     if (isRewrite(this.#context.codec, record)) this.#changed()
   }

@@ -30,7 +30,6 @@ export class Projections {
   readonly #projections = new Map<string, Projection | undefined>()
   readonly #starting = new Set<Promise<unknown>>()
   readonly #readers = new Map<number, RecordReader>()
-  readonly #warned = new Set<string>()
   #isClosed = false
 
   constructor(context: ProjectionsContext) {
@@ -47,7 +46,7 @@ export class Projections {
     const enter = (reader: RecordReader): (() => void) => this.#enter(reader)
     return new EventStream(
       { ...this.#journal('read events'), enter, nextSlot: () => this.#nextSlot() },
-      this.#withScope(options, 'An event stream'),
+      this.#withScope(options),
     )
   }
 
@@ -59,7 +58,7 @@ export class Projections {
     const { name } = any
     const context = this.#journal(`start the projection "${name}"`)
     this.#reserve(name)
-    const starting = startProjection<S>(context, this.#withScope(any, `The projection "${name}"`), any.scope)
+    const starting = startProjection<S>(context, this.#withScope(any), any.scope)
     this.#starting.add(starting)
     try {
       const projection = await starting
@@ -83,16 +82,10 @@ export class Projections {
   }
 
   /** A reader without a scope gets all events on a lone node and on PostgreSQL, so it should in an embedded cluster too. */
-  #withScope<T extends Pick<EventOptions, 'scope'>>(options: T, subject: string): T {
+  #withScope<T extends Pick<EventOptions, 'scope'>>(options: T): T {
     const context = this.#context
     if (context.hasOtherJournals?.() !== true || options.scope !== undefined) return options
-    if (context.behaviour?.().readsEventsOfAllNodes === true) return { ...options, scope: 'cluster' }
-    if (!this.#warned.has(subject))
-      context.warn?.(
-        `${subject} gets only this node's events. Set scope: 'cluster' for all, or scope: 'node' if that is intended.`,
-      )
-    this.#warned.add(subject)
-    return options
+    return { ...options, scope: 'cluster' }
   }
 
   #journal(attempt: string): CheckpointContext {

@@ -21,8 +21,7 @@ export async function startProjection<S>(
 ): Promise<Projection<S>> {
   const attempt = `start the projection "${spec.name}"`
   const filter = compileFilter(spec, attempt)
-  if (filter.withoutEvents !== undefined && context.behaviour?.().acceptsEventlessFilter !== true)
-    throw filter.withoutEvents
+  if (filter.withoutEvents !== undefined) throw filter.withoutEvents
   const upcast = spec.upcast ?? upcastOf(spec.definition)
   if (spec.scope === 'cluster') checkClusterStart(spec.from, attempt)
   if (context.journal.refreshTip !== undefined) await context.journal.refreshTip()

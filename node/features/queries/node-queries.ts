@@ -1,5 +1,4 @@
 // Connects queries to a node's journal and cluster.
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Indexes } from './indexes/indexes.ts'
 import { RowBudget } from './freshness/row-budget.ts'
@@ -119,8 +118,7 @@ export class NodeQueries {
     if (mirrored !== undefined && mirrors !== undefined) {
       const signatureOf = (type: string): string => this.#signatureOf(type)
       const store = (update: IndexUpdate): void => this.indexes?.update(update)
-      const areCopiesRead = (): boolean =>
-        cluster.facts.formatLevel >= formatLevels.replicaReads && behaviourOf(this.#deps.host).leasesCopies
+      const areCopiesRead = (): boolean => cluster.facts.formatLevel >= formatLevels.replicaReads
       this.#replica = {
         areCopiesRead,
         journal: mirrored,
@@ -207,7 +205,6 @@ export class NodeQueries {
       pace: new BuildPace(clock),
       random: random.fork('indexes'),
       ownShards: (type) => allShards.filter((shard) => servesShard(deps.cluster(), type, shard)),
-      buildsOnline: () => behaviourOf(host).buildsIndexesOnline,
       mayHaveOldWriters: () =>
         this.#isShared && (deps.cluster()?.facts.formatLevel ?? 0) < formatLevels.atomicIndexRows,
       dropCachedResults: (type) => this.#backend.dropCached(type),
@@ -223,13 +220,11 @@ export class NodeQueries {
     read: (plan: QueryPlan) => Promise<readonly Matches[]>,
   ): Promise<QueryResult> {
     const { host } = this.#deps
-    const { failsIncompleteQuery, limitsQueryStatements } = behaviourOf(host)
     if (query?.keys !== undefined)
       requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.queryContains, 'query with "keys"')
     const source: QuerySource = {
       clock: host.clock,
-      failsIncompleteQuery,
-      hasDeadline: limitsQueryStatements && this.#isShared,
+      hasDeadline: this.#isShared,
       codec: this.#codec,
       read: (_, plan) => {
         this.#checkSupported(type, plan)

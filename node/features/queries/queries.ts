@@ -35,8 +35,6 @@ const statementGraceMs = 2_000
 export interface QuerySource {
   readonly clock: Clock
   readonly codec: CommitCodec
-  /** For a query that does not set `allowIncomplete`: whether an entity that cannot be indexed fails it. */
-  readonly failsIncompleteQuery?: boolean
   /** Whether `timeoutMs` also limits the statements. */
   readonly hasDeadline?: boolean
   /** Returns the matches of every shard once. */
@@ -86,8 +84,7 @@ export async function runQuery(
   )
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
-  const mayBeIncomplete =
-    query.allowIncomplete ?? (isCurrent && !isUnusable(parts) && source.failsIncompleteQuery !== true)
+  const mayBeIncomplete = query.allowIncomplete ?? (isCurrent && !isUnusable(parts))
   if (!isComplete && (!mayBeIncomplete || isAggregate(plan))) throw incomplete(type, parts)
   if (isCurrent) checkFields(type, plan, parts)
   checkTypes(plan, parts)

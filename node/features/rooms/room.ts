@@ -16,7 +16,6 @@ import { RoomViews } from './room-views.ts'
 import { entityUnknown } from '../../../runtime/durable/existence.ts'
 import { TransientState } from './transient-state.ts'
 import { seatMissing } from './admission.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { resourcesClosed } from '../../../runtime/cell-flags.ts'
 import { askRoom } from './edge-channel.ts'
 import { liveUnavailable } from '../live-views/live-node.ts'
@@ -131,13 +130,11 @@ class Room implements RoomContext, ConnectionOwner {
 
   /** A resource of `reopensOnUndo` is built from the state alone. Any other may know the sockets. */
   #socketsWithSessions(): Member[] {
-    const { definition, host } = this.#cell
+    const { definition } = this.#cell
     const mayKnow = definition.resources.some(
       ([name]) => definition.spec.reopensOnUndo?.includes(name) !== true,
     )
-    return mayKnow && behaviourOf(host).tiesSocketsToResources
-      ? this.#members.online().filter(({ isRaw }) => isRaw)
-      : []
+    return mayKnow ? this.#members.online().filter(({ isRaw }) => isRaw) : []
   }
 
   requireSeat(caller: string | undefined): void {
@@ -159,7 +156,6 @@ class Room implements RoomContext, ConnectionOwner {
 
   forget(): void {
     const cell = this.#cell
-    if (!behaviourOf(cell.host).endsDeletedRooms) return
     for (const { link, socket } of this.#members.online())
       this.#emit(link, { type: 'close', socket, ...deleted }, this.#atomic.open)
     this.#stageTimers([...this.#members.closures(this.#members.all(), deleted), ...this.#members.removals()])
@@ -196,10 +192,7 @@ class Room implements RoomContext, ConnectionOwner {
     const losesOutputs = gate.isClosed || isLocked || this.#durable.fatalFault !== undefined
     const how = losesOutputs ? 'failed' : this.#isPassivating ? 'passivated' : 'stopped'
     this.#startSeq = this.#seq
-    if (
-      this.#cell.participant?.lock?.request.holder.startsWith(erasingHolder) === true &&
-      behaviourOf(this.#cell.host).endsDeletedRooms
-    )
+    if (this.#cell.participant?.lock?.request.holder.startsWith(erasingHolder) === true)
       for (const { link, socket } of this.#members.online())
         this.#session?.send(link, { type: 'close', socket, ...deleted })
     this.#transient.stop()
@@ -416,7 +409,6 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   #toStore(member: Member): Member {
-    if (behaviourOf(this.#cell.host).storesLoginAttributes) return member
     const { attributes = {}, ...rest } = member
     this.#logins.set(member.id, attributes)
     return rest

@@ -1,5 +1,4 @@
 // A room's transient state: built, carried to its next thread or node, and given up if the code there cannot use it.
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { hash } from 'node:crypto'
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { addNewFields, gainsFields } from '../../../runtime/durable/state/state-fields.ts'
@@ -62,8 +61,7 @@ export class TransientState {
   adopt({ version, code = '', data, shared }: CarriedTransient): void {
     if (version !== this.#cell.definition.version) return
     restoreSharedObjects(data, shared)
-    const { addsDictionaryEntries } = behaviourOf(this.#cell.host)
-    if (this.#isBuilt && gainsFields(this.value, [], addsDictionaryEntries)) addNewFields(data, this.value)
+    if (this.#isBuilt && gainsFields(this.value, [])) addNewFields(data, this.value)
     this.value = data
     this.#isBuilt = true
     this.#origin = { code }

@@ -2,7 +2,6 @@
 import { askMoved, isBugInBody, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
 import { Replayer } from './replayer.ts'
 import { wasNeverDelivered } from './history.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { History } from './history.ts'
@@ -11,7 +10,6 @@ import type { WorkflowBody } from './replayer.ts'
 export interface StoredRun {
   readonly path: string
   readonly history: History
-  readonly behaviour: Behaviour
   readonly copy: <T>(value: T) => T
 }
 
@@ -21,12 +19,12 @@ export async function replayFault(
   run: StoredRun,
   clock: Clock,
 ): Promise<Fault | undefined> {
-  const { path, history, behaviour } = run
+  const { path, history } = run
   if (history.steps.size === 0) return undefined
-  const replayer = new Replayer(run, body, clock, { path, rejected() {} }, behaviour)
+  const replayer = new Replayer(run, body, clock, { path, rejected() {} })
   const execution = await replayer.replay()
   const { outcome } = execution
-  if (outcome !== undefined && 'error' in outcome && isBugInBody(outcome.error, behaviour))
+  if (outcome !== undefined && 'error' in outcome && isBugInBody(outcome.error))
     return workflowBroken(path, 'its function', outcome.error)
   const missing = replayer.missingStep(execution)
   if (missing !== undefined && wasNeverDelivered(missing)) {

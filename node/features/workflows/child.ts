@@ -94,16 +94,14 @@ async function startChild(
   let details = await start(child)
   if (isOfEarlierRun(details, key, facts)) details = await start((child = own()))
   const { parent: first = { path, step: step.key } } = details
-  if (!facts.behaviour.sharesRepeatedChild) {
-    if (first.path === path && first.step !== step.key)
-      throw childConflict(child.path, `another call of "${first.path}" has started it`)
-    // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
-    if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
-      throw childConflict(
-        child.path,
-        `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
-      )
-  }
+  if (first.path === path && first.step !== step.key)
+    throw childConflict(child.path, `another call of "${first.path}" has started it`)
+  // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
+  if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
+    throw childConflict(
+      child.path,
+      `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
+    )
   const isStarter = details.parent?.path === path && first.step === step.key
   const hasInput = (one: unknown): boolean => payloadDigest(details.input) === payloadDigest(one)
   const hasLaterInput = (): boolean => history.copiesInputs !== true && (isStarter || hasInput(given))
@@ -134,12 +132,10 @@ async function runChild(call: ChildCall, context: StepContext, facts: AttemptFac
       // A move or a stop also aborts the signal, and the child then continues.
       const reason: unknown = signal.reason
       if (!Fault.is(reason) || reason.code !== 'workflow-cancelled') throw error
-      const { keepsSharedChildren } = facts.behaviour
-      const mayLeave = keepsSharedChildren || history.steps.get(step.key)?.cancellation !== undefined
-      if (mayLeave && history.copiesInputs !== true) await untilParentsAreKnown(localRef(ref).host, stopped)
-      const metadata = { ...originOf(facts), ...(mayLeave && { [leavingMetadata]: 'true' }) }
+      if (history.copiesInputs !== true) await untilParentsAreKnown(localRef(ref).host, stopped)
+      const metadata = { ...originOf(facts), [leavingMetadata]: 'true' }
       const reply = await insist(() => ref.ask('cancel', reason.message, { metadata }))
-      if ((reply as CancelReply).isShared === true && keepsSharedChildren) throw Fault.from(reason.toJSON())
+      if ((reply as CancelReply).isShared === true) throw Fault.from(reason.toJSON())
       return await insist(() => finalStatus(ref, Infinity, stopped))
     },
   )

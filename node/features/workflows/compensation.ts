@@ -2,7 +2,6 @@
 import { hasCompensation } from './steps/step-request.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isOpen } from './history.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Execution } from './execution.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { History, HistoryEvents, StepRecord } from './history.ts'
@@ -15,21 +14,16 @@ export function needsNoResult(execution: Execution, { key, blocked, kind }: Step
 }
 
 /** A step of a run that is aborted, or whose function has returned, that may or may not need its compensation. A child has settled that itself. */
-export function uncertainStep(
-  { steps, abort }: History,
-  execution: Execution,
-  behaviour: Behaviour,
-): StepRecord | undefined {
+export function uncertainStep({ steps, abort }: History, execution: Execution): StepRecord | undefined {
   const { requests, outcome } = execution
   if (abort === undefined && (outcome === undefined || 'error' in outcome)) return undefined
-  if (abort === undefined && behaviour.completesWithUncertainStep) return undefined
   const retried = abort === undefined ? execution.unstarted : []
   return steps.values().find((step) => {
     if (
       step.status === 'completed' ||
       step.status === 'running' ||
       step.hadEffect !== undefined ||
-      !mayHaveEffect(step, behaviour)
+      !mayHaveEffect(step)
     )
       return false
     const request = requests.get(step.key)
@@ -43,10 +37,10 @@ export function uncertainStep(
 }
 
 /** An attempt that started may have had its effect, unless it was refused. One without a fault was interrupted. */
-function mayHaveEffect({ attempts, fault }: StepRecord, { stepErrorIsRefusal }: Behaviour): boolean {
+function mayHaveEffect({ attempts, fault }: StepRecord): boolean {
   if (attempts === 0) return false
   if (fault === undefined || fault.outcome === 'unknown') return true
-  return fault.code === 'workflow-broken' && fault.details?.['hasNoEffect'] !== true && !stepErrorIsRefusal
+  return fault.code === 'workflow-broken' && fault.details?.['hasNoEffect'] !== true
 }
 
 /** The unfinished compensation of the step that took effect last. A run that completes undoes what its function has not seen. */

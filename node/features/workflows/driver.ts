@@ -1,5 +1,4 @@
 // Moves a run forward as far as it can go: replays its function, advances its steps, and compensates after a failure.
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { classifyAppFault } from '../../../runtime/faults/look-alikes.ts'
 import { isWindingDown } from '../../../runtime/work/running-work.ts'
 import { childDueMs } from './child.ts'
@@ -71,7 +70,7 @@ export class RunDriver {
     this.#options = code.options
     this.log = new RunLog(self)
     this.steps = new StepRunner(self, this.log, owner, codeId)
-    this.replayer = new Replayer(this.log, code.body, clock, owner, self.node.behaviour)
+    this.replayer = new Replayer(this.log, code.body, clock, owner)
     this.#signals = new SignalTaker(this.log, this.replayer)
   }
 
@@ -244,7 +243,7 @@ export class RunDriver {
         path,
         'its function awaits something other than a step, sleep or signal',
       ).toJSON()
-    const uncertain = uncertainStep(this.log.history, execution, behaviourOf(localRef(this.#self.ref).host))
+    const uncertain = uncertainStep(this.log.history, execution)
     if (uncertain !== undefined) return stepUncertain(uncertain).toJSON()
     const candidates = abort === undefined ? pending.map(({ key }) => steps.get(key)) : [...steps.values()]
     return candidates.find(
@@ -253,8 +252,7 @@ export class RunDriver {
   }
 
   #bugIn(outcome: NonNullable<Execution['outcome']>): unknown {
-    if ('error' in outcome)
-      return isBugInBody(outcome.error, this.#self.node.behaviour) ? outcome.error : undefined
+    if ('error' in outcome) return isBugInBody(outcome.error) ? outcome.error : undefined
     try {
       this.log.copy(outcome.result)
       return undefined

@@ -12,7 +12,6 @@ import { checkWorkflowName, workflowFull, workflowInvalid, workflowStepsMax } fr
 import { checkQueued } from './tickets.ts'
 import { watchRaces } from './races.ts'
 import { failureObservers, stepObservers } from './steps/step-failpoint.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { History, StepRecord } from './history.ts'
@@ -41,7 +40,6 @@ export class Execution {
   outcome: { readonly result: unknown; readonly continues?: true } | { readonly error: unknown } | undefined =
     undefined
   readonly #history: History
-  readonly #behaviour: Behaviour
   readonly #pending = new Map<StepRequest, Pending>()
   readonly #occurrences = new Map<string, number>()
   /** The turns that started a race which has ended. */
@@ -55,9 +53,8 @@ export class Execution {
   readonly #changedAsks: StepRecord[] = []
 
   /** @param parent receives the rejections that the function has not awaited yet */
-  constructor(history: History, parent: Owner, behaviour: Behaviour, body: (flow: Flow) => unknown) {
+  constructor(history: History, parent: Owner, body: (flow: Flow) => unknown) {
     this.#history = history
-    this.#behaviour = behaviour
     this.#nowMs = history.generation === undefined ? history.startedMs : history.continuedMs
     const owner = { ...parent, isReplayed: true }
     watchRaces(owner, () => {
@@ -190,13 +187,13 @@ export class Execution {
     return resolvers.promise as Promise<T>
   }
 
-  /** The refusal is not recorded, so a run that has caught it must meet it again in a replay, with any compatibility. */
+  /** The refusal is not recorded, so a run that has caught it must meet it again in a replay. */
   #refusesNegativeDelay(prefix: string): boolean {
     const { countsByEntity, mayRefuseDelays, steps } = this.#history
     // The run has started with the behaviour of 0.4.0 or later.
     if (countsByEntity === true && mayRefuseDelays !== true) return false
     if (steps.has(`${prefix}:${(this.#occurrences.get(prefix) ?? 0) + 1}`)) return false
-    return !this.#isAtEnd || this.#behaviour.refusesNegativeDelay
+    return !this.#isAtEnd
   }
 
   #nextKey(prefix: string): string {

@@ -5,7 +5,6 @@ import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { stackHead, thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { WorkflowStep } from './types.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */
@@ -124,16 +123,9 @@ export function runUnreported(path: string): Fault {
   })
 }
 
-/** Whether what a step or a workflow's function has thrown pauses the run. */
-export function isBugInRun(error: unknown, { badInputFailsRun }: Behaviour): boolean {
-  if (!isBug(error)) return false
-  return !(badInputFailsRun && ['URIError', 'DataCloneError'].includes(describeThrown(error).name))
-}
-
 /** Includes the wrong arguments of `flow` that only a mistake gives, such as an undefined key or a delay of NaN. */
-export function isBugInBody(error: unknown, behaviour: Behaviour): boolean {
-  if (!Fault.is(error)) return isBugInRun(error, behaviour)
-  if (behaviour.badInputFailsRun) return false
+export function isBugInBody(error: unknown): boolean {
+  if (!Fault.is(error)) return isBug(error)
   const isOfArgument = error.code === 'name-invalid' || error.code === 'workflow-invalid'
   return isOfArgument && sourceOf(error) === 'troupe' && error.details?.['isMistake'] === true
 }

@@ -115,7 +115,7 @@ export interface History {
   continuedMs?: number | undefined
   /** How a step numbers its transactions. Runs that started before 0.4.0 count them across all entities. */
   countsByEntity?: boolean | undefined
-  /** The run has started with a compatibility that refuses negative delays. */
+  /** Only in stored runs: the run has started on a node that refused negative delays. */
   mayRefuseDelays?: boolean | undefined
   startedMs?: number | undefined
   endedMs?: number | undefined

@@ -13,7 +13,7 @@ import type { RunLog } from './run-log.ts'
 
 /** Parents to which one run reports its end. Further ones stay in memory and keep asking. */
 export const reportedParentsMax = 10_000
-/** So many reports fit one commit whatever their size. Earlier compatibilities report to no more parents. */
+/** So many reports fit one commit whatever their size. */
 const windowLeast = 8
 const windowMost = 1_000
 /** How soon a run that has more reports to send looks for room in the window. */
@@ -27,7 +27,7 @@ export function admissionOf(
   parent: WaitingParent,
 ): ((log: RunLog) => void) | undefined {
   const others = parentsBesides(state, parent)
-  const takesMany = node.behaviour.keepsSharedChildren && countsParents(node.formatLevel)
+  const takesMany = countsParents(node.formatLevel)
   if (!isActive(state) || others.length >= (takesMany ? reportedParentsMax : windowLeast)) return undefined
   return (log) =>
     takesMany ? log.record('parentAdded', parent) : log.record('parentsChanged', [...others, parent])

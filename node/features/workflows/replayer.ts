@@ -2,7 +2,6 @@
 import { Execution } from './execution.ts'
 import { copyHistory, historyEvents } from './history.ts'
 import { drainMicrotasks } from '../../platform/drain-microtasks.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { StepRecord } from './history.ts'
@@ -18,17 +17,15 @@ export class Replayer {
   readonly #body: WorkflowBody
   readonly #clock: Clock
   readonly #owner: Owner
-  readonly #behaviour: Behaviour
   #execution: Execution | undefined = undefined
   /** The execution has requested every step of the history. */
   #isComplete = false
 
-  constructor(log: ReplayLog, body: WorkflowBody, clock: Clock, owner: Owner, behaviour: Behaviour) {
+  constructor(log: ReplayLog, body: WorkflowBody, clock: Clock, owner: Owner) {
     this.#log = log
     this.#body = body
     this.#clock = clock
     this.#owner = owner
-    this.#behaviour = behaviour
   }
 
   /** The next replay starts from the beginning. */
@@ -42,9 +39,7 @@ export class Replayer {
     const log = this.#log
     const { input, steps, finished, abort } = log.history
     if (this.#execution === undefined) {
-      this.#execution = new Execution(log.history, this.#owner, this.#behaviour, (flow) =>
-        this.#body(flow, log.copy(input)),
-      )
+      this.#execution = new Execution(log.history, this.#owner, (flow) => this.#body(flow, log.copy(input)))
       await drainMicrotasks(this.#clock)
     }
     const execution = this.#execution
@@ -75,7 +70,7 @@ export class Replayer {
     const history = copyHistory(this.#log.history)
     void historyEvents.loansReturned(history, loans)
     const log = { history, copy: <T>(value: T): T => this.#log.copy(value) }
-    return new Replayer(log, this.#body, this.#clock, this.#owner, this.#behaviour)
+    return new Replayer(log, this.#body, this.#clock, this.#owner)
   }
 
   async deliver(execution: Execution, step: StepRecord): Promise<boolean> {

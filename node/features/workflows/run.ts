@@ -1,5 +1,4 @@
 // Handles the messages of one workflow run.
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
@@ -193,10 +192,7 @@ export class WorkflowRun {
     return await this.#change(async () => {
       const execution = await replayer.replay()
       const code = log.history.divergence?.code
-      const uncertain =
-        code === 'step-uncertain'
-          ? uncertainStep(log.history, execution, behaviourOf(localRef(this.#self.ref).host))
-          : undefined
+      const uncertain = code === 'step-uncertain' ? uncertainStep(log.history, execution) : undefined
       const missing = code === 'workflow-diverged' ? replayer.missingStep(execution) : undefined
       if (uncertain !== undefined)
         log.record('stepSettled', { key: uncertain.key, hadEffect, result: log.copy(result) })
@@ -277,8 +273,7 @@ export class WorkflowRun {
     const self = this.#self
     this.#checkKnown()
     if (isActive(self.state)) throw runActive(self.path)
-    if (owesReports(self) && self.node.behaviour.keepsSharedChildren)
-      await deliverReports(self, this.#driver.log)
+    if (owesReports(self)) await deliverReports(self, this.#driver.log)
     if (owesReports(self)) throw runUnreported(self.path)
     await self.forget()
     self.state = newHistory(self.state.id)
@@ -404,12 +399,7 @@ export class WorkflowRun {
 /** Without either field, every release replays a run as one of 0.3.0. */
 function rulesOfNewRun({
   formatLevel,
-  behaviour,
 }: WorkflowSelf['node']): Pick<History, 'countsByEntity' | 'mayRefuseDelays'> {
-  if (behaviour.refusesNegativeDelay)
-    return formatLevel >= formatLevels.workflowRefusedDelays
-      ? { countsByEntity: true, mayRefuseDelays: true }
-      : {}
   return formatLevel >= formatLevels.stepTransactionsByEntity ? { countsByEntity: true } : {}
 }
 

@@ -25,8 +25,6 @@ export interface ReminderPollerDeps {
   /** Entities that the first poll activates ahead of their time. */
   readonly early?: { readonly byMs: number; includes(path: string): boolean }
   readonly stuck?: { isResting(path: string): boolean; isElsewhere?(path: string): boolean }
-  /** Whether the sweep continues as its wakes finish, instead of once per poll. */
-  hurries?(): boolean
   /** Takes a step after each poll. It returns whether it has more to do. */
   readonly keySweep?: { step(): Promise<boolean> } | undefined
 }
@@ -103,7 +101,7 @@ export class ReminderPoller {
       // A due entity is checked again soon: its activation may fail, or its shard may move here.
       const pauseMs = isPartial || sweep.woken.length > 0 ? 0 : (next?.wakeMs ?? Infinity) - nowMs
       this.#pollIn(Math.min(reminderPollMsMax, Math.max(reminderPollMsMin, pauseMs)))
-      if (this.#deps.hurries?.() === true) await this.#hurry(sweep)
+      await this.#hurry(sweep)
       if ((await this.#deps.keySweep?.step()) === true) this.#pollIn(reminderPollMsMin)
     } catch {
       // Journal failures are reported to writers, and a closed journal is not an error here.

@@ -1,6 +1,4 @@
 // The node's lease expiry in shared memory. The main thread writes it; workers check it before each turn.
-import { compatibilities } from '../../../runtime/compatibility.ts'
-import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Runnable, Scheduler } from '../../../runtime/scheduling/scheduler.ts'
 
@@ -11,7 +9,6 @@ const state = 0
 const until = 1
 const wallOffset = 2
 const level = 3
-const compatibility = 4
 const states = { never: 0, until: 1 } as const
 
 /**
@@ -23,7 +20,7 @@ export class SharedLease {
   readonly words: Int32Array
 
   /** @param words an existing shared array; a new lease starts revoked */
-  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(5 * Int32Array.BYTES_PER_ELEMENT))) {
+  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(4 * Int32Array.BYTES_PER_ELEMENT))) {
     this.words = words
   }
 
@@ -48,15 +45,6 @@ export class SharedLease {
 
   set formatLevel(value: number) {
     Atomics.store(this.words, level, value)
-  }
-
-  get compatibility(): Compatibility {
-    // The word is 0 until the main thread has set it. Every pump reads it, and an atomic load would cost more.
-    return compatibilities[(this.words[compatibility] ?? 0) - 1] ?? 'current'
-  }
-
-  set compatibility(value: Compatibility) {
-    Atomics.store(this.words, compatibility, compatibilities.indexOf(value) + 1)
   }
 
   /** @param nowMs by the main thread's clock */

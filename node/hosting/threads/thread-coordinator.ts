@@ -21,7 +21,6 @@ import { RootSpawner } from './directory/root-spawner.ts'
 import { createActivator } from './directory/entity-activation.ts'
 import { WorkTrials } from './recovery/work-trials.ts'
 import { stopInOrder } from './stop-order.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { StoredAttempt } from '../../../runtime/contracts/stuck.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
@@ -325,7 +324,6 @@ export class ThreadCoordinator {
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
   mayActUntil(untilMs: number, wallOffsetMs: number): void {
     this.#lease.formatLevel = this.#deps.runtime.host.formatLevel()
-    this.#lease.compatibility = this.#deps.runtime.host.compatibility()
     this.#lease.extend(untilMs, wallOffsetMs)
   }
 
@@ -352,7 +350,7 @@ export class ThreadCoordinator {
   async stop(): Promise<void> {
     this.#isStopping = true
     const members = this.workerPool.members
-    if (members.length > 0 && behaviourOf(this.#deps.runtime.host).ordersStopAcrossThreads) {
+    if (members.length > 0) {
       await this.callAll('begin-stop', null)
       await stopInOrder([...this.directory.homes.entries()], this.call.bind(this))
     }

@@ -1,6 +1,5 @@
 // Bootstraps a worker from its startup data.
 import { workerData } from 'node:worker_threads'
-import { trackTurns } from '../../../runtime/context.ts'
 import { Bug } from '../../../runtime/invariant.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
 import { openThreadWire } from '../../../transports/thread/thread-wire-ends.ts'
@@ -100,11 +99,10 @@ class WorkerContext implements ThreadInside {
     })
   }
 
-  /** A synchronous handler's promises have no owner until turns are tracked, so the first such rejection is only logged. */
+  /** A rejection that no actor owns is only logged. */
   containUnowned(reason: unknown): boolean {
     const host = this.#host
     if (host === undefined || reason instanceof Bug) return false
-    trackTurns()
     const path = `thread ${this.request.id}`
     return containRejection(reason, {
       path,

@@ -4,7 +4,6 @@ import { Fault } from '../../../runtime/fault.ts'
 import { blamedOn } from './recovery/thread-faults.ts'
 import { detectStall, initialStallState, stallLimits } from './stall-detector.ts'
 import { settingsTable } from './app-settings.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { LogLevel } from '../../platform/logging/log-record.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Thread, ThreadUsage, Threads } from '../../../runtime/contracts/threads.ts'
@@ -138,14 +137,13 @@ export class WorkerPool {
   }
 
   /**
-   * Starts `count` workers and waits until they are ready, then starts the spare in the background.
+   * Starts `count` workers and waits until they are ready.
    * @throws {Fault} the startup failure of a worker
    */
   async open(count: number): Promise<void> {
     for (let slot = 1; slot <= count; slot++) this.start(slot)
     this.#host.timers.add(this.#nextCheck, this.#host.clock.now() + this.#limits.lookMs)
     await Promise.all(this.serving.map((member) => member.ready.promise))
-    if (!this.#isStopped && count > 0 && !behaviourOf(this.#host).omitsSpareThread) this.start(0)
   }
 
   /** @throws {Fault} `threads-full` */
@@ -164,7 +162,6 @@ export class WorkerPool {
       name,
       strict,
       latencies,
-      compatibility: this.#host.compatibility(),
       logLevel: this.#options.logLevel,
       journal,
       decisions,

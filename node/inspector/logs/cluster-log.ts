@@ -3,7 +3,7 @@
 // A node that is absent during an erasure learns of it from the others: at its start, every minute, and from each
 // reader, which passes on what it knows before the node answers.
 import { readFileSync } from 'node:fs'
-import { rename, rm, writeFile } from 'node:fs/promises'
+import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { packageVersion } from '../../platform/version.ts'
 import { lostNodes } from '../cluster-monitor.ts'
@@ -150,8 +150,6 @@ export class ClusterLog {
       const { revision } = this.#store
       // A simulated node must not wait for real files.
       if (revision === this.#savedRevision || this.#app.clock.isSimulated) return
-      // A file from another compatibility would keep what is erased from now on.
-      if (this.#app.node.behaviour.keepsLogsPrivate) return await rm(this.#file, { force: true })
       await writeFile(`${this.#file}.tmp`, JSON.stringify(this.#store), { mode: 0o600, flush: true })
       await rename(`${this.#file}.tmp`, this.#file)
       this.#savedRevision = revision

@@ -1,11 +1,9 @@
 // The JSON Lines export format: a header, one line per record or wake time, and a trailer.
-import { isCompatibility } from '../../../runtime/compatibility.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isJournalId } from '../../../runtime/durable/keys/key-archive.ts'
 import { locateJsonError } from './json-error.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { toExactJson } from '../../../transports/codec/exact-json.ts'
-import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journal.ts'
 
@@ -24,8 +22,6 @@ export interface ExportHead {
   readonly tip: number
   /** Which actors; null for all. */
   readonly actors: string | null
-  /** Left out for the value with which new data starts. */
-  readonly compatibility?: Compatibility | undefined
 }
 
 /** One record. */
@@ -136,7 +132,6 @@ function headOf(fields: Fields): ExportHead {
       { hint: 'Import it with the version that has written it, or a newer one.' },
     )
   }
-  const compatibility = fields.has('compatibility') ? fields.text('compatibility') : undefined
   return {
     format,
     node: fields.textOrNull('node'),
@@ -144,7 +139,6 @@ function headOf(fields: Fields): ExportHead {
     at: fields.text('at'),
     tip: fields.count('tip'),
     actors: fields.textOrNull('actors'),
-    ...(isCompatibility(compatibility) && { compatibility }),
   }
 }
 

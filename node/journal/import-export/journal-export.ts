@@ -66,10 +66,7 @@ async function writeAll(
   const isWanted = (id: string): boolean => !id.startsWith('$') && fits(actorOfStream(id))
   const at = new Date(clock.wall()).toISOString()
   const { node = null, cluster = null } = journalAdmin
-  const compatibility = journalAdmin.compatibility === 'current' ? undefined : journalAdmin.compatibility
-  await writer.write(
-    headText({ format: exportFormat, node, cluster, at, tip, actors: actors ?? null, compatibility }),
-  )
+  await writer.write(headText({ format: exportFormat, node, cluster, at, tip, actors: actors ?? null }))
   await writeWakes(journalAdmin, writer, isWanted, signal)
   await writeImmediateWakes(journalAdmin, writer, isWanted, tip)
   let records = 0

@@ -1,9 +1,7 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
-import { isCompatibility, unpinnedCompatibility } from '../../../runtime/compatibility.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
 import { writeAll } from './write-all.ts'
-import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
@@ -34,7 +32,7 @@ export async function checkIdentity(
     return
   }
   if (hasSegments) throw identityMissing(folder)
-  await writeIdentity(disk, folder, own, { format: firstFormat, compatibility: unpinnedCompatibility() })
+  await writeIdentity(disk, folder, own, firstFormat)
 }
 
 export function identityMissing(folder: string): Fault {
@@ -45,46 +43,17 @@ export function identityMissing(folder: string): Fault {
   )
 }
 
-/** Keeps earlier releases out of a journal that this process has open, and stores its compatibility. @throws {Fault} `disk-failed` */
-export async function raiseFormat(
-  disk: DurableDisk,
-  folder: string,
-  own: LogIdentity,
-  compatibility: Compatibility,
-): Promise<void> {
-  const stored = await readFields(disk, folder)
-  if (stored['format'] !== newestFormat || stored['compatibility'] !== compatibility)
-    await writeIdentity(disk, folder, own, { format: newestFormat, compatibility })
-}
-
-/** Gives a journal that has just been created the compatibility of the data that it will get. @throws {Fault} `disk-failed` */
-export function initializeCompatibility(
-  disk: DurableDisk,
-  folder: string,
-  own: LogIdentity,
-  compatibility: Compatibility,
-): Promise<void> {
-  return writeIdentity(disk, folder, own, { format: firstFormat, compatibility })
-}
-
-/** For a node without a cluster. */
-export async function readCompatibility(disk: DurableDisk, folder: string): Promise<Compatibility> {
-  return (await findCompatibility(disk, folder)) ?? '0.2'
-}
-
-/** Releases before 0.4.0 stored none, but 0.3.0 raised the format of a node without a cluster. */
-export async function findCompatibility(
-  disk: DurableDisk,
-  folder: string,
-): Promise<Compatibility | undefined> {
-  const { format, compatibility } = await readFields(disk, folder)
-  if (isCompatibility(compatibility)) return compatibility
-  return format === firstFormat ? undefined : '0.3'
-}
-
-async function readFields(disk: DurableDisk, folder: string): Promise<Readonly<Record<string, unknown>>> {
+/**
+ * Keeps earlier releases out of a journal that this process has open.
+ * @returns whether an earlier release has last used it with other defaults than those of this release
+ * @throws {Fault} `disk-failed`
+ */
+export async function raiseFormat(disk: DurableDisk, folder: string, own: LogIdentity): Promise<boolean> {
   const file = `${folder}/${name}`
-  return parsed(file, (await readText(disk, file)) ?? '')
+  const { format, compatibility } = parsed(file, (await readText(disk, file)) ?? '')
+  if (format === newestFormat) return false
+  await writeIdentity(disk, folder, own, newestFormat)
+  return compatibility !== '0.8'
 }
 
 /** @returns undefined if there is none @throws {Fault} `journal-newer` `journal-damaged` `disk-failed` */
@@ -136,13 +105,13 @@ async function writeIdentity(
   disk: DurableDisk,
   folder: string,
   own: LogIdentity,
-  { format, compatibility }: { readonly format: number; readonly compatibility: Compatibility },
+  format: number,
 ): Promise<void> {
   const beside = `${folder}/${name}.new`
   if ((await disk.names(folder)).includes(`${name}.new`)) await disk.remove(beside)
   const file = await disk.open(beside, 'create')
   try {
-    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node, compatibility })
+    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node })
     await writeAll(file, Buffer.from(`${text}\n`), 0)
     await file.sync()
   } finally {

@@ -1,5 +1,4 @@
 // The context for journal administration, on a running node or offline.
-import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
@@ -13,8 +12,6 @@ export interface JournalAdminContext {
   readonly clock: Clock
   readonly node: string | undefined
   readonly cluster: string | undefined
-  /** Undefined if only the cluster knows it. */
-  readonly compatibility?: Compatibility | undefined
   /** Makes a ref of a path. */
   readonly refAt: (path: string) => unknown
   /** Whether an actor is running at the path and may append. */

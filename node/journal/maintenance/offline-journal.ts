@@ -1,14 +1,12 @@
 // Opens a journal folder for administration while its node is stopped.
 import { hostCodec } from '../host-codec.ts'
-import { chosenCompatibility } from '../../platform/compatibility-option.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { openJournal } from '../open-journal.ts'
-import { findCompatibility, initializeCompatibility, readIdentity } from '../log/identity-file.ts'
+import { readIdentity } from '../log/identity-file.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { SupervisionTree } from '../../../supervisors/tree.ts'
-import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { JournalAdminContext } from './admin-context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DiskJournal } from '../disk-journal.ts'
@@ -28,7 +26,7 @@ export interface OfflineRequest {
   /** An absolute path. */
   readonly folder: string
   /** Identity for creating a missing journal; undefined to fail instead. */
-  readonly makeFor: (LogIdentity & { readonly compatibility?: Compatibility | undefined }) | undefined
+  readonly makeFor: LogIdentity | undefined
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
@@ -47,16 +45,8 @@ export async function openOfflineJournal(
   const identity = known ?? makeFor
   if (identity === undefined) throw journalMissing(folder)
   const journal = await openJournal({ disk, table, folder, identity, clock, progress })
-  await using onFailure = new AsyncDisposableStack()
-  onFailure.defer(() => journal.close())
-  if (known === undefined && makeFor?.compatibility !== undefined)
-    await initializeCompatibility(disk, folder, identity, makeFor.compatibility)
-  const compatibility = await findCompatibility(disk, folder)
-  const applied = chosenCompatibility(undefined) ?? compatibility ?? '0.2'
-  onFailure.move()
   // An empty runtime, needed only to construct refs in payloads.
   const { host } = new Runtime({ name: identity.node, clock, random, supervision: new SupervisionTree() })
-  host.compatibility = () => applied
   const toRef = (path: string): unknown => refAt(host, path)
   return {
     journal,
@@ -65,7 +55,6 @@ export async function openOfflineJournal(
     clock,
     node: identity.node,
     cluster: identity.cluster,
-    compatibility,
     refAt: toRef,
     isAlive: () => false,
     close: () => journal.close(),

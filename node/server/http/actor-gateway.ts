@@ -78,9 +78,8 @@ export class ActorGateway {
 
   /** Anonymous callers cannot be told apart, so only their connections speak for them. @throws {Fault} `access-denied` */
   #needsSeat(rule: Rule | undefined, path: string, caller: Caller): boolean {
-    const { apps, behaviour } = this.#node
-    if (rule?.presence !== true || !behaviour.guardsRooms || !admitsByHandler(this.#knownDefinition(path)))
-      return false
+    const { apps } = this.#node
+    if (rule?.presence !== true || !admitsByHandler(this.#knownDefinition(path))) return false
     if (caller.kind === 'anonymous') throw seatMissing(path)
     return !apps.access.hasRole(caller, 'operate')
   }

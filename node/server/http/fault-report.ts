@@ -43,9 +43,8 @@ export function faultReporter({
   }
   function forClient(fault: Fault, caller: Caller | undefined): Fault {
     const showsBugs =
-      (options.showsBugs ?? !node.behaviour.hidesBugText) ||
-      (caller !== undefined && node.apps.access.hasRole(caller, 'view'))
-    if (!showsBugs && quotesBug(fault, node.behaviour.hidesFaultsByWording)) return hide(fault)
+      options.showsBugs === true || (caller !== undefined && node.apps.access.hasRole(caller, 'view'))
+    if (!showsBugs && quotesBug(fault)) return hide(fault)
     if (statusOf(fault) === 500) logFault(fault, referenceIn(fault))
     return withoutTextMark(showsBugs ? fault : withoutBugCause(fault))
   }

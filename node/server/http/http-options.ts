@@ -22,7 +22,7 @@ export interface HttpOptions {
   readonly listen?: string | undefined
   /**
    * Whether callers without the role `view` get the text of a bug instead of a reference to the log. It is false under
-   * `troupe serve` and true under `troupe dev`. Default: false with the compatibility `0.5`, and true before.
+   * `troupe serve` and true under `troupe dev`. Default false.
    */
   readonly showsBugs?: boolean | undefined
   /** Paths of PEM files. */

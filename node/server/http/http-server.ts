@@ -45,11 +45,7 @@ export interface HttpServer {
 
 /** Starts serving a node's API on a bound listener. */
 export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
-  const { listener, node, options } = deps
-  if (listener.queue !== undefined) {
-    listener.queue.refusesLongWaits = () => node.behaviour.loneNodeShedsRequests || hasPeers(node)
-    listener.queue.hasShortSlices = () => node.behaviour.shortensRequestSlices
-  }
+  const { listener, options } = deps
   const http: FastifyInstance = fastify({
     bodyLimit: options.bodyBytesMax ?? bodyBytesMaxDefault,
     trustProxy: proxyHopsOf(options) > 0 && ((_, hop) => hop < proxyHopsOf(options)),
@@ -197,8 +193,4 @@ function sendNoRoute(http: FastifyInstance, request: FastifyRequest, reply: Fast
 function sendFault(reply: FastifyReply, error: Fault): void {
   for (const [name, value] of faultHeaders(error)) if (!reply.hasHeader(name)) reply.header(name, value)
   reply.code(statusOf(error)).type('application/json').send(JSON.stringify({ error }))
-}
-
-function hasPeers({ cluster }: HttpDeps['node']): boolean {
-  return cluster !== undefined && [...cluster.facts.members()].some(({ number }) => number !== cluster.member)
 }

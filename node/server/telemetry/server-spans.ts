@@ -1,13 +1,11 @@
 // Gives each request, by HTTP or socket, a server span, and makes that span the parent of all that the request causes.
 import { withErrand } from '../../../runtime/context.ts'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { appTracing, inTrace } from '../../../runtime/diagnostics/active-trace.ts'
 import { bugIn } from '../../commands/admin/tracing/span-bug.ts'
 import { preciseNow, randomHex } from '../../commands/admin/tracing/span-recorder.ts'
 import { parseTraceParent, traceMetadata } from '../../commands/admin/tracing/trace-context.ts'
 import type { Span } from '@opentelemetry/api'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { Host } from '../../../runtime/cell.ts'
 import type { Errand } from '../../../runtime/context.ts'
 import type { Metadata } from '../../../runtime/messaging/call-message.ts'
 import type { SpanBug } from '../../commands/admin/tracing/span-bug.ts'
@@ -52,12 +50,10 @@ export function markBug(span: Span, { type, frames, reference }: SpanBug): void 
 }
 
 export class ServerSpans implements RequestTraces {
-  readonly #host: Host
   readonly #sink: SpanSink | undefined
   readonly #requests = new WeakMap<FastifyRequest, RequestTrace>()
 
-  constructor(host: Host, sink: SpanSink | undefined) {
-    this.#host = host
+  constructor(sink: SpanSink | undefined) {
     this.#sink = sink
   }
 
@@ -80,22 +76,19 @@ export class ServerSpans implements RequestTraces {
   }
 
   ofFrame(type: string): RequestTrace | undefined {
-    if (this.#sink === undefined && appTracing(this.#host) === undefined) return undefined
+    if (this.#sink === undefined && appTracing() === undefined) return undefined
     const span = this.#open(`WS ${type}`, { 'network.protocol.name': 'websocket' }, {})
     return span && this.#traceOf(span)
   }
 
   #openForHttp(request: FastifyRequest): OpenSpan | undefined {
-    const otel = appTracing(this.#host)
+    const otel = appTracing()
     if ((this.#sink ?? otel ?? request.headers['traceparent']) === undefined) return undefined
-    const { activatesTraces } = behaviourOf(this.#host)
-    if (this.#sink === undefined && !activatesTraces) return undefined
     const { headers, method, protocol, routeOptions } = request
     const sdkSpan = otel?.api.trace.getSpan(otel.contexts.active())
     const parent = traceMetadata({
       ...headers,
       ...(sdkSpan && headersOf(sdkSpan)),
-      ...(!activatesTraces && { baggage: undefined }),
     })
     if (this.#sink === undefined && sdkSpan !== undefined && 'traceparent' in parent)
       return { metadata: parent, sdkSpan }
@@ -127,11 +120,11 @@ export class ServerSpans implements RequestTraces {
   }
 
   #openInSdk(name: string, attributes: Attributes, given: Metadata): OpenSpan | undefined {
-    const otel = appTracing(this.#host)
+    const otel = appTracing()
     const root = !('traceparent' in given)
     if (otel === undefined) return root ? undefined : { metadata: given }
     const options = { kind: otel.api.SpanKind.SERVER, attributes, root }
-    const sdkSpan = inTrace(this.#host, given, () =>
+    const sdkSpan = inTrace(given, () =>
       otel.tracers.getTracer('troupe').startSpan(name, options, otel.contexts.active()),
     )
     if (!otel.api.isSpanContextValid(sdkSpan.spanContext())) return undefined
@@ -146,7 +139,7 @@ export class ServerSpans implements RequestTraces {
     const errand: Errand = { metadata }
     let bug: SpanBug | undefined
     return {
-      run: (serve) => withErrand(errand, () => inTrace(this.#host, metadata, serve)),
+      run: (serve) => withErrand(errand, () => inTrace(metadata, serve)),
       report(fault, forClient) {
         // This gives the bug its reference, which the report then logs.
         const found = bugIn(fault)

@@ -12,7 +12,6 @@ import { awaitedNodes } from '../../../runtime/cluster/state/held-placement.ts'
 import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { copyFindings } from './copy-checks.ts'
 import { expiryFindings, nextExpiries, tokenStoreFindings } from './expiries.ts'
-import { unpinned } from '../../platform/compatibility-option.ts'
 import { omittedFolders } from '../../stores/backup/app-folders.ts'
 import { lateAgeMs } from '../../commands/admin/statistics/late-age.ts'
 import { troubledRows } from '../../commands/admin/statistics/troubled-actors.ts'
@@ -49,8 +48,6 @@ export interface ClusterSample {
   readonly untrusted?: readonly string[]
   /** Whether a PostgreSQL store coordinates the cluster, so that one surviving node is enough. */
   readonly usesStore?: boolean
-  /** Whether a hung handler is a problem instead of a warning. */
-  readonly failsOnHung?: boolean
 }
 
 export const serviceCheck: AppCommand = defineCommand({
@@ -68,8 +65,7 @@ export const serviceCheck: AppCommand = defineCommand({
     const unplacedRoots = cluster?.facts.homeCountOf(0)
     const members = [...(cluster?.facts.members() ?? [])]
     const untrusted = members.filter((member) => !isTrusted(member)).map(({ name }) => name)
-    const failsOnHung = node.behaviour.failsDoctorOnHungHandler
-    const sample = { atMs, failsOnHung, mostRestarted: restarted.actors, mostWaiting: waiting.actors }
+    const sample = { atMs, mostRestarted: restarted.actors, mostWaiting: waiting.actors }
     // An untrusted node may not ask the others.
     if (untrusted.includes(node.name))
       return diagnose({
@@ -97,9 +93,6 @@ export const serviceCheck: AppCommand = defineCommand({
       ...(node.apps.has('academy') ? app.cluster.exposures() : []).map(({ message, hint }) =>
         warning('access', message, hint),
       ),
-      ...(node.compatibility.isDefault
-        ? [{ check: 'compatibility', level: 'ok', ...unpinned } as const]
-        : []),
       ...formatFindings(node.formatLevel),
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
       ...copyFindings(node),
@@ -120,13 +113,12 @@ export function diagnose({
   unplacedRoots,
   untrusted = [],
   usesStore = false,
-  failsOnHung = false,
 }: ClusterSample): Finding[] {
   const findings = nodes.flatMap((report) => [
     ...nodeFindings(report, atMs),
     ...leaseFindings(report, usesStore),
     ...supervisionFindings(report),
-    ...hungFindings(report, failsOnHung),
+    ...hungFindings(report),
   ])
   const trustedCount = nodes.filter(({ name }) => !untrusted.includes(name)).length
   const needed = usesStore ? 2 : 3
@@ -187,13 +179,13 @@ function mailboxFindings(
   )
 }
 
-function hungFindings({ name: node, statistics }: NodeReport, isProblem: boolean): Finding[] {
+function hungFindings({ name: node, statistics }: NodeReport): Finding[] {
   const { total = 0, items = [] } = statistics?.hung ?? {}
   const hint = 'Run "stuck ls" to see or end it. If it needs that long, raise its stuckMs or timeoutMs.'
   const findings = items.map(({ kind, name, path, sinceMs }) => {
     const seconds = Math.round(((statistics?.atMs ?? sinceMs) - sinceMs) / 1_000)
     const message = `the ${kind} "${name}" of ${path} has been hung for ${seconds} s`
-    return (isProblem ? problem : warning)('stuck work', message, hint)
+    return problem('stuck work', message, hint)
   })
   if (total > items.length)
     findings.push(

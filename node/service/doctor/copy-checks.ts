@@ -11,7 +11,7 @@ import type { Node } from '../../node.ts'
 
 const namedRootsMax = 5
 
-export function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> {
+export function* copyFindings({ cluster }: Node): Generator<Finding> {
   if (cluster?.mirrors === undefined) return
   const { facts } = cluster
   const { shards, unavailable, unprotected, stopped } = cluster.mirrors.copies.measure()
@@ -22,21 +22,20 @@ export function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> 
       missingDataHint(facts),
     )
   if (unprotected > 0)
-    yield (behaviour.keepsFloor ? problem : warning)(
+    yield problem(
       'copies',
       `${unprotected} shards have stayed on one disk`,
       'Start or add a node. "mirrors" shows the progress of the copies.',
     )
   if (stopped === undefined) return
-  const report = behaviour.failsDoctorOnStoppedActors ? problem : warning
   if (stopped.unavailable > 0)
-    yield report(
+    yield problem(
       'copies',
       `${stopped.unavailable} stopped actors have no whole live copy, so they cannot start: ${unavailableRoots(facts)}`,
       missingDataHint(facts),
     )
   if (stopped.unprotected > 0)
-    yield report(
+    yield problem(
       'copies',
       `${stopped.unprotected} stopped actors have stayed on one disk`,
       facts.formatLevel < formatLevels.copiesOfStoppedActors
@@ -44,7 +43,7 @@ export function* copyFindings({ cluster, behaviour }: Node): Generator<Finding> 
         : 'Start or add a node.',
     )
   const undecided = (shards[0] ?? 0) - unavailable + (stopped.roots[0] ?? 0) - stopped.unavailable
-  if (undecided > 0 && behaviour.failsDoctorOnStoppedActors)
+  if (undecided > 0)
     yield warning(
       'copies',
       `the count is not finished: ${undecided} shards and stopped actors have no whole live copy yet`,

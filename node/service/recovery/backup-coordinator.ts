@@ -68,8 +68,7 @@ export class BackupCoordinator {
       clock: node.runtime.host.clock,
       signal: app.signal,
       placement: cluster === undefined ? () => Promise.resolve(alone) : watchPlacement(cluster),
-      mayLackRoots: () =>
-        node.behaviour.backsUpWithoutAbsentRoots && node.formatLevel >= formatLevels.partialCuts,
+      mayLackRoots: () => node.formatLevel >= formatLevels.partialCuts,
       request: (member, request) =>
         parts.health.waitFor(member.name, app.peers.call(member.name, 'backup', request)),
     }

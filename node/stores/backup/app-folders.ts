@@ -8,7 +8,6 @@ import { dirname, join, relative, resolve, sep } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { writeDurably } from './durable-copy.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
 
 /** Uploads in progress, temporary files, locks, and the marker of a restore. */
 const transient =
@@ -19,7 +18,7 @@ export interface AppFolder {
   /** Letters and digits. */
   readonly name: string
   readonly path: string
-  /** Default: by the node's compatibility. */
+  /** Default true. */
   readonly isIncluded?: boolean | undefined
   /** What a backup without the folder shows: what it has, and how to include it. */
   readonly leftOut: string
@@ -49,9 +48,9 @@ export interface AppFolderListing {
 export async function declareFolder(
   filesDir: string,
   folder: AppFolder,
-  node: { readonly behaviour: Behaviour; readonly formatLevel: number; readonly cluster: unknown },
+  node: { readonly formatLevel: number; readonly cluster: unknown },
 ): Promise<void> {
-  const { name, path, isIncluded = node.behaviour.backsUpAppFolders } = folder
+  const { name, path, isIncluded = true } = folder
   let leftOut = isIncluded ? undefined : folder.leftOut
   if (node.formatLevel < formatLevels.appFoldersInBackups)
     leftOut ??= `${path}; restart after "troupe cluster finalize" to include it`

@@ -1,6 +1,5 @@
 // Where a node of a store listens for other nodes.
 import { isIP } from 'node:net'
-import { behaviourOf } from '../../../runtime/compatibility.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { StoreOptions } from '../../store-options.ts'
 
@@ -12,7 +11,7 @@ export function peerListenAddresses(
   host: Host,
 ): readonly string[] {
   const isServingOthers = httpHost !== undefined && !loopback.test(httpHost)
-  const family = isServingOthers && behaviourOf(host).listensBesideHttp ? isIP(httpHost) : 0
+  const family = isServingOthers ? isIP(httpHost) : 0
   const addresses = listen ?? [family === 0 ? '/ip4/127.0.0.1/tcp/0' : `/ip${family}/${httpHost}/tcp/0`]
   if (httpHost !== undefined && announce === undefined && addresses.every((one) => loopback.test(one))) {
     const isDeployed = isServingOthers || !loopback.test(new URL(url).hostname)

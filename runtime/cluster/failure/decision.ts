@@ -39,10 +39,6 @@ export interface RemovalFacts {
   /** The longest stall of the leader's own event loop lately. */
   readonly lagMs: number
   readonly timing: LeaseTiming
-  /** Silence that a majority of observers must report before a removal. Default `silenceMsMin`. */
-  readonly silenceMs?: number | undefined
-  /** The same for the silence that a member reports of the leader and most peers. */
-  readonly deafnessMs?: number | undefined
   readonly members: readonly MemberFacts[]
 }
 

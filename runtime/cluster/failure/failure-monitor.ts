@@ -22,9 +22,6 @@ export interface FailureMonitorOptions {
   readonly random: Random
   /** Of this node's lease, and of the members whose view entry names none. */
   readonly timing?: LeaseTiming | undefined
-  /** See `RemovalFacts`. */
-  readonly silenceMs?: () => number
-  readonly deafnessMs?: () => number
   /** Best-effort send on the signal lane; must not throw. */
   readonly send: (to: MemberNumber, message: FailureMessage) => void
   /** The lease expired. A node starts frozen. */
@@ -135,11 +132,11 @@ export class FailureMonitor {
 
   /** Call once per term, after this leader has applied an entry of its term and so knows all committed state. */
   leads(leadership: Leadership): void {
-    const { self, clock, send, silenceMs, deafnessMs } = this.#options
+    const { self, clock, send } = this.#options
     this.#leader = self
     const grant = (member: MemberNumber, sequence: number): void => send(member, { type: 'grant', sequence })
     this.#coordinator = new RemovalCoordinator(
-      { ...leadership, self, clock, timing: this.#timing, silenceMs, deafnessMs, grant },
+      { ...leadership, self, clock, timing: this.#timing, grant },
       this.#view,
     )
     this.#confirmAlone()

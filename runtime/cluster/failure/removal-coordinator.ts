@@ -32,8 +32,6 @@ export interface RemovalCoordinatorOptions extends Leadership {
   readonly self: MemberNumber
   readonly clock: Clock
   readonly timing: LeaseTiming
-  readonly silenceMs?: (() => number) | undefined
-  readonly deafnessMs?: (() => number) | undefined
   readonly grant: (member: MemberNumber, sequence: number) => void
 }
 
@@ -153,8 +151,6 @@ export class RemovalCoordinator {
       confirmedMs: this.#confirmedMs,
       grantsBeforeMs,
       lagMs: own.lagMs,
-      silenceMs: this.#options.silenceMs?.(),
-      deafnessMs: this.#options.deafnessMs?.(),
       timing,
       members: this.#view.members.map((member) => ({
         ...member,

@@ -2,7 +2,15 @@
 import { heartbeatPeersOf } from './heartbeat-peers.ts'
 import { leaseOverMs } from './lease-grants.ts'
 import { isCutFromLeader, isLinkLoser } from './broken-link-policy.ts'
-import { flapExtraMs, flapsMax, goneMsMin, reportFreshMs, silenceMsMin, stallMsMax } from './timing.ts'
+import {
+  flapExtraMs,
+  flapsMax,
+  goneMsMin,
+  reportFreshMs,
+  silenceMsMin,
+  expulsionSilenceMs,
+  stallMsMax,
+} from './timing.ts'
 import type {
   RemovalFacts,
   FailureDecision,
@@ -117,7 +125,7 @@ function removalReason(
   const suspecting = suspicions.filter(({ says, isActing }) => says === 'suspects' && isActing)
   const isAgreed = suspecting.length > observers.length / 2
   if (isAgreed && isGone(suspicions, suspecting, observers.length)) return 'gone'
-  const toleratedMs = toleratedSilenceMs(facts, suspecting)
+  const toleratedMs = toleratedSilenceMs(suspecting)
   const silent = suspecting.filter(({ silentMs }) => silentMs >= toleratedMs)
   if (silent.length > observers.length / 2) return 'silent'
   const own = factsOf(facts, subject)
@@ -142,12 +150,9 @@ function isGone(
 }
 
 /** Each flap extends the tolerated silence, because a removal costs more than waiting. */
-function toleratedSilenceMs(
-  { silenceMs = silenceMsMin }: RemovalFacts,
-  suspicions: readonly ObserverSuspicion[],
-): number {
+function toleratedSilenceMs(suspicions: readonly ObserverSuspicion[]): number {
   const flaps = Math.max(0, ...suspicions.map((suspicion) => suspicion.flaps))
-  return silenceMs + flapExtraMs * Math.min(flaps, flapsMax)
+  return expulsionSilenceMs + flapExtraMs * Math.min(flaps, flapsMax)
 }
 
 /** One-way failure: the member's reports arrive, but it receives from neither the leader nor most peers. */
@@ -155,9 +160,8 @@ function cannotReceive(facts: RemovalFacts, subject: MemberNumber): boolean {
   const own = factsOf(facts, subject)
   if (own?.report === undefined || !isFresh(facts, own) || own.report.leaderHeardMs === undefined)
     return false
-  const { deafnessMs = silenceMsMin } = facts
-  if (own.report.leaderHeardMs < deafnessMs || own.report.lagMs > stallMsMax) return false
-  const unheard = own.report.opinions.filter(({ silentMs }) => silentMs >= deafnessMs)
+  if (own.report.leaderHeardMs < expulsionSilenceMs || own.report.lagMs > stallMsMax) return false
+  const unheard = own.report.opinions.filter(({ silentMs }) => silentMs >= expulsionSilenceMs)
   const heartbeatPeers = heartbeatPeersOf(facts.members, subject)
   return unheard.length > heartbeatPeers.size / 2 && unheard.some(({ member }) => member === facts.leader)
 }

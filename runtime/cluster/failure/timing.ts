@@ -28,11 +28,8 @@ export const probeFreshMs = 1_200
 export const reportFreshMs = 700
 /** Silence after which a link counts as failed. No member is removed for a shorter silence. */
 export const silenceMsMin = 1_800
-/**
- * Silence before a removal. A paused member has frozen long before, and keeps its actors if it resumes in time.
- * `brief` bridges a pause of 2.5 s and still fails over within the 3 s that release 0.4.0 promises.
- */
-export const expulsionSilenceMs = { brief: 2_800, long: 3_500 } as const
+/** Silence before a removal. A paused member has frozen long before, and keeps its actors if it resumes in time. */
+export const expulsionSilenceMs = 3_500
 /** The same if its address refuses connections: the process is gone. */
 export const goneMsMin = 300
 /** How long a broken link between two otherwise reachable members is tolerated. */

@@ -1,15 +1,5 @@
 // The group gossip protocol. Each node reports only its own entries.
-import {
-  fromBytes,
-  flag,
-  list,
-  record,
-  toBytes,
-  variants,
-  uint,
-  constant,
-  optional,
-} from '../../bytes/schema.ts'
+import { fromBytes, flag, list, record, toBytes, variants, uint, constant } from '../../bytes/schema.ts'
 import * as field from '../state/field-schemas.ts'
 import type { BinarySchema } from '../../bytes/schema.ts'
 
@@ -18,8 +8,7 @@ export const deltaChangesMax = 1_024
 /** Message size limit, which bounds the delay for signals queued behind it. */
 export const deltaBytesMax = 65_536
 
-/** Format 2 has `isOwned`, and is used only for a message that needs it. */
-const formats = { plain: 1, owned: 2 }
+const format = 1
 
 /** A node's latest change for one path in one group. */
 export interface GroupChange {
@@ -27,8 +16,6 @@ export interface GroupChange {
   readonly isIn: boolean
   readonly group: string
   readonly path: string
-  /** The entry belongs to its node: an entity's ends with that node. */
-  readonly isOwned?: boolean | undefined
 }
 
 /** Advertises the sender's version. */
@@ -60,25 +47,20 @@ export interface GroupDelta {
 }
 
 /** Asks the receiver to remove its entry, unless it has added that again since `version`. */
-export interface Withdrawal extends Omit<GroupChange, 'isIn' | 'isOwned'> {
+export interface Withdrawal extends Omit<GroupChange, 'isIn'> {
   readonly type: 'withdraw'
 }
 
 export type GroupMessage = VersionDigest | DeltaRequest | GroupDelta | Withdrawal
 
 export function encodeGroupMessage(message: GroupMessage): Uint8Array {
-  if (message.type !== 'news' || !message.changes.some(({ isOwned }) => isOwned === true))
-    return toBytes(plainShape, formats.plain, message)
-  return toBytes(ownedShape, formats.owned, message)
+  return toBytes(shape, format, message)
 }
 
 /** Never throws. @returns undefined if malformed */
 export function decodeGroupMessage(bytes: Uint8Array): GroupMessage | undefined {
   try {
-    const message =
-      bytes[0] === formats.owned
-        ? fromBytes(ownedShape, formats.owned, bytes)
-        : fromBytes(plainShape, formats.plain, bytes)
+    const message = fromBytes(shape, format, bytes)
     return message.type === 'news' && !isValidDelta(message) ? undefined : message
   } catch {
     return undefined
@@ -95,38 +77,29 @@ function isValidDelta({ from, to, version, changes }: GroupDelta): boolean {
   return last <= to && to <= version
 }
 
-const changeFields = {
-  version: uint(),
-  isIn: flag,
-  group: field.path,
-  path: field.path,
-}
+const change = record<GroupChange>({ version: uint(), isIn: flag, group: field.path, path: field.path })
 
-const shapeWith = (change: BinarySchema<GroupChange>): BinarySchema<GroupMessage> =>
-  variants<GroupMessage>({
-    have: [1, record<VersionDigest>({ type: constant('have'), version: uint() })],
-    want: [2, record<DeltaRequest>({ type: constant('want'), from: uint(), since: uint(), isReset: flag })],
-    news: [
-      3,
-      record<GroupDelta>({
-        type: constant('news'),
-        from: uint(),
-        to: uint(),
-        version: uint(),
-        isReset: flag,
-        changes: list(change, deltaChangesMax),
-      }),
-    ],
-    withdraw: [
-      4,
-      record<Withdrawal>({
-        type: constant('withdraw'),
-        version: uint(),
-        group: field.path,
-        path: field.path,
-      }),
-    ],
-  })
-
-const plainShape = shapeWith(record<Omit<GroupChange, 'isOwned'>>(changeFields))
-const ownedShape = shapeWith(record<GroupChange>({ ...changeFields, isOwned: optional(flag) }))
+const shape: BinarySchema<GroupMessage> = variants<GroupMessage>({
+  have: [1, record<VersionDigest>({ type: constant('have'), version: uint() })],
+  want: [2, record<DeltaRequest>({ type: constant('want'), from: uint(), since: uint(), isReset: flag })],
+  news: [
+    3,
+    record<GroupDelta>({
+      type: constant('news'),
+      from: uint(),
+      to: uint(),
+      version: uint(),
+      isReset: flag,
+      changes: list(change, deltaChangesMax),
+    }),
+  ],
+  withdraw: [
+    4,
+    record<Withdrawal>({
+      type: constant('withdraw'),
+      version: uint(),
+      group: field.path,
+      path: field.path,
+    }),
+  ],
+})

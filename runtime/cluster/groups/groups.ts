@@ -65,11 +65,11 @@ export class Groups {
    * @param group a name like a path
    * @throws {Fault} `name-invalid` · `groups-full`
    */
-  join(group: string, path: string, isOwned: boolean = false): void {
+  join(group: string, path: string): void {
     checkPath(group)
     if (!isPath(path)) checkPath(path)
     if (this.#own.count >= entriesMax && !this.#own.has(group, path)) throw groupsFull(group, path)
-    this.#put(group, path, true, isOwned)
+    this.#put(group, path, true)
   }
 
   /** Takes an actor of this node out of a group; does nothing if it is not in. */
@@ -89,11 +89,6 @@ export class Groups {
       this.#withdrawals.set(holder, pending.set(keyOf(group, path), withdrawal))
       this.#send(holder, withdrawal)
     }
-  }
-
-  /** See `GroupChange.isOwned`. */
-  owns(group: string, path: string): boolean {
-    return this.#own.isOwned(group, path)
   }
 
   /** Whether an entry that `removePeer` has retained is still listed. */
@@ -148,10 +143,7 @@ export class Groups {
    * announces them.
    * @returns the retained entries
    */
-  removePeer(
-    number: number,
-    livesOn: (path: string, isOwned: boolean) => boolean = () => false,
-  ): readonly GroupEntry[] {
+  removePeer(number: number, livesOn: (path: string) => boolean = () => false): readonly GroupEntry[] {
     const peer = this.#peers.get(number)
     if (peer === undefined) return []
     this.#peers.delete(number)
@@ -160,8 +152,7 @@ export class Groups {
     const withdrawn = this.#withdrawals.get(number)
     this.#withdrawals.delete(number)
     const kept = entries.filter(
-      ({ group, path, isOwned = false }) =>
-        withdrawn?.has(keyOf(group, path)) !== true && livesOn(path, isOwned),
+      ({ group, path }) => withdrawn?.has(keyOf(group, path)) !== true && livesOn(path),
     )
     // Retain them under a negative number, which no member has.
     this.#putAll(-number, kept, true)
@@ -219,8 +210,8 @@ export class Groups {
     for (const { group, path } of entries) this.#index.put(node, { group, path, isIn })
   }
 
-  #put(group: string, path: string, isIn: boolean, isOwned = false): void {
-    if (!this.#own.put(group, path, isIn, isOwned)) return
+  #put(group: string, path: string, isIn: boolean): void {
+    if (!this.#own.put(group, path, isIn)) return
     this.#index.put(this.#deps.self, { group, path, isIn })
     if (this.#isBroadcastScheduled) return
     this.#isBroadcastScheduled = true

@@ -43,10 +43,6 @@ export class LocalEntries {
     return this.#last.get(keyOf(group, path))?.isIn === true
   }
 
-  isOwned(group: string, path: string): boolean {
-    return this.#last.get(keyOf(group, path))?.isOwned === true
-  }
-
   versionOf(group: string, path: string): number | undefined {
     return this.#last.get(keyOf(group, path))?.version
   }
@@ -56,11 +52,10 @@ export class LocalEntries {
   }
 
   /** @returns whether that is a change */
-  put(group: string, path: string, isIn: boolean, isOwned: boolean = false): boolean {
+  put(group: string, path: string, isIn: boolean): boolean {
     const wasIn = this.has(group, path)
-    // An actor that joins by itself takes over the entry that was made for it.
-    if (wasIn === isIn && (isOwned || !this.isOwned(group, path))) return false
-    const change = { version: ++this.#version, isIn, group, path, ...(isOwned && { isOwned }) }
+    if (wasIn === isIn) return false
+    const change = { version: ++this.#version, isIn, group, path }
     this.#last.set(keyOf(group, path), change)
     this.#log.push(change)
     this.#count += Number(isIn) - Number(wasIn)

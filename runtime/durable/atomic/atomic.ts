@@ -17,8 +17,6 @@ import { MutationCheck } from './mutation-check.ts'
 import { isSystemTimer } from '../timers/durable-timer.ts'
 import { reopenAfterUndo } from '../../lifecycle/resources.ts'
 import { formatLevels } from '../../format-level.ts'
-import { behaviourOf } from '../../compatibility.ts'
-import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { entityUnknown, isMissing } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
 import { warnOfLargeState } from './size-warning.ts'
@@ -195,11 +193,7 @@ export class Atomic implements AtomicContext, WriteMode {
         // The record and the state get a copy each, since later events and the sender may change the payload.
         open.events.push([name, copyData(payload), version])
         const of = { definition: cell.definition, id: cell.path }
-        const next = appliedTo(cell.state, of, this.#log.seq + 1, [
-          name,
-          storedCopy(cell.host, payload),
-          version,
-        ])
+        const next = appliedTo(cell.state, of, this.#log.seq + 1, [name, storedCopy(payload), version])
         if (next !== cell.state && !mayReplace(cell.state, next))
           throw new Fault(
             'event-failed',
@@ -363,7 +357,7 @@ export class Atomic implements AtomicContext, WriteMode {
 
   dropReplacedStates(): Promise<unknown> | undefined {
     const [change, log] = [this.#appendedChange, this.#log]
-    if (change === undefined || !behaviourOf(this.#cell.host).dropsReplacedStates) return undefined
+    if (change === undefined) return undefined
     if (this.open !== undefined || log.refusal !== undefined || isDiskFull(log.owner.durability))
       return undefined
     return new Promise((resolve) => {
@@ -395,7 +389,7 @@ export class Atomic implements AtomicContext, WriteMode {
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const hasState = (events ?? saved) !== undefined || (!forgets && log.willHaveData !== false)
-    if ((forgets || !hasState) && behaviourOf(this.#cell.host).expiresKeysOfDeleted) {
+    if (forgets || !hasState) {
       const kept = (): Commit => log.staging.deliveryStateAfter(log.staging.now) ?? {}
       if (isWhole && !this.#cell.definition.keepsState) encryptKeptReplies(this.#cell, kept())
       if (!hasState) stageTimedExpiry(this.#cell, kept())
@@ -464,7 +458,7 @@ export class Atomic implements AtomicContext, WriteMode {
     if (!cell.definition.keepsState) return undefined
     const [retired, facts] = [this.#stored.current(), { values: 0, mayRepeat: false }]
     try {
-      cell.state = storedCopy(cell.host, cell.state, facts)
+      cell.state = storedCopy(cell.state, facts)
     } catch {
       // The codec explains what is wrong with this state.
       return retired
@@ -478,9 +472,7 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   get #mustBeIndexed(): boolean {
-    return (
-      this.#cell.definition.spec.index !== undefined && behaviourOf(this.#cell.host).undoesUnindexedChange
-    )
+    return this.#cell.definition.spec.index !== undefined
   }
 
   #indexFields(retired: unknown, onError: 'throw' | 'skip' = 'skip'): NotedFields {
@@ -489,11 +481,6 @@ export class Atomic implements AtomicContext, WriteMode {
     const state = retired ?? this.#borrow()
     const fields = onError === 'throw' ? indexFieldsOf(definition, state) : this.#stored.indexFields(state)
     this.#takeBack('The function "index"')
-    if (fields === undefined && this.#log.willHaveData === true && !this.#mustBeIndexed)
-      warnOnce(
-        this.#cell,
-        `A message has stored a state for which "index" throws. With compatibility '0.5', such a message is undone.`,
-      )
     return fields
   }
 

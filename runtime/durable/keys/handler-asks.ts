@@ -6,7 +6,6 @@
 //
 // A changed payload gets the earlier key, so its receiver refuses it if that has had an effect. With `recordsAsks`, any
 // other ask that would leave the path of the earlier attempts first checks that no effect lies on the rest of that path.
-import { behaviourOf } from '../../compatibility.ts'
 import { thrownLine } from '../../diagnostics/stack-head.ts'
 import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { Fault } from '../../fault.ts'
@@ -132,7 +131,7 @@ export class HandlerAsks {
 
   get #recordsFirst(): boolean {
     const { host } = this.#cell
-    return behaviourOf(host).recordsAsks && host.formatLevel() >= formatLevels.recordedAsks
+    return host.formatLevel() >= formatLevels.recordedAsks
   }
 
   #ignoresKeys({ path, name }: HandlerAsk): boolean {

@@ -20,7 +20,6 @@ import { drop } from '../../messaging/router.ts'
 import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
 import { Fault } from '../../fault.ts'
 import { entryOf } from './recent-keys.ts'
-import { behaviourOf } from '../../compatibility.ts'
 import { mayHaveText } from './encrypted-replies.ts'
 import { isOutage, isRetried } from '../../messaging/outage.ts'
 import { lostReply } from './key-archive.ts'
@@ -267,7 +266,7 @@ class IdempotentAsk implements Origin, Receipt {
 
   /** The reply of an ask without effect may have what the state deliberately lacks, such as a decrypted key. */
   #mayStore(reply: unknown): boolean {
-    return behaviourOf(this.#cell.host).storesRepliesOfReads || !mayHaveText(reply)
+    return !mayHaveText(reply)
   }
 
   #keepPlaceAfter(error: unknown): void {

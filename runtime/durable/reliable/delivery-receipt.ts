@@ -1,6 +1,4 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
-import { behaviourOf } from '../../compatibility.ts'
-import { isBug } from '../../faults/app-faults.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { failureKind, handlerFault, reportsBug } from '../failure-kind.ts'
 import { stuckFaultOf } from './stuck-work.ts'
@@ -120,15 +118,13 @@ export class DeliveryReceipt implements Origin, Receipt {
     const { error } = outcome
     if (durable === undefined || cell.incarnation !== this.#incarnation) throw error
     const directive = cell.host.supervision.directive(cell, error)
-    // Other errors may pass after a few attempts, whose payloads may differ as they do after a crash.
-    const keepsAsks = isBug(error) || this.isLastTry || behaviourOf(cell.host).recordsAsks
     if (this.#isFinalFailure(error, directive)) {
       this.stage()
       await durable.settle(false)
     } else if (this.#hasUnsavedChanges(error, directive)) {
       durable.saveRefused(error)
       await durable.settle(true)
-    } else if (keepsAsks && this.#verdict?.type === 'stuck') await asks?.store(durable, error)
+    } else if (this.#verdict?.type === 'stuck') await asks?.store(durable, error)
     throw error
   }
 
@@ -183,7 +179,7 @@ export class DeliveryReceipt implements Origin, Receipt {
         ? { type: 'retried', outage: fault }
         : { type: 'refused' }
     const { isLastTry } = this
-    const givesUp = definition.spec.triesMax !== undefined || behaviourOf(this.#cell.host).givesUpFailingWork
+    const givesUp = definition.spec.triesMax !== undefined
     // An entity has undone the attempt, so it need not limit them.
     const isStuck = !givesUp && (isLastTry || definition.isAtomic)
     const stuck = isStuck ? stuckFaultOf(fault) : undefined
@@ -213,10 +209,7 @@ export class DeliveryReceipt implements Origin, Receipt {
       !definition.creates?.has(name)
     )
       return 'bug'
-    const kind = failureKind(error, directive)
-    const isGivenUp =
-      kind === 'bug' && directive === 'resume' && behaviourOf(this.#cell.host).givesUpFailingWork
-    return isGivenUp ? 'refusal' : kind
+    return failureKind(error, directive)
   }
 
   #countTry(stuck: StuckFault | undefined, mayPass = false): void {

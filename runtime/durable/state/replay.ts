@@ -5,15 +5,7 @@ import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { escapeText } from '../../faults/escape.ts'
-import {
-  addNewFields,
-  gainsFields,
-  pickFields,
-  fieldsOf,
-  initialState,
-  isRecord,
-  statesWithoutNewEntries,
-} from './state-fields.ts'
+import { addNewFields, gainsFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
 import { payloadForReader } from './shared-objects.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { Commit, CommitCodec, JournalEvent, CommitCause } from '../../contracts/commit.ts'
@@ -30,8 +22,6 @@ export interface StoredActor extends ReplayOf {
   fresh(): unknown
   /** Converts the original state again, if it is still stored. */
   readonly ignoresConversions?: boolean
-  /** A failure that newer code may not have gets the detail `needsNewerCode`. */
-  readonly marksNewerRecords?: boolean
 }
 
 export type StoredRecord = Pick<JournalRecord, 'kind' | 'seq' | 'body'>
@@ -208,8 +198,9 @@ export class Replay {
     throw this.#marked(fault)
   }
 
+  /** A failure that newer code may not have gets the detail `needsNewerCode`. */
   #marked(error: unknown): unknown {
-    if (this.#actor.marksNewerRecords !== true || !this.#hasNewerRecords) return error
+    if (!this.#hasNewerRecords) return error
     if (!Fault.is(error) || !hasTrait(error, 'incompatible')) return error
     const record = error.toJSON()
     return Fault.from({ ...record, details: { ...record.details, needsNewerCode: true } })
@@ -258,8 +249,7 @@ export class Replay {
     this.state = restoredState(this.#actor, this.seq, stored)
     this.removed = stored.removed
     const hasNewFields =
-      gainsFields(fresh, stored.removed, !statesWithoutNewEntries.has(stored)) &&
-      addNewFields(this.state, values, stored.removed)
+      gainsFields(fresh, stored.removed) && addNewFields(this.state, values, stored.removed)
     if (stored.version !== this.#actor.definition.version) this.conversion = 'upgraded'
     else this.conversion = hasNewFields ? 'added-fields' : 'none'
     return hasNewFields

@@ -28,16 +28,9 @@ export function removedFields(state: unknown, initial: InitialShape): string[] |
   return initial.fields.filter((field) => !Object.hasOwn(state, field))
 }
 
-/** Decoded states that have a list of removed fields, under a compatibility without `addsDictionaryEntries`. */
-export const statesWithoutNewEntries: WeakSet<object> = new WeakSet()
-
 /** Whether a stored state gains the fields that it lacks of `initial`. */
-export function gainsFields(
-  initial: unknown,
-  removed: readonly string[] | undefined,
-  addsDictionaryEntries: boolean,
-): boolean {
-  return !isDictionary(initial) || (addsDictionaryEntries && removed !== undefined)
+export function gainsFields(initial: unknown, removed: readonly string[] | undefined): boolean {
+  return !isDictionary(initial) || removed !== undefined
 }
 
 /** Copies the missing fields of `initial` into `state`, in place, and returns whether there were any. */

@@ -1,19 +1,13 @@
 // Copies a value that becomes a part of a durable state, so that the state in memory equals the one that is reloaded.
-import { behaviourOf } from '../../compatibility.ts'
 import { Fault } from '../../fault.ts'
 import { copyData } from './copy-data.ts'
 import { replaceObjects } from './shared-objects.ts'
-import type { Host } from '../../cell.ts'
 import type { CopyFacts } from './copy-data.ts'
 
 /** A fault is the one instance of an app's class that the codec accepts, and it is stored without that class. */
-export function storedCopy(
-  host: Host,
-  value: unknown,
-  facts: CopyFacts = { values: 0, mayRepeat: false },
-): unknown {
+export function storedCopy(value: unknown, facts: CopyFacts = { values: 0, mayRepeat: false }): unknown {
   let hasFault = false
   const copy = copyData(value, { facts, kept: (one) => (hasFault ||= Fault.is(one)) })
-  if (!hasFault || !behaviourOf(host).keepsStateAsStored) return copy
+  if (!hasFault) return copy
   return replaceObjects(copy, (one) => (Fault.is(one) ? Fault.from(Fault.prototype.toJSON.call(one)) : one))
 }

@@ -6,8 +6,6 @@ import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
 import { removedFields, shapeOf } from './state-fields.ts'
 import { findSharedObjects } from './shared-objects.ts'
-import { behaviourOf } from '../../compatibility.ts'
-import { isSystemTimer } from '../timers/durable-timer.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { IndexFields } from '../../contracts/query.ts'
@@ -136,19 +134,10 @@ export class StoredState {
     const replacedBytes = records * (saved?.byteLength ?? 0)
     if (records >= betweenWholes.records || replacedBytes >= betweenWholes.bytes) return true
     if (saved === undefined || this.log.willHaveData === false) return false
-    if (!behaviourOf(this.#cell.host).dropsReplacedStates && !this.#hasOnlyAppTimers(staged)) return false
     const { timers, keys, unacked } = owner.deliveryState
     const isSingle = timers.size <= 1 && (keys?.size ?? 0) <= 1 && unacked.size === 0
     const repeatedBytes = isSingle ? singleDeliveryBytes : smallDeliveryBytes
     return this.#isDeliveryStateWithin(Math.max(replacedBytes, repeatedBytes), staged)
-  }
-
-  /** A revert reads the records of transactions and reliable messages, to list those that it would undo on one side. */
-  #hasOnlyAppTimers(staged: Staged | undefined): boolean {
-    const { timers, keys, sender, handled } = this.log.owner.deliveryState
-    if ((staged ?? keys ?? sender) !== undefined || handled.size + this.log.staging.ahead.length > 0)
-      return false
-    return this.#deliveryBytes <= singleDeliveryBytes && !timers.values().some(isSystemTimer)
   }
 
   /** Measures only when the last size fits, so that an entity with many keys does not encode them for each change. */

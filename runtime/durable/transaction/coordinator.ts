@@ -1,6 +1,5 @@
 // Runs one attempt of a transaction where it was called. It stores nothing, so the entities can do without it.
 import { inTrace } from '../../diagnostics/active-trace.ts'
-import { behaviourOf } from '../../compatibility.ts'
 import { outOfContext, withErrand } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
@@ -187,8 +186,7 @@ export class Coordinator {
       ask: (name: string, payload?: unknown, options?: unknown) => this.#enqueue(ref, name, payload, options),
     }))
     const run = async (): Promise<unknown> => {
-      const start = (): unknown =>
-        withErrand(errand, () => inTrace(this.#host, errand.metadata, () => body(...entities)))
+      const start = (): unknown => withErrand(errand, () => inTrace(errand.metadata, () => body(...entities)))
       const result = await asCaller(start)
       await this.#drainAsks()
       this.#isOver = true
@@ -208,8 +206,7 @@ export class Coordinator {
       asked.map((ref) => this.#ask(ref, { type: 'verdict' }, probeMs).catch(() => undefined)),
     )
     const isSlow = !hasWaited && (asked.length === 0 || verdicts.includes('running'))
-    const isBug =
-      isSlow && this.#request.once?.isLasting === true && behaviourOf(this.#host).pausesSlowTransaction
+    const isBug = isSlow && this.#request.once?.isLasting === true
     const slow = asked[verdicts.indexOf('running')]
     const part = slow === undefined ? 'its body' : `a handler of "${slow.path}"`
     const cause = isBug ? `, because ${part} has not returned` : ''

@@ -1,5 +1,4 @@
 // Checks a call of `transact`, and runs its attempts.
-import { behaviourOf } from '../../compatibility.ts'
 import {
   captureAppStores,
   contextErrand,
@@ -28,8 +27,6 @@ import type { Transact, TransactOptions } from '../../actor.ts'
 export function transactOn(host: Host): Transact {
   return (entities, body, options = {}) => transact(host, entities, body as Body, options) as never
 }
-
-const inCurrentContext = (run: () => unknown): unknown => run()
 
 async function transact(
   host: Host,
@@ -64,7 +61,7 @@ async function transact(
   const input = options.input === undefined ? undefined : payloadDigest(options.input)
   const releaseKey = claimCommandKey(idempotencyKey, refs)
   const observed = bodyObserver.wrap?.(body) ?? body
-  const asCaller = behaviourOf(host).isolatesAsyncContext ? captureAppStores() : inCurrentContext
+  const asCaller = captureAppStores()
   const attempt = (): Promise<unknown> =>
     outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()

@@ -34,8 +34,6 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   readonly overtimeMs = 36_000_000
   /** What would fail the seed with a newer compatibility. */
   readonly warnings: Problem[] = []
-  /** Known once the nodes have started. */
-  behaviour: ClusterNode['node']['behaviour'] | undefined = undefined
   readonly #app: A
   readonly #awaitedWork = new AwaitedWork()
   readonly #crashLoops = new CrashLoops()
@@ -118,7 +116,6 @@ export class AppStory<A extends App, S> implements Story, Disposable {
 
   async begin(arena: Arena): Promise<void> {
     const { simulation } = this.#surroundings
-    this.behaviour = arena.cluster.node('a').node.behaviour
     this.#rates = new QueueRates(arena)
     void watchQueues(arena)
     const state = (await this.#options.setup?.({ ...simulation, node: arena.cluster.node('a').node })) as S
@@ -158,10 +155,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
       ...(await checkConnections(arena, users, subjects)),
     ])
     const member = arena.cluster.node('a')
-    for (const text of await checkStates(arena))
-      if (member.node.behaviour.keepsStateAsStored) arena.flaw(text)
-      // The states are left out, because a timeline that differs between two runs fails the seed.
-      else note(arena, `${text.split(' ', 1).join()} would have another state after a restart`)
+    for (const text of await checkStates(arena)) arena.flaw(text)
     note(arena, 'the check begins')
     this.#messages?.noteCheck()
     const node =
@@ -182,11 +176,9 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   }
 
   #reportCrashLoops(): void {
-    const { failsSimulatedCrashLoop } = this.#arena.cluster.node('a').node.behaviour
     for (const problem of this.#crashLoops.problems()) {
       if (unexpected([problem], this.#options.allowStuck).length === 0) continue
-      if (failsSimulatedCrashLoop) this.#arena.flaw(problem.text)
-      else this.warnings.push(problem)
+      this.#arena.flaw(problem.text)
     }
   }
 

@@ -72,7 +72,7 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     using story = new AppStory(app, options, required)
     const read = story.record(detail)
     const outcome = await runSimulation(plan, story)
-    return { outcome, recording: read(), beginsWithCauses: story.behaviour?.beginsReportWithCauses === true }
+    return { outcome, recording: read() }
   }
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(

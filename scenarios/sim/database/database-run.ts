@@ -131,8 +131,7 @@ class DatabaseRun {
     while (!this.#isOver) {
       // A node on a database has a new identity at each start.
       if (this.cluster.names.includes(name)) this.cluster.reformat(name)
-      const { compatibility } = this.#plan
-      const options = { load, ...(compatibility && { compatibility }) }
+      const options = { load }
       const started = await this.cluster.begin(name, options).catch(() => undefined)
       if (started === undefined) {
         await pause(this.cluster.clock, 500)

@@ -34,7 +34,6 @@ export function runMachinesSimulation(plan: Plan): Promise<Outcome> {
 class MachinesRun {
   readonly cluster: TestCluster
   readonly flaws: string[] = []
-  readonly #plan: Plan
   readonly #random: Random
   readonly #clients: MachineClients
   /** The nodes that belong to the cluster, whether they run or not. */
@@ -42,7 +41,6 @@ class MachinesRun {
   readonly #history: string[] = []
 
   constructor(plan: Plan) {
-    this.#plan = plan
     this.#random = seededRandom(`machines ${plan.seed}`)
     this.cluster = new TestCluster({ seed: plan.seed, shape: plan.shape, journal: 'disk' })
     this.#clients = new MachineClients(this.cluster, this.#random.fork('clients'), (what) =>
@@ -177,8 +175,7 @@ class MachinesRun {
   }
 
   async #start(...names: readonly string[]): Promise<void> {
-    const { compatibility } = this.#plan
-    const options = { load, ...(compatibility && { compatibility }) }
+    const options = { load }
     const starts = names.map(async (name) => {
       const { node } = await this.cluster.begin(name, options)
       node.entities(list, { idleMs: 1_000 })

@@ -1,5 +1,4 @@
 // The guard's rules for a simulated scenario without an app's test: it may do anything but open a real connection.
-import { trackTurns } from '../../../runtime/context.ts'
 import { callingClock } from './calling-code.ts'
 import type { GuardedCall, Ruling, Substitutes } from '../determinism-guard.ts'
 
@@ -10,7 +9,7 @@ export const noConnections: Substitutes = {
   get isAppRunning() {
     return callingClock() !== undefined
   },
-  install: () => trackTurns(),
+  install: () => {},
   ignores: (name) => !connecting.test(name),
   needsOnlyCaller: () => true,
   rule({ name, args }: GuardedCall): Ruling {

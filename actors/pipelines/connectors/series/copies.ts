@@ -111,7 +111,7 @@ export async function compareFiles(
   alertOfLostFiles(known, contents, periodOf, context)
   // `x_16_old` and `x_16_final` may be two versions, or two subjects like `x_16_north` and `x_16_south`.
   const overlapGroupOf = (name: string): string => periodOf(name).replace(/(?<=\d)\D+$/, '')
-  alertOfOverlaps(counted, context.alertsOnce === true ? known : {}, overlapGroupOf, workspace)
+  alertOfOverlaps(counted, known, overlapGroupOf, workspace)
   return { counted, position, formerNames }
 }
 

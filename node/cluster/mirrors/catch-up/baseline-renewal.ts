@@ -113,7 +113,7 @@ export class BaselineRenewal {
     if (this.#last.hasFailed) return passedMs >= retryMs
     // A catch-up's baseline precedes all that it has copied. After a failover, reads would wait until that is committed again.
     const hasCopied = this.#copied.isResting && this.#copied.due >= pausedRecords
-    if (hasCopied && this.#deps.awaitsInheritedRecords?.() === true) return true
+    if (hasCopied) return true
     if (journal.tip === this.#tipAtLastCheck && records >= pausedRecords) return true
     return records >= renewalRecords || (records > 0 && passedMs >= renewalMs)
   }

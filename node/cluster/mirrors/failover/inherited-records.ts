@@ -19,7 +19,7 @@ import type { Listing, StreamPage } from '../catch-up/stream-listing.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Unit } from '../ownership.ts'
 
-/** A read waits this long even if its timeout is shorter. Before compatibility 0.8, reads then stop waiting. */
+/** A read waits this long even if its timeout is shorter. */
 export const inheritedWaitMs = 1_000
 
 export interface InheritedRecordsDeps extends ReplicationContext {
@@ -71,21 +71,18 @@ export class InheritedRecords {
 
   /**
    * Call when a read has ended. The caller must then check that this node still owns the shards.
-   * @throws {Fault} `records-unreachable`, only from compatibility 0.8
+   * @throws {Fault} `records-unreachable`
    */
   async beforeShowing(scope: StreamScope, timeoutMs: number = 0): Promise<void> {
-    const { clock, awaitsInheritedRecords } = this.#deps
-    const isStrict = awaitsInheritedRecords?.() === true
+    const { clock } = this.#deps
     if (this.areCommitted(scope)) return
-    const waitedMs = this.#work.count === 0 ? 0 : clock.now() - this.#work.sinceMs
-    const ms = isStrict ? Math.max(timeoutMs, inheritedWaitMs) : inheritedWaitMs - waitedMs
-    if (ms <= 0) return
+    const ms = Math.max(timeoutMs, inheritedWaitMs)
     const committing = this.#commitScope(scope).then(
       () => undefined,
       (error: unknown) => describeThrown(error).message,
     )
     const problem = await within(clock, { ms }, committing)
-    if (problem !== undefined && isStrict)
+    if (problem !== undefined)
       throw notReplicated(scope.type, problem === expired ? 'a replica has not stored them yet' : problem)
   }
 

@@ -32,14 +32,13 @@ export class HoldMonitor {
   }
 
   #nextCommand(): Command | undefined {
-    const { clock, member, holdsPlacement } = this.#context
+    const { clock, member } = this.#context
     const facts = this.#context.facts()
     const self = facts.member(member())
     if (self === undefined || !isTrusted(self) || facts.formatLevel < formatLevels.heldPlacement)
       return undefined
-    const isExpected = holdsPlacement?.() === true
-    if (isExpected !== facts.isExpectedBack(self.number))
-      return { type: 'expect-back', member: self.number, isExpected }
+    if (!facts.isExpectedBack(self.number))
+      return { type: 'expect-back', member: self.number, isExpected: true }
     const held = facts.heldPlacement
     if (held === undefined) return undefined
     const { since } = held

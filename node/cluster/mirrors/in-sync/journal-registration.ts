@@ -97,12 +97,8 @@ export class JournalRegistration {
 
   /** A torn write was never acknowledged. If the disk tore a synced one instead, the return check finds it on a peer. */
   get #trustsTornTail(): boolean {
-    const { facts, keepsCopiesAfterCrash } = this.#context
-    return (
-      this.#isOnlyTorn &&
-      keepsCopiesAfterCrash?.() === true &&
-      facts().formatLevel >= formatLevels.returnChecks
-    )
+    const { facts } = this.#context
+    return this.#isOnlyTorn && facts().formatLevel >= formatLevels.returnChecks
   }
 
   /** Positions are reported too rarely to show that a backup of the last seconds is outdated. */

@@ -43,7 +43,7 @@ export const ask: Command<AskInput, AskResult> = defineCommand({
   view: async () => (await import('./actors.view.ts')).ask,
   async run(input: AskInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)
-    const { value, marks } = await operatorPayload(local.runtime.host, { ...input, definition }, signal)
+    const { value, marks } = await operatorPayload({ ...input, definition }, signal)
     const ref = local.runtime.find(input.actor)
     if (ref === undefined) throw actorUnknown(local, input.actor)
     const { clock } = local.runtime.host

@@ -1,6 +1,5 @@
 // Replaces an app's name for an actor with its path before a command is authorized, so that the policy, the audit
 // event and the command all see the same actor.
-import { behaviourOf } from '../../../../runtime/compatibility.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { isUnknown } from '../../framework/dispatch/actor-home.ts'
 import { execute } from '../../framework/dispatch/execute.ts'
@@ -19,8 +18,8 @@ const nameParameters: ReadonlyMap<string, string> = new Map([
   ['tree', 'path'],
 ])
 
-export function resolvesName(node: CommandNode, command: string): boolean {
-  return nameParameters.has(command) && behaviourOf(node.runtime.host).resolvesNamesFirst
+export function resolvesName(command: string): boolean {
+  return nameParameters.has(command)
 }
 
 /** An actor with that path comes first. @param given the input of a command for which `resolvesName` holds, not yet validated */

@@ -41,7 +41,7 @@ export const tell: Command<TellInput, TellResult> = defineCommand({
   view: async () => (await import('./actors.view.ts')).tell,
   async run(input: TellInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)
-    const { value, marks } = await operatorPayload(local.runtime.host, { ...input, definition }, signal)
+    const { value, marks } = await operatorPayload({ ...input, definition }, signal)
     // Validation is asynchronous, so the actor may have stopped or been replaced.
     const cell = receiverAt(local, input.actor)
     local.operator.tell(cell, input.message, value, { ...senderOptions(input, definition), ...marks })

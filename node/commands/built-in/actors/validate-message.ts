@@ -4,8 +4,6 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { suggestName } from '../../../../runtime/faults/suggest-name.ts'
 import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
 import { checkNotInternal, validatePayload } from '../../../../runtime/messaging/validation.ts'
-import { behaviourOf } from '../../../../runtime/compatibility.ts'
-import type { Host } from '../../../../runtime/cell.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ExternalMessage } from '../../../../runtime/messaging/validation.ts'
 
@@ -34,14 +32,11 @@ export async function validateMessage(outside: ExternalMessage, signal: AbortSig
  * payload, or the actor to which the receiver forwards it. @throws {Fault} those of `validateMessage`
  */
 export async function operatorPayload(
-  host: Host,
   outside: ExternalMessage,
   signal: AbortSignal,
-): Promise<{ readonly value: unknown; readonly marks?: { readonly isExternal: true } }> {
-  const value = await validateMessage(outside, signal)
-  return behaviourOf(host).parsesOnlyExternal
-    ? { value: outside.payload, marks: { isExternal: true } }
-    : { value }
+): Promise<{ readonly value: unknown; readonly marks: { readonly isExternal: true } }> {
+  await validateMessage(outside, signal)
+  return { value: outside.payload, marks: { isExternal: true } }
 }
 
 function messageUnknown({ actor, definition, message }: ExternalMessage): Fault {

@@ -17,7 +17,6 @@ import { missingHolders, shardIn } from '../../../../runtime/cluster/state/repli
 import { lastMemberOf } from '../../../../runtime/cluster/state/kept-drain.ts'
 import { fateOf } from '../../../../runtime/cluster/state/retirement.ts'
 import { nextCopyOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
-import { behaviourOf } from '../../../../runtime/compatibility.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import type { Command } from '../../framework/define.ts'
 import type { MainContext } from '../../framework/context.ts'
@@ -61,8 +60,7 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
     const nodes = input.nodes.split(',').map((name) => name.trim())
     const cluster = requireCluster(context.node, 'cluster shrink')
     const { facts } = cluster
-    const isFinal =
-      behaviourOf(context.node.runtime.host).keepsDrains && facts.formatLevel >= formatLevels.retiredNodes
+    const isFinal = facts.formatLevel >= formatLevels.retiredNodes
     // A node that is away is still known by its journal. On PostgreSQL it has none.
     const isKnown = (name: string): boolean =>
       facts.journalOf(name) !== undefined ||
@@ -130,14 +128,11 @@ async function advance({ nodes, isFinal, endsFloor }: Shrink, context: MainConte
   if (!(await waitFor(() => uncopied().length === 0))) return describeUncopied(cluster.facts, uncopied())
   const { council, proposals } = cluster.councilClient
   if (hasFloor(cluster.facts) && endsFloor) await proposals.order(setRedundancy('mirrors'))
-  const keepsDrains = cluster.facts.formatLevel >= formatLevels.retiredNodes
-  // Without a kept drain, an absent node loses its vote only after ten minutes.
   const seats = nodes.flatMap((node) => {
-    const member = keepsDrains ? lastMemberOf(cluster.facts, node) : cluster.facts.memberByName(node)
+    const member = lastMemberOf(cluster.facts, node)
     return member === undefined ? [] : [voterIdOf(member.peer)]
   })
   if (!(await waitFor(() => !seats.some((seat) => council.voters.includes(seat))))) return 'the votes to move'
-  if (!keepsDrains) return null
   // Under the floor, a draining node may have been a mirror until now.
   const isMirrorLeft = (): boolean =>
     [...cluster.facts.members()].some(

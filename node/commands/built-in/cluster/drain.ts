@@ -10,7 +10,6 @@ import { perNodeMatcher } from '../../../cluster/roots/per-node.ts'
 import { awaitedNodes } from '../../../../runtime/cluster/state/held-placement.ts'
 import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { nextCopyOf, stoppedRootsOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
-import { behaviourOf } from '../../../../runtime/compatibility.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import type { KeepDrain } from '../../../../runtime/cluster/commands/command.ts'
@@ -86,7 +85,7 @@ export async function runDrain(
   { node, ...context }: MainContext,
 ): Promise<DrainResult> {
   const cluster = requireCluster(node, 'drain')
-  const until = untilRestart || !behaviourOf(node.runtime.host).keepsDrains ? 'restart' : 'undo'
+  const until = untilRestart ? 'restart' : 'undo'
   if (isAway(cluster.facts, name, undo)) {
     if (!dryRun) await (undo ? orderUndrain(cluster, name) : orderDrain(cluster, name, until))
     const status = undo ? 'up' : 'draining'
@@ -116,7 +115,6 @@ export async function runDrain(
     () => uncopiedStoppedRoots(cluster.facts, name) === 0,
   )
   const answer = await answerOf(cluster, name, away)
-  if (!behaviourOf(node.runtime.host).mirrorsPerNodeActors) return answer
   const uncopiedRoots = [...cluster.facts.homesOf(number)]
     .filter((home) => isPerNode(home) && holdersOf(cluster.facts.replicas(home.top)).join() === name)
     .map(({ top }) => top)

@@ -1,5 +1,5 @@
 // journal import: appends the records of an export file.
-import { exportHead, importJournal } from '../../../journal/import-export/journal-import.ts'
+import { importJournal } from '../../../journal/import-export/journal-import.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { file } from '../../framework/parameters.ts'
@@ -23,18 +23,6 @@ export const journalImport: Command<JournalImportInput, Imported> = defineComman
   examples: ['journal import ./backup.ndjson'],
   view: async () => (await import('./import.view.ts')).journalImportView,
   async run(input, { node, disk = new SystemDurableDisk(), ...context }) {
-    const imported = await importJournal(
-      journalAccess(node, 'import into the journal'),
-      disk,
-      input.file,
-      context,
-    )
-    const { host } = node.runtime
-    const { compatibility = host.compatibility() } = await exportHead(disk, input.file)
-    if (compatibility !== host.compatibility()) {
-      const message = `The imported data had the compatibility "${compatibility}", and this node keeps "${host.compatibility()}". Set TROUPE_COMPATIBILITY to change that.`
-      host.events.emit('log', { path: host.name }, { level: 'warn', message })
-    }
-    return imported
+    return await importJournal(journalAccess(node, 'import into the journal'), disk, input.file, context)
   },
 })

@@ -20,7 +20,6 @@ export function journalAccess(local: JournalOwner, attempt: string): JournalAdmi
     clock: host.clock,
     node: local.name,
     cluster: undefined,
-    compatibility: host.compatibility(),
     refAt: (path) => refAt(host, path),
     isAlive: (path) => (local.find === undefined ? host.cellAt(path) : local.find(path)) !== undefined,
   }

@@ -106,7 +106,7 @@ const importTask = inFolder(
     const { disk } = depsOf(context)
     const head = await exportHead(disk, input.file)
     const identity = { node: input.node ?? head.node ?? 'local', cluster: head.cluster ?? noCluster }
-    const journal = await open(input, context, { ...identity, compatibility: head.compatibility })
+    const journal = await open(input, context, identity)
     return await whileMarked({ disk, folder: resolve(input.folder), journal: journal.journal }, () =>
       unlessAborted(context.signal, importJournal(journal, disk, input.file, context)),
     )

@@ -1,6 +1,6 @@
 // Generates help pages and the command reference from signatures.
 import { toJson } from '../../../platform/to-json.ts'
-import { durationText, optionOf, parametersOf, summaryOf, usageOf } from '../usage.ts'
+import { durationText, optionOf, shownParametersOf, summaryOf, usageOf } from '../usage.ts'
 import type { AnyParameter } from '../parameters.ts'
 import type { AnySignature } from '../signature.ts'
 import type { Style } from './style.ts'
@@ -43,7 +43,7 @@ export function commandLines(signatures: readonly AnySignature[], style: Style):
 
 /** The lines about each parameter, options last. */
 export function parameterLines(signature: AnySignature, style: Style): string[] {
-  const named = parametersOf(signature)
+  const named = shownParametersOf(signature)
   const sorted = [
     ...named.filter(([, { place }]) => place !== 'option'),
     ...named.filter(([, { place }]) => place === 'option'),
@@ -71,7 +71,7 @@ export function reference(signatures: readonly AnySignature[]): string {
 
 function referenceOf(signature: AnySignature): string[] {
   const { name, summary, details, examples, risk, role } = signature
-  const parameters = parametersOf(signature)
+  const parameters = shownParametersOf(signature)
   return [
     `### \`${name}\``,
     '',

@@ -7,8 +7,8 @@ import { eraseEverywhere } from './index-catalog.ts'
 import { allShards } from '../shard-owners.ts'
 import { progressText, timeLeftText } from '../versions/build-progress.ts'
 import { checkIndexes } from './index-check.ts'
+import type { EntityIndexDeps } from './entity-index.ts'
 import type { BacklogCount } from '../versions/build-progress.ts'
-import type { TypeIndexDeps } from '../versions/type-index.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Alarm } from '../../../../runtime/contracts/clock.ts'
 import type { Backlog, EntityIndex } from './entity-index.ts'
@@ -26,7 +26,7 @@ const countingShare = 0.05
 /** A node does not start if a build fails this often in a row. */
 const startAttempts = 5
 
-export interface IndexesDeps extends TypeIndexDeps {
+export interface IndexesDeps extends EntityIndexDeps {
   /** The shards of a type that this node serves. */
   ownShards(type: string): readonly number[]
   inform(message: string): void

@@ -46,13 +46,9 @@ export function declarationOf({ spec }: ActorDefinition): Declaration {
   return { indexVersion, orders, carries, hasSearch: spec.search !== undefined }
 }
 
-export async function chooseTable(
-  store: IndexStore,
-  definition: ActorDefinition,
-  { buildsOnline }: { readonly buildsOnline: boolean },
-): Promise<TableChoice> {
+export async function chooseTable(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
   const versions = await versionsOf(store.database, definition.name)
-  const plain = buildsOnline ? signatureByProperties(definition, versions) : indexSignature(definition)
+  const plain = signatureByProperties(definition, versions)
   const signature = await signatureAmong(store, definition, plain, versions)
   const own = versions.find((version) => version.signature === signature)
   const others: Version[] = []

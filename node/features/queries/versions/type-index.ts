@@ -28,23 +28,18 @@ import type { QueryPlan } from '../query-plan.ts'
 
 const upkeepEveryMs = 60_000
 
-export interface TypeIndexDeps extends EntityIndexDeps {
-  /** Whether an unchanged `indexVersion` declares that the common fields keep their values. */
-  buildsOnline(): boolean
-}
-
 export class TypeIndex implements WriteListener {
   readonly definition: ActorDefinition
   readonly own: IndexReader
   readonly repair: ItemRepair
   readonly release: IndexRelease
-  readonly #deps: TypeIndexDeps
+  readonly #deps: EntityIndexDeps
   #previous: PreviousIndex | undefined = undefined
   /** Another release's table that has rows. */
   #other: IndexTable | undefined = undefined
   #upkeepDueMs = 0
 
-  constructor(definition: ActorDefinition, deps: TypeIndexDeps) {
+  constructor(definition: ActorDefinition, deps: EntityIndexDeps) {
     this.definition = definition
     this.#deps = deps
     this.release = indexRelease(definition)
@@ -61,7 +56,7 @@ export class TypeIndex implements WriteListener {
 
   /** Undefined unless it answers queries now. */
   get previous(): PreviousIndex | undefined {
-    return this.own.index.isBuilt || !this.#deps.buildsOnline() ? undefined : this.#previous
+    return this.own.index.isBuilt ? undefined : this.#previous
   }
 
   /** The tables that are kept current. */
@@ -139,9 +134,7 @@ export class TypeIndex implements WriteListener {
       ? await entriesOf(database, definition.name)
       : [])
       if (position > journal.tip) await replaceSignature(database, name, retiredPrefix)
-    const { signature, fields, other, previous } = await chooseTable(this.#deps, definition, {
-      buildsOnline: this.#deps.buildsOnline(),
-    })
+    const { signature, fields, other, previous } = await chooseTable(this.#deps, definition)
     const table = await openIndexTable(database, {
       type: definition.name,
       signature,

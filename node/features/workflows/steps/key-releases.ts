@@ -1,7 +1,6 @@
 // Tells entities that steps no longer need their keys. Runs commit together, so their releases share one message, and
 // with it one write, for each entity. They wait only for one turn, because a busy entity soon archives its keys for good.
 import type { Ref } from '../../../../runtime/actor.ts'
-import { behaviourOf } from '../../../../runtime/compatibility.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { releaseName } from '../../../../runtime/durable/system-messages.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
@@ -11,7 +10,7 @@ const batches = new WeakMap<object, Map<string, object[]>>()
 
 export function releasesAllKeys(receiver: Ref): boolean {
   const { host } = localRef(receiver)
-  return behaviourOf(host).releasesStepKeys && host.formatLevel() >= formatLevels.releaseBatches
+  return host.formatLevel() >= formatLevels.releaseBatches
 }
 
 export function sendRelease(receiver: Ref, release: object): void {

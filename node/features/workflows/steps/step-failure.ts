@@ -1,12 +1,12 @@
 // Decides what follows a failed attempt of a step: a retry, a pause of the run, or the step's failure.
+import { isBug } from '../../../../runtime/faults/app-faults.ts'
 import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
-import { isBugInRun, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
 import { setTextMark, textMarkOf } from '../../../../runtime/faults/text-mark.ts'
-import type { Behaviour } from '../../../../runtime/compatibility.ts'
 import type { FaultCode } from '../../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
 import type { StepRequest } from './step-request.ts'
@@ -28,7 +28,6 @@ interface RunFacts {
   readonly nowMs: number
   readonly codeId: string
   readonly isAborted: boolean
-  readonly behaviour: Behaviour
 }
 
 /** These faults of an ask say that it has taken effect. */
@@ -36,10 +35,10 @@ const effectCodes: ReadonlySet<string> = new Set(['reply-lost', 'key-reused'])
 const outageRetry = { attemptsMax: Infinity, delayMsMax: 15_000 }
 
 /** The fault for what a step's function has thrown. */
-export function thrownBy(attempt: AttemptEvidence, error: unknown, behaviour: Behaviour): Fault {
+export function thrownBy(attempt: AttemptEvidence, error: unknown): Fault {
   attempt.hasDeclaredRefusal = isDeclaredRefusal(attempt.request, error)
   const failure = stepFault(error, attempt.request.name)
-  return isRefusal(attempt, error, behaviour) ? failure : inDoubt(failure)
+  return isRefusal(attempt, error) ? failure : inDoubt(failure)
 }
 
 export function afterFailure(
@@ -84,14 +83,11 @@ export function afterFailure(
 function bugBehind(
   { request, hasDeclaredRefusal }: AttemptEvidence,
   fault: Fault,
-  { path, behaviour }: RunFacts,
+  { path }: RunFacts,
 ): Fault | undefined {
   if (hasDeclaredRefusal === true) return undefined
   const subject = `the ${request.kind} "${request.name}"`
-  if (fault.code === 'step-failed' && isBugInRun(fault.cause, behaviour))
-    return workflowBroken(path, subject, fault.cause)
-  // A reused key says that an earlier attempt has taken effect, so the step must not fail.
-  if (behaviour.badInputFailsRun && !effectCodes.has(fault.code)) return undefined
+  if (fault.code === 'step-failed' && isBug(fault.cause)) return workflowBroken(path, subject, fault.cause)
   // A child that has failed has ended, so no fix would change its result.
   return request.isChild !== true && reportsBug(fault) ? receiverBroken(path, subject, fault) : undefined
 }
@@ -107,11 +103,11 @@ export function unrecorded(step: StepRecord, cause: Fault): StepRecord {
 }
 
 /** Whether an error says that the attempt had no effect. A dropped connection or an abort leaves the outcome open. */
-function isRefusal(attempt: AttemptEvidence, error: unknown, { stepErrorIsRefusal }: Behaviour): boolean {
+function isRefusal(attempt: AttemptEvidence, error: unknown): boolean {
   const { signal } = attempt.controller
   if (attempt.hasEffect === true || (signal.aborted && error === signal.reason)) return false
   // Libraries report an abort with errors of their own.
-  return Fault.is(error) || attempt.hasDeclaredRefusal === true || (stepErrorIsRefusal && !signal.aborted)
+  return Fault.is(error) || attempt.hasDeclaredRefusal === true
 }
 
 /** Only `true` counts, so that the promise of an async function does not declare every error a refusal. */

@@ -1,5 +1,4 @@
 // A call that a workflow function has made.
-import type { Behaviour } from '../../../../runtime/compatibility.ts'
 import type { History, StepRecord } from '../history.ts'
 import type { StepContext, StepOptions } from '../types.ts'
 
@@ -8,7 +7,6 @@ export interface AttemptFacts {
   readonly path: string
   readonly history: History
   readonly step: StepRecord
-  readonly behaviour: Behaviour
   /** Aborts on a timeout, a move or a stop, but not when the run is cancelled. */
   readonly stopped: AbortSignal
   /** Keeps the step open when its function returns, until this child reports its end. */

@@ -3,7 +3,6 @@
 // An attempt's start is committed before its function runs, so that a recovery knows of every effect that may have
 // happened. Its result waits in memory until the driver records it. A step that the history shows as running, and that
 // has no attempt here, was interrupted by a crash or a move, or waits for its child.
-import { behaviourOf } from '../../../../runtime/compatibility.ts'
 import { classifyAppFault } from '../../../../runtime/faults/look-alikes.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
@@ -21,7 +20,6 @@ import { Tickets } from '../tickets.ts'
 import { invariant } from '../../../../runtime/invariant.ts'
 import { brokenRetryMs } from '../../patterns/code-id.ts'
 import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { beginAttempt } from './step-report.ts'
 import { watchingForHang } from './step-hang.ts'
 import type { AttemptEvidence } from './step-failure.ts'
@@ -176,7 +174,6 @@ export class StepRunner {
         nowMs: this.#self.now(),
         codeId: this.#codeId,
         isAborted: this.#log.history.abort !== undefined,
-        behaviour: this.#self.node.behaviour,
       }
       const fault = result === undefined ? stepTimeout(request) : result.fault
       if (result === undefined) attempt.report?.(fault)
@@ -252,10 +249,7 @@ export class StepRunner {
   #end({ key, ticket }: StepRecord, ended: StepRecord): void {
     const attempt = this.#attempts.get(key)
     this.#log.record('stepChanged', { ...ended, ...(attempt?.hasQueried && { hasQueried: true }) })
-    const releases =
-      ended.status === 'completed' && attempt?.releases !== undefined && this.#releasesKeys
-        ? attempt.releases
-        : []
+    const releases = ended.status === 'completed' && attempt?.releases !== undefined ? attempt.releases : []
     const refusals =
       ended.status === 'completed' || ended.status === 'failed' ? attempt?.refusalReleases : undefined
     this.#log.afterCommit(() => {
@@ -343,7 +337,6 @@ export class StepRunner {
     const step = history.steps.get(key) as StepRecord
     const { ticket, dueMs, cancellation } = step
     if (cancellation !== undefined) controller.abort(Fault.from(cancellation))
-    const behaviour = behaviourOf(localRef(self.ref).host)
     const idempotencyKey = process
       .getBuiltinModule('node:crypto')
       .hash('sha256', `${path} ${runId} ${key}`, 'base64url')
@@ -383,7 +376,6 @@ export class StepRunner {
           path,
           history,
           step,
-          behaviour,
           stopped,
           leaveTo: (child) => (attempt.child = child),
         })
@@ -393,7 +385,7 @@ export class StepRunner {
       } catch (error) {
         ends?.('threw', error)
         classifyAppFault(error, localRef(this.#self.ref).host, this.#self.path)
-        const failure = thrownBy(attempt, error, behaviour)
+        const failure = thrownBy(attempt, error)
         // A declared refusal is an answer, and an attempt that was told to stop has not failed.
         if (!stopped.aborted && !controller.signal.aborted)
           attempt.report?.(attempt.hasDeclaredRefusal === true ? undefined : failure)
@@ -433,17 +425,6 @@ export class StepRunner {
     } catch {
       return undefined
     }
-  }
-
-  /**
-   * A completed step is never repeated, so its keys may expire. Releasing one takes two more writes, so below
-   * `0.7` only a job does it, which would otherwise leave a key in every entity each night.
-   */
-  get #releasesKeys(): boolean {
-    const { generation, steps } = this.#log.history
-    if (this.#self.node.formatLevel < formatLevels.briefKeys) return false
-    if (this.#self.node.behaviour.releasesStepKeys) return true
-    return generation !== undefined || steps.values().some(({ hasQueried }) => hasQueried === true)
   }
 
   #isAdmitted({ status, ticket }: StepRecord): boolean {

@@ -1,10 +1,10 @@
 // Runs a transaction on behalf of a step: exactly once, and for as long as the cluster is unavailable.
+import { isBug } from '../../../../runtime/faults/app-faults.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { isBugInRun, workflowInvalid } from '../faults.ts'
+import { workflowInvalid } from '../faults.ts'
 import { persistently } from './step-ask.ts'
-import type { Behaviour } from '../../../../runtime/compatibility.ts'
 import type { WorkflowSelf } from '../history.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepContext } from '../types.ts'
@@ -33,7 +33,7 @@ export function stepTransact(
         refs,
         (...all) =>
           Promise.try(body as (...given: unknown[]) => unknown, ...all).catch((error: unknown) =>
-            refuse(error, node.behaviour),
+            refuse(error),
           ),
         { idempotencyKey },
       ),
@@ -44,8 +44,8 @@ export function stepTransact(
 }
 
 /** Whatever the body throws, the outcome is known. A bug still pauses the run. */
-function refuse(error: unknown, behaviour: Behaviour): never {
-  if (Fault.is(error) || isBugInRun(error, behaviour)) throw error
+function refuse(error: unknown): never {
+  if (Fault.is(error) || isBug(error)) throw error
   throw new Fault('step-failed', `The transaction changed nothing: ${String(error)}`, {
     hint: 'Throw a Fault to give a refusal its own code.',
   })

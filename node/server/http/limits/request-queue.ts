@@ -12,7 +12,7 @@ export const queuedRequestsMax = 100_000
  * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests. Below 2 ms, the
  * slowest requests still get faster, but the rate falls.
  */
-const [shortSliceMs, longSliceMs] = [2, 10]
+const sliceMs = 2
 /** A queue whose oldest request is younger is a burst. */
 const standingMs = 1_000
 /** A command runs in later microtasks, so its time shows only after all frames of the same packet were admitted. */
@@ -25,9 +25,6 @@ interface Waiting {
 }
 
 export class RequestQueue {
-  /** If it returns false, requests wait however long it takes, and only their number is limited. */
-  refusesLongWaits: () => boolean = () => true
-  hasShortSlices: () => boolean = () => true
   /** In order of arrival. */
   readonly #waiting = new Set<Waiting>()
   #oldestSinceMs = 0
@@ -50,13 +47,9 @@ export class RequestQueue {
     if (size === 0) this.#oldestSinceMs = nowMs
     const isStanding = nowMs - this.#oldestSinceMs > standingMs
     const isLongWait = isStanding && size * this.#paceMs > requestWaitMsMax
-    if (size >= queuedRequestsMax || (isLongWait && this.refusesLongWaits())) throw overloaded(size)
+    if (size >= queuedRequestsMax || isLongWait) throw overloaded(size)
     if (!this.#isDraining) void this.#drain()
     return new Promise((start) => this.#waiting.add({ sinceMs: nowMs, start }))
-  }
-
-  get #sliceMs(): number {
-    return this.hasShortSlices() ? shortSliceMs : longSliceMs
   }
 
   #fitsInSlice(nowMs: number, isCommand: boolean): boolean {
@@ -65,7 +58,7 @@ export class RequestQueue {
       setImmediate(() => (this.#sliceSinceMs = undefined))
     }
     if (isCommand && this.#unmeasured++ === 0) queueMicrotask(() => (this.#unmeasured = 0))
-    return nowMs - this.#sliceSinceMs < this.#sliceMs && this.#unmeasured <= unmeasuredCommandsMost
+    return nowMs - this.#sliceSinceMs < sliceMs && this.#unmeasured <= unmeasuredCommandsMost
   }
 
   async #drain(): Promise<void> {
@@ -79,7 +72,7 @@ export class RequestQueue {
       slice.started++
       // A tick that is queued from a microtask runs once the request has nothing left to do at once.
       await new Promise<void>((resolve) => process.nextTick(resolve))
-      if (performance.now() - slice.sinceMs < this.#sliceMs) continue
+      if (performance.now() - slice.sinceMs < sliceMs) continue
       await nextLoopTurn()
       const nowMs = performance.now()
       this.#paceMs += newSliceWeight * ((nowMs - slice.sinceMs) / slice.started - this.#paceMs)

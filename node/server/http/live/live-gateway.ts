@@ -131,10 +131,7 @@ export class LiveGateway {
     const [name, key] = [readName('type', input['type']), input['key'] as string]
     const path = entityPath({ name }, key)
     const { definition } = this.#node.entityManager.register.get(name) ?? {}
-    const isSecondDoor =
-      operation === 'presence' &&
-      this.#node.behaviour.guardsRooms &&
-      hasOwnLogin(name, this.#node.apps.running)
+    const isSecondDoor = operation === 'presence' && hasOwnLogin(name, this.#node.apps.running)
     const offered = rulesFor(this.#node, { caller: channel.caller, operation, path, isSecondDoor })
     if (definition === undefined || offered.length === 0)
       throw notExposed(operation, path, isSecondDoor ? 'seats' : operation)

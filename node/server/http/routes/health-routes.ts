@@ -28,10 +28,9 @@ export function addHealthRoutes(http: FastifyInstance, { node, version }: HttpCo
     return status === 'failed' ? reply.code(503).send({ status, reason: fault?.code }) : { status: 'ok' }
   })
   for (const path of ['/readyz', '/health']) {
-    http.get(path, probe, ({ query }, reply) => {
+    http.get(path, probe, (_, reply) => {
       const { status, fault } = healthReport(node)
-      const awaitsCopies = node.behaviour.awaitsCopiesForReadiness || 'copies' in Object(query)
-      const copies = status === 'ok' && awaitsCopies ? pendingCopies(node) : undefined
+      const copies = status === 'ok' ? pendingCopies(node) : undefined
       if (copies !== undefined)
         return reply.code(503).send({ status: 'copying', copies, node: node.name, version })
       return reply

@@ -66,15 +66,13 @@ export class SocketLogin {
     this.#context.guard.checkRate(caller, this.#request)
     const actual = caller.kind === 'anonymous' ? null : caller.id
     if (as === undefined || as === actual) return caller
-    if (operation.madeWith === null && this.#context.node.behaviour.refusesUnknownAuthors)
-      throw callerChanged()
+    if (operation.madeWith === null) throw callerChanged()
     this.#output.send({ type: 'caller', id, caller: actual })
     if (as === null) return caller
     if (actual === null) throw loginEnded()
     const author = await this.#userOf(operation.madeWith)
     const isAuthorUnknown = typeof operation.madeWith === 'string' && author === undefined
-    if (isAuthorUnknown ? this.#context.node.behaviour.refusesUnknownAuthors : actual !== author)
-      throw callerChanged()
+    if (isAuthorUnknown || actual !== author) throw callerChanged()
     return caller
   }
 

@@ -1,6 +1,6 @@
 // Renews this node's lease, follows the council log, and removes members whose leases have expired.
 import { encodeCommand } from '../../../../runtime/cluster/commands/command-codec.ts'
-import { toleratedSilenceMs } from '../../../../runtime/cluster/state/compatibility-setting.ts'
+import { expulsionSilenceMs } from '../../../../runtime/cluster/failure/timing.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
@@ -126,7 +126,7 @@ export class Heartbeat implements StoreLease {
     const { isRenewed, lastIndex, others } = await backend.heartbeat(member, this.#watched(member), leaseMs)
     const committedMs = clock.now()
     const expired = this.#observer.observe(others, clock.now(), (other) =>
-      this.#gone.includes(other) ? 0 : toleratedSilenceMs(this.#deps.facts()),
+      this.#gone.includes(other) ? 0 : expulsionSilenceMs,
     )
     // The lease counts only once the log is applied, because the log may hold this member's removal. A successor reads
     // the duration after that removal, so a longer duration needs a read of the log that began after its commit.

@@ -4,10 +4,6 @@ import { readCouncil } from '../../../../runtime/cluster/council/council-store.t
 import { Replica } from '../../../../runtime/cluster/council/replica.ts'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts'
-import {
-  clusterCompatibility,
-  setCompatibility,
-} from '../../../../runtime/cluster/state/compatibility-setting.ts'
 import { entityKey } from '../../../../runtime/cluster/state/entity-setting.ts'
 import { prefixesOf } from '../../../../runtime/cluster/state/home-table.ts'
 import { isTrusted, keepsJournal } from '../../../../runtime/cluster/state/member.ts'
@@ -16,7 +12,6 @@ import { StateReplica } from '../../../cluster/consensus/state-replica.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import type { Stored } from '../../../../runtime/cluster/council/log-frame.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
-import type { Compatibility } from '../../../../runtime/compatibility.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 
 /** Replays the log that would win a Raft election. */
@@ -71,12 +66,9 @@ export function inSyncNodes(facts: ClusterFacts, id: string): readonly string[] 
 }
 
 /** A state without members, in which the roots that survive a node's loss wait for the first node. */
-export function initialStoreState(facts: ClusterFacts | undefined, ofLoneNode?: Compatibility): ClusterState {
+export function initialStoreState(facts: ClusterFacts | undefined): ClusterState {
   const state = new ClusterState()
-  const { homes, settings } = state.ledger
-  const compatibility = facts === undefined ? ofLoneNode : clusterCompatibility(facts)
-  if (compatibility !== undefined && compatibility !== 'current')
-    settings.set(setCompatibility(compatibility).key, compatibility)
+  const { homes } = state.ledger
   for (const home of facts?.homes() ?? []) {
     if (actorOnLoss(home) === 'stop') continue
     const epoch = homes.nextEpoch()

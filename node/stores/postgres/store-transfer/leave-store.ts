@@ -2,13 +2,12 @@
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { clusterCompatibility } from '../../../../runtime/cluster/state/compatibility-setting.ts'
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { unfinishedJournalName } from '../../backup/data-journal.ts'
 import { requireEmpty, writeDurably } from '../../backup/durable-copy.ts'
 import { settleAll } from '../../backup/write-backup.ts'
-import { openNodeJournal } from '../../../journal/system-journal.ts'
+import { openSystemJournal, upgradeLoneJournal } from '../../../journal/system-journal.ts'
 import { SystemClock } from '../../../platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { checkStopped, leaseRenewals, readClusterKeys } from '../cluster-keys.ts'
@@ -61,15 +60,10 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
   await new SystemDurableDisk().makeFolder(unfinished)
   cleanup.defer(() => discardCopy(unfinished))
   const facts = await readFacts(database)
-  const { journal } = await openNodeJournal(unfinished, {
-    name,
-    clock: new SystemClock(),
-    isAlone: true,
-    // A store on which no node has started has no format level yet.
-    compatibility: clusterCompatibility(facts, facts.lastMember === 0 ? 'current' : undefined),
-  })
+  const journal = await openSystemJournal(unfinished, { name, clock: new SystemClock(), isAlone: true })
   await using copying = new AsyncDisposableStack()
   copying.defer(() => journal.close())
+  await upgradeLoneJournal(journal, name)
   const counts = await copyAll(new SqlJournalBackend(database), journal, options)
   await copying.disposeAsync()
   const rootsToSpawn = Array.from(facts.homes(), ({ top }) => top)

@@ -3,14 +3,13 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { Fault } from '../../../../runtime/fault.ts'
-import { readCompatibility, readIdentity } from '../../../journal/log/identity-file.ts'
+import { readIdentity } from '../../../journal/log/identity-file.ts'
 import { openSystemJournal } from '../../../journal/system-journal.ts'
 import { isNewer, versionOf } from '../../../cluster/mirrors/resume-point.ts'
 import { SystemClock } from '../../../platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { findMissingData, inSyncNodes, readClusterState } from './cluster-state.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
-import type { Compatibility } from '../../../../runtime/compatibility.ts'
 import type { Journal, JournalHead } from '../../../../runtime/contracts/journal.ts'
 
 const pageHeads = 1_000
@@ -19,8 +18,6 @@ const recentRecords = 10_000
 export interface SourceNode {
   readonly name: string
   readonly journal: Journal
-  /** As the journal's folder stores it. */
-  readonly compatibility?: Compatibility
 }
 
 export interface Source {
@@ -113,8 +110,7 @@ async function hasReplicas(journal: Journal): Promise<boolean> {
 async function openNode(folder: string): Promise<SourceNode | undefined> {
   const name = (await readIdentity(new SystemDurableDisk(), folder))?.node
   if (name === undefined) return undefined
-  const compatibility = await readCompatibility(new SystemDurableDisk(), folder)
-  return { name, compatibility, journal: await openSystemJournal(folder, { name, clock: new SystemClock() }) }
+  return { name, journal: await openSystemJournal(folder, { name, clock: new SystemClock() }) }
 }
 
 function incomplete(reason: string): Fault {

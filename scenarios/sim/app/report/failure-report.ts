@@ -25,13 +25,12 @@ const codeAround = { cause: 5, event: 2 }
 export interface Replayed {
   readonly outcome: Outcome
   readonly recording: Recording
-  readonly beginsWithCauses: boolean
 }
 
 /** @param least the failing run with the fewest faults @param replayed the same run, recorded */
 export function failureReport(
   of: { drawn: Plan; least: Outcome; isCutShort: boolean },
-  { outcome, recording, beginsWithCauses }: Replayed,
+  { outcome, recording }: Replayed,
 ): string {
   const { drawn, least } = of
   const file = newFile(drawn)
@@ -54,12 +53,8 @@ export function failureReport(
     outcome.digest === least.digest
       ? []
       : ['  The recorded replay differed from the failed run, so the history may not show the failure.']
-  const arranged = (causes: readonly string[], rest: readonly string[]): string[] =>
-    beginsWithCauses ? [...causes, ...rest] : [...rest, ...indented(causes)]
-  const summary = arranged(
-    [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints],
-    [failure, ...pointers, ...doubt],
-  ).join('\n')
+  const causeLines = [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints]
+  const summary = [...causeLines, failure, ...pointers, ...doubt].join('\n')
   const lines = history.map(eventText)
   const source = sourceExcerpts([
     [summary, codeAround.cause],
@@ -76,9 +71,7 @@ export function failureReport(
   const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
   const notes = [`  page: ${page}`, ...pointers, ...doubt]
   const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
-  // Under an earlier compatibility, a test may look for any line of its own failure.
-  const shownFailure = beginsWithCauses ? shortened(failure, failureLines) : failure.split('\n')
-  const head = arranged(causes, [...shownFailure, ...notes])
+  const head = [...causes, ...shortened(failure, failureLines), ...notes]
   const count = Math.max(timelineLinesLeast, screenLines - head.length - 1)
   const shown = isTroupesOwn
     ? clusterScreenOf(history, count)
@@ -91,11 +84,7 @@ export function failureReport(
 }
 
 /** @param replayed a further run, in which the line of the first differing handler is looked up */
-export function unrepeatableReport(
-  one: Outcome,
-  other: Outcome,
-  { recording, beginsWithCauses }: Replayed,
-): string {
+export function unrepeatableReport(one: Outcome, other: Outcome, { recording }: Replayed): string {
   const [first = [], second = []] = [one, other].map(timelineOf)
   const at = first.findIndex((line, index) => line !== second[index])
   const handler = recording.handled.find(({ to, name }) => first[at]?.includes(`${to} ${name}(`))
@@ -112,13 +101,12 @@ export function unrepeatableReport(
   const report = [
     `seed ${one.plan.seed} is not repeatable: two runs of it differ`,
     ...(at < 0 ? [] : [`first run:  ${first[at]}`, `second run: ${second[at] ?? 'has ended'}`]),
-    ...(beginsWithCauses ? [] : causes),
     ...[...one.flaws, ...other.flaws].slice(0, 2),
     `histories: ${save(first)} and ${save(second)}`,
     'Look for a variable that outlives a run, or an import() or other real work. Create the state of a test in setup.',
     'If an id differs, a library such as nanoid keeps a pool of random bytes: use crypto.randomUUID() instead.',
   ].join('\n  ')
-  return [...(beginsWithCauses ? causes : []), report].join('\n')
+  return [...causes, report].join('\n')
 }
 
 function guaranteeLines([first]: readonly string[], startMs: number): string[] {

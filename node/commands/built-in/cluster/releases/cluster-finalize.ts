@@ -1,9 +1,5 @@
 // cluster finalize: raises the format level once every node runs this release.
 import { fenceFor } from '../../../../../runtime/cluster/state/cluster-version.ts'
-import {
-  clusterCompatibility,
-  setCompatibility,
-} from '../../../../../runtime/cluster/state/compatibility-setting.ts'
 import { Fault } from '../../../../../runtime/fault.ts'
 import { formatLevels, newestFormatLevel, oldestFormatLevel } from '../../../../../runtime/format-level.ts'
 import { voterIdOf } from '../../../../cluster/consensus/voter-id.ts'
@@ -39,10 +35,6 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
     const members = [...cluster.facts.members()]
     if (previousLevel < newestFormatLevel) {
       await checkReleases(cluster, members)
-      // Until now the level may have implied the compatibility.
-      const compatibility = clusterCompatibility(cluster.facts)
-      if (compatibility !== clusterCompatibility(cluster.facts, 'current'))
-        await proposals.order(setCompatibility(compatibility))
       await proposals.order({ type: 'finalize', level: newestFormatLevel, lastMember })
     }
     // Also when the level has risen already, since an earlier attempt may have been interrupted here.

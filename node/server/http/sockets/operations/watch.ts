@@ -65,8 +65,7 @@ export class WatchOperation extends PacedOperation {
   }
 
   override closedByRoom(fault: Fault): void {
-    const mayReopen =
-      this.frame['type'] === 'watch' && this.session.context.node.behaviour.reopensClosedWatches
+    const mayReopen = this.frame['type'] === 'watch'
     super.closedByRoom(
       mayReopen ? Fault.from({ ...fault.toJSON(), details: { ...fault.details, mayReopen } }) : fault,
     )
