@@ -32,7 +32,7 @@ export async function besideBuild(peer: 'lone' | 'postgres', report: Report): Pr
       indexVersion: 1,
       on: { change: ({ state }) => ++state.changes },
     })
-    const apps = [defineApp({ name: 'tickets', compatibility: '0.8', entities: [ticket] })]
+    const apps = [defineApp({ name: 'tickets', entities: [ticket] })]
     await using node = await startNode({ ...place, name, apps })
     const startMs = performance.now()
     let [turn, buildMs] = [0, 0]

@@ -24,4 +24,4 @@ const order = defineWorkflow('order', async (flow, number: number) => {
   if (number % 2 === 1) await flow.sleep('warranty', yearMs)
 })
 
-export const app: App = defineApp({ name: 'shop', compatibility: '0.8', entities: [customer, order] })
+export const app: App = defineApp({ name: 'shop', entities: [customer, order] })

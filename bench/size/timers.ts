@@ -27,7 +27,7 @@ export async function timers(report: Report): Promise<void> {
   })
   /** A new node has no active entities. */
   const timed = async (work: (node: Node) => Promise<unknown>): Promise<number> => {
-    await using node = await startNode({ compatibility: '0.8', journal: folder.path })
+    await using node = await startNode({ journal: folder.path })
     const beganMs = performance.now()
     node.entities(plan)
     await work(node)

@@ -127,7 +127,6 @@ const cycle = defineCommand({
 
 export const app: App = defineApp({
   name: 'year',
-  compatibility: '0.8',
   entities: [counter, cart, room, order].map((definition) => ({ definition, idleMs: 500 })),
   actors: [crasher],
   access: { room: { role: 'user', presence: true }, cart: { role: 'user', watch: true } },

@@ -176,7 +176,7 @@ test.skipIf(postgresBin() === undefined)(
       on: { add: ({ state }, { price }: { price: number }) => (state.total += price) },
     })
     await using service = await serveInProcess({
-      apps: [defineApp({ name: 'shop', compatibility: '0.6', entities: [order] })],
+      apps: [defineApp({ name: 'shop', entities: [order] })],
     })
     for (const [name, value] of Object.entries({
       SHOP_URL: service.url,

@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { appMutants } from './app-mutants.ts'
 import { mutants } from './mutants.ts'
-import { rowMutants } from './row-mutants.ts'
 import { simMutants } from './sim-mutants.ts'
 
-const all = [...new Set([...mutants, ...simMutants, ...appMutants, ...rowMutants])]
+const all = [...new Set([...mutants, ...simMutants, ...appMutants])]
 const secondEdits = appMutants.flatMap(({ name, also }) => (also === undefined ? [] : { name, ...also }))
 const top = join(import.meta.dirname, '../..')
 

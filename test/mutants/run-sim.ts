@@ -31,14 +31,7 @@ function modeOf(mutant: Mutant): string[] | undefined {
 
 /** @returns undefined if no seed fails. A crash or a timeout is no catch, because no check has seen the bug. */
 function runSeeds(folder: string, from: number, count: number, mutant: Mutant): FailedRun | undefined {
-  const numbers = [
-    '--from',
-    String(from),
-    '--seeds',
-    String(count),
-    // The other bugs' likely seeds were found with these defaults.
-    ...(modeOf(mutant) ?? ['--compatibility', '0.4']),
-  ]
+  const numbers = ['--from', String(from), '--seeds', String(count), ...(modeOf(mutant) ?? [])]
   const args = ['--conditions=troupe-source', 'scenarios/sim/run.ts', '--first', '--json', ...numbers]
   const options = { cwd: folder, timeout: mutantMsMax, encoding: 'utf8', maxBuffer: 1 << 28 } as const
   const { status, stdout, stderr, error } = spawnSync(process.execPath, args, options)

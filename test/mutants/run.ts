@@ -1,10 +1,8 @@
-// Applies each mutant to a copy of the tree and reports which test detects it. With --rows, the mutants invert the
-// rows of the compatibility table. Further arguments select mutants by name.
+// Applies each mutant to a copy of the tree and reports which test detects it. Arguments select mutants by name.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { copyTree, plant } from './planting.ts'
 import { mutants } from './mutants.ts'
-import { rowMutants } from './row-mutants.ts'
 import type { Mutant } from './mutant.ts'
 
 /** Timeout per mutant; a hang counts as detection. */
@@ -28,9 +26,8 @@ function catcher(folder: string, { tests = [], testName }: Mutant): string | und
 }
 
 function main(): void {
-  const wanted = process.argv.slice(2).filter((word) => word !== '--rows')
-  const all = process.argv.includes('--rows') ? rowMutants : mutants
-  const chosen = all.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
+  const wanted = process.argv.slice(2)
+  const chosen = mutants.filter(({ name }) => wanted.length === 0 || wanted.includes(name))
   const folder = copyTree()
   let missed = 0
   try {

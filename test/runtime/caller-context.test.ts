@@ -15,7 +15,7 @@ const account = defineEntity('account', {
 
 test("a transaction's body sees its own caller's stores, and its handlers see none", async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-context-'))
-  await using node = await startNode({ compatibility: '0.8', journal: folder.path, log: false })
+  await using node = await startNode({ journal: folder.path, log: false })
   const seen = ['a', 'b'].map((name) =>
     tenant.run(name, () =>
       node.transact([node.entity(account, 'shared')], async (shared) => [

@@ -7,7 +7,6 @@ import { Fault as TroupeFault } from '../../runtime/fault.ts'
 import { declaredKindOf } from '../../runtime/faults/declaration.ts'
 import { faultTable } from '../../runtime/faults/fault-table.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
-import { useDefaultsBefore } from '../support/defaults.ts'
 
 const codes = Object.keys(faultTable)
 const codesOf = (kind) => codes.filter((code) => faultTable[code][0] === kind)
@@ -72,18 +71,8 @@ test("an app's fault is never a bug", async () => {
   }
 })
 
-test('a look-alike stays an outage without the setting, with one warning', async () => {
-  useDefaultsBefore('appsDeclareOutages')
-  const lines = []
-  await using node = await startTestNode({ log: { level: 'warn', sink: (line) => void lines.push(line) } })
-  expect(await blocking(node, (ms) => node.advance(ms), ['offer-expired', 'offer-ended'])).toEqual([
-    'offer-expired',
-  ])
-  expect(JSON.stringify(lines).match(/has the code of an outage/g)).toHaveLength(1)
-})
-
-test('with 0.5, only a declared outage is retried', async () => {
-  await using node = await startTestNode({ compatibility: '0.5' })
+test('only a declared outage is retried', async () => {
+  await using node = await startTestNode()
   const advance = (ms) => node.advance(ms)
   expect(await blocking(node, advance, [...codesOf('outage'), 'journal-unbalanced'])).toEqual([])
   expect(await blocking(node, advance, ['bank-down'], 'book', { isTransient: true })).toEqual(['bank-down'])
@@ -97,7 +86,7 @@ test('with 0.5, only a declared outage is retried', async () => {
 test('the kind travels between nodes', async () => {
   await using cluster = new TestCluster()
   const nodes = []
-  for (const name of 'abc') nodes.push((await cluster.start(name, { compatibility: '0.5' })).node)
+  for (const name of 'abc') nodes.push((await cluster.start(name)).node)
   for (const node of nodes) node.entity(till, 'known')
   await cluster.advance(5_000)
   const tried = [...codesOf('bug'), ...codesOf('outage')]

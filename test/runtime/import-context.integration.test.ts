@@ -14,20 +14,17 @@ const program = `
     started: () => void (atStart = read()),
     on: { now: read, later: async () => (await null, read()) },
   })
-  const node = await startNode({ compatibility: process.argv[1], log: false })
+  const node = await startNode({ log: false })
   const ref = await tenant.run('second', () => node.spawn(reader))
   const seen = await tenant.run('second', () => Promise.all([ref.ask('now'), ref.ask('later')]))
   console.log(atStart, ...seen)
   await node.stop()`
 
-test.each([
-  ['0.8', [], 'none none none'],
-  ['0.8', ['--no-async-context-frame'], 'none none none'],
-  ['0.7', [], 'first first first'],
-])('with %s %j, actors see: %s', async (compatibility, options, expected) => {
-  const args = [...packageNodeArgs, ...options, '--input-type=module', '--eval', program, compatibility]
-  // As in a user's program, the node has the oldest defaults until its setting applies.
-  const env = { ...process.env, TEST_UNPINNED: '0.4' }
-  const { stdout } = await promisify(execFile)(process.execPath, args, { env })
-  expect(stdout.trim()).toBe(expected)
-})
+test.each([[[]], [['--no-async-context-frame']]])(
+  'with %j, actors start from an empty context',
+  async (options) => {
+    const args = [...packageNodeArgs, ...options, '--input-type=module', '--eval', program]
+    const { stdout } = await promisify(execFile)(process.execPath, args)
+    expect(stdout.trim()).toBe('none none none')
+  },
+)

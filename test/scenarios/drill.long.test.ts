@@ -24,7 +24,7 @@ const tank = defineEntity('tank', {
   state: () => ({ ids: [] }),
   on: { add: ({ state }, id) => void state.ids.push(id), ids: ({ state }) => [...state.ids] },
 })
-export const app = defineApp({ name: 'farm', compatibility: '0.6', entities: [tank] })`
+export const app = defineApp({ name: 'farm', entities: [tank] })`
 
 /** Forwards a loopback port to the same port of the first host, through a Unix socket. */
 function forwardPort(net: Namespaces, port: number): Disposable {

@@ -4,8 +4,6 @@ import { existsSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-// oxlint-disable-next-line import/no-unassigned-import -- it sets the defaults as it loads
-import '../../scripts/unpinned.ts'
 import type { ResolveHookSync } from 'node:module'
 
 const root = new URL('../../', import.meta.url).href

@@ -6,7 +6,7 @@ import { serveInProcess } from '../../support/serve.ts'
 import { atSeven, files, finished, report, request, run, startModel } from './analyst.ts'
 
 const model = await startModel()
-const service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.5' })
+const service = await serveInProcess({ apps: ['agents'], config: model.config })
 for (const [name, text] of Object.entries(files))
   await service.call('pipeline upload', { file: { name, text } })
 afterAll(async () => {

@@ -7,9 +7,6 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { invoices, revenueSql, senderOf } from '../../../scenarios/stories/agents/script.ts'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { serveInProcess } from '../../support/serve.ts'
-import { fileUsesDefaultsBefore } from '../../support/defaults.ts'
-
-fileUsesDefaultsBefore('generatesFullDefinitions')
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
 let service, provider, replies, seen

@@ -4,13 +4,11 @@ import { unzipSync, zipSync } from 'fflate'
 import { afterAll, expect, test, vi } from 'vitest'
 import writeWorkbook from 'write-excel-file/node'
 import { serveInProcess } from '../../support/serve.ts'
-import { restoredCopy } from '../pipelines/restored-copy.ts'
 import { finished, run, startModel } from './analyst.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 vi.setConfig({ testTimeout: 240_000 })
 const model = await startModel()
-const service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.6' })
+const service = await serveInProcess({ apps: ['agents'], config: model.config })
 afterAll(async () => {
   await service.stop()
   await model[Symbol.asyncDispose]()
@@ -115,15 +113,6 @@ test('a series reads like its single files, whatever their conventions', async (
   }
 })
 
-test('without a setting, a backup and its restore say what they leave out', async () => {
-  useDefaultsBefore('backsUpAppFolders')
-  await using original = await serveInProcess({ apps: ['pipelines'] })
-  await upload('in.csv', 'id\n1\n', original)
-  const { made, restored } = await restoredCopy(original.data)
-  for (const { leftOut } of [made, restored])
-    expect(leftOut).toEqual([expect.stringContaining('pipelines.backup')])
-})
-
 test.for([
   ['tools param requires --jinja flag', ({ tools }) => tools?.length > 0, 500],
   ['m does not support tools', ({ tools }) => tools?.length > 0],
@@ -133,7 +122,7 @@ test.for([
   ],
 ])('generation goes on without exploring after "%s"', async ([message, isRefused, status]) => {
   await using local = await startModel((body) => isRefused(body) && message, status)
-  await using own = await serveInProcess({ apps: ['agents'], config: local.config, compatibility: '0.6' })
+  await using own = await serveInProcess({ apps: ['agents'], config: local.config })
   await upload('few.csv', 'id,n\n1,2\n', own)
   local.answers({ sql: 'SELECT n FROM few' })
   const { error, check } = await finished(

@@ -7,7 +7,7 @@ import { finished, run, startModel } from './analyst.ts'
 
 vi.setConfig({ testTimeout: 240_000 })
 const model = await startModel()
-const service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.6' })
+const service = await serveInProcess({ apps: ['agents'], config: model.config })
 afterAll(async () => {
   await service.stop()
   await model[Symbol.asyncDispose]()

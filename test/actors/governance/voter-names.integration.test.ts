@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 
 test("commands take a policy voter's name on every node", async () => {
   await using cluster = new TestCluster({ seed: 1 })
-  const app = defineApp({ name: 'desk', compatibility: '0.6', requires: ['governance', 'healing'] })
+  const app = defineApp({ name: 'desk', requires: ['governance', 'healing'] })
   const voters = [{ name: 'admin' }, { name: 'careful', policy: "function vote() { return 'yes' }" }]
   for (const name of ['a', 'b'])
     await cluster.start(name, { apps: [app], config: { governance: { voters } } })

@@ -38,7 +38,7 @@ test('three nodes keep acknowledged notes after kill -9, and the last one writes
   await using cluster = await serveProcesses({
     count: 3,
     apps: ['graph'],
-    env: { TROUPE_THREADS: '0', TROUPE_COMPATIBILITY: '0.5' },
+    env: { TROUPE_THREADS: '0' },
   })
   const [n1, n2, n3] = cluster.nodes as [any, any, any]
   // Only the journal connects the nodes.
@@ -62,7 +62,7 @@ test.skipIf(postgresBin() === undefined)('nodes on PostgreSQL need no disk', asy
   await using server = await startPostgres({ fsync: 'off' })
   const start = async (name: string, data = folderWith()) => {
     const store = { url: server.url, secret }
-    const node = await startNode({ name, data, store, threads: 0, apps: [app], compatibility: '0.5' })
+    const node = await startNode({ name, data, store, threads: 0, apps: [app] })
     onTestFinished(() => node.stop())
     const call = (command: string, input?: object) => node.apps.call<any>(`graph ${command}`, input)
     const devices: { id: string; status: string }[] = await call('devices')

@@ -3,7 +3,6 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { startNode } from 'troupe'
 import { expect, onTestFinished, test } from 'vitest'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import { linkedPair } from './linked.ts'
 import { folderWith } from './support.ts'
 
@@ -56,14 +55,6 @@ test('an attachment goes with the last note that shows it', async () => {
   const { call, ids } = await notes()
   await call('update', { operations: [deletion, { op: 'delete', id: 'Garden' }] })
   expect(await ids()).toEqual(['Other'])
-})
-
-test('an earlier compatibility makes no node of a picture', async () => {
-  useDefaultsBefore('storesPicturesAsNodes')
-  const { call, hash, shown, ids } = await notes(true)
-  expect(await shown()).toBe(hash)
-  await call('delete', { id: 'day/Inbox' })
-  expect(await ids()).toEqual(['Garden', 'Other'])
 })
 
 test.for([true, false])("a moved picture outlasts its note's file (synced before: %s)", async (isSynced) => {

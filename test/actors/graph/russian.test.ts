@@ -9,14 +9,14 @@ const notes = {
   Ёлка: 'Игрушки',
 }
 
-test.each(['0.6', '0.7'] as const)('finds Russian words with compatibility %s', async (compatibility) => {
-  await using node = await startNode({ apps: ['graph'], data: folderWith(), threads: 0, compatibility })
+test('finds Russian words', async () => {
+  await using node = await startNode({ apps: ['graph'], data: folderWith(), threads: 0 })
   for (const [id, text] of Object.entries(notes)) await node.apps.call('graph put', { id, text })
   const find = async (words: string, options = {}) =>
     (await node.apps.call<{ id: string }[]>('graph search', { words, ...options })).map(({ id }) => id)
   const asOnPage = { prefix: true, wordForms: true }
 
-  expect(await find('Москва')).toEqual(compatibility === '0.7' ? ['capital', 'lives'] : ['capital'])
+  expect(await find('Москва')).toEqual(['capital', 'lives'])
   expect(await find('Москва', asOnPage)).toEqual(['capital', 'lives'])
   expect(await find('"Москва"', asOnPage)).toEqual(['capital'])
   expect(await find('новая квартира', asOnPage)).toEqual(['keys'])

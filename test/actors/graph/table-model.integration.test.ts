@@ -44,7 +44,7 @@ function tableOf(kind: string, table: number, rows: { key: number; value: number
 
 test.each([1, 2, 3, 4])('imports agree with the model, seed %i', async (seed) => {
   const data = folderWith()
-  const start = () => startNode({ data, threads: 0, apps: [app], compatibility: '0.5' })
+  const start = () => startNode({ data, threads: 0, apps: [app] })
   let node = await start()
   onTestFinished(() => node.stop())
   const call = (command: string, input?: object) => node.apps.call<any>(`graph ${command}`, input)

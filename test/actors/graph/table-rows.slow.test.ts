@@ -6,7 +6,7 @@ import { renameNode } from '../../../actors/graph/files/rename.ts'
 import { contents, fault, folderWith, open } from './support.ts'
 
 async function imported(files: Record<string, string>, options = {}) {
-  const [device, folder] = [await open('laptop', { compatibility: '0.5' }), folderWith(files)]
+  const [device, folder] = [await open('laptop'), folderWith(files)]
   const load = (path = '') => device.import(join(folder, path), undefined, options)
   const save = (file: string, text: string) => {
     writeFileSync(join(folder, file), text)

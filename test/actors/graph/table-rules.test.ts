@@ -1,13 +1,10 @@
-// Where the rules of 0.4.0 and 0.5.0 contradict each other, and what a user can declare instead.
+// What an import guesses about a table, and what a user can declare instead.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startNode } from 'troupe'
 import { app } from 'troupe/graph'
-import { describe, expect, test, vi } from 'vitest'
-import { contents, fault, folderWith, open, trio } from './support.ts'
-import { fileUsesDefaultsBefore } from '../../support/defaults.ts'
-
-fileUsesDefaultsBefore('tracksGraphTables')
+import { describe, expect, test } from 'vitest'
+import { contents, fault, folderWith, open } from './support.ts'
 
 function tablesOf(device) {
   const folder = folderWith()
@@ -23,35 +20,32 @@ function tablesOf(device) {
 
 const typedPrices = 'name,price\na,2.5\nb,2.10\n'
 
-describe.each([undefined, '0.5', '0.6'])('with the compatibility %s', (compatibility) => {
-  const start = async () => tablesOf(await open('laptop', { compatibility }))
-  const choose = (earlier, later = earlier) => (compatibility === undefined ? earlier : later)
+describe('an import', () => {
+  const start = async () => tablesOf(await open('laptop'))
 
   test.each([
-    ['name,cross_section\na,1.50\nb,16.00\n', choose([1.5, 16])],
-    ['name,version\na,22.04\nb,22.10\n', choose(['22.04', '22.10'])],
-    [typedPrices, choose([2.5, 2.1], ['2.5', '2.10'])],
-    ['name,share\na,9\nb,81\nc,9\nTotal,100\n', choose([9, 81, 9])],
-    ['name,sales\na,380\nb,240\nTotal,260\n', choose([260, 380, 240])],
-    ['name,sales\na,380\nb,240\nTotal,900\n', choose([380, 240], [900, 380, 240])],
-    ['Report,Sales\nDate,2026-01-31\nname,amount\na,1\n', choose([1])],
-    ['Report,Staff\nBy,Ada\nname,city\na,Rome\n', choose(['Rome'], [])],
-    ['state;people\nCA;39\nID;2\nCO;6\n', choose([])],
+    ['name,cross_section\na,1.50\nb,16.00\n', [1.5, 16]],
+    ['name,version\na,22.04\nb,22.10\n', ['22.04', '22.10']],
+    [typedPrices, ['2.5', '2.10']],
+    ['name,share\na,9\nb,81\nc,9\nTotal,100\n', [9, 81, 9]],
+    ['name,sales\na,380\nb,240\nTotal,260\n', [260, 380, 240]],
+    ['name,sales\na,380\nb,240\nTotal,900\n', [900, 380, 240]],
+    ['Report,Sales\nDate,2026-01-31\nname,amount\na,1\n', [1]],
+    ['Report,Staff\nBy,Ada\nname,city\na,Rome\n', []],
+    ['state;people\nCA;39\nID;2\nCO;6\n', []],
   ])('%j gives %j', async (text, expected) => {
     const { load, values } = await start()
     await load(text)
     expect(values()).toEqual(expected)
   })
 
-  test("next month's table refreshes its own columns, or adds to the last one", async () => {
+  test("next month's table adds to the last one", async () => {
     const { load, graph } = await start()
     await load('id,tags,room\ne1,on-call,12\n', {}, 'january.csv')
     await load('id,pay\ne1,5\n', {}, 'pay.csv')
     const { notes } = await load('id,tags,room\ne1,retired,\n', {}, 'february.csv')
     const { tags, properties } = graph.get('e1')
-    expect([tags, properties, notes.length]).toEqual(
-      choose([['retired'], { pay: 5 }, 1], [['on-call', 'retired'], { pay: 5, room: 12 }, 0]),
-    )
+    expect([tags, properties, notes.length]).toEqual([['on-call', 'retired'], { pay: 5, room: 12 }, 0])
   })
 
   test.each([
@@ -86,26 +80,8 @@ test.each([{ columns: { a: 'date' } }, { columns: 'a' }, { totals: true }, { hea
   },
 )
 
-test.each([
-  ['0.4', 'id\nx\n', [2.5, 2.1]],
-  ['0.4', 'from,to\nx,y\n', [2.5, 2.1]],
-  ['0.5', 'id\nx\n', ['2.5', '2.10']],
-  ['0.5', 'from,to\nx,y\n', ['2.5', '2.10']],
-])('a graph keeps the rules %s with which another device has imported %j', async (rules, text, expected) => {
-  const { devices, settle } = await trio()
-  const [first, second] = devices.map(tablesOf)
-  await second.load('id\nx\ny\n')
-  settle()
-  vi.stubEnv('TROUPE_COMPATIBILITY', rules)
-  await first.load(text)
-  vi.unstubAllEnvs()
-  settle()
-  await second.load(typedPrices)
-  expect(second.values()).toEqual(expected)
-})
-
-test("the command takes declarations, and follows its node's compatibility", async () => {
-  await using node = await startNode({ data: folderWith(), threads: 0, apps: [app], compatibility: '0.5' })
+test('the command takes declarations', async () => {
+  await using node = await startNode({ data: folderWith(), threads: 0, apps: [app] })
   const path = folderWith({
     'item.csv': 'name,price,zip\na,2.5,8000\nb,2.10,8001\n',
     'fits.csv': ':START_ID,:END_ID\na,b\n',

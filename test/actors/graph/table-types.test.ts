@@ -2,9 +2,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith, open } from './support.ts'
-import { fileUsesDefaultsBefore } from '../../support/defaults.ts'
-
-fileUsesDefaultsBefore('tracksGraphTables')
 
 const byFile = { type: '{file}' }
 const overlapping = {
@@ -37,30 +34,23 @@ test("a later table does not change another table's label", async () => {
   expect(device.graph.get('1').type).toBe('Person')
 })
 
-test.each([
-  [undefined, 0, 2005],
-  ['0.5', 0, 2005],
-  ['0.6', 1, 2001],
-])(
-  'with the compatibility %s, another type replaces the edges of a table',
-  async (compatibility, problems, since) => {
-    const [device, folder] = [await open('laptop', { compatibility }), folderWith(relations)]
-    const edges = () =>
-      device.graph
-        .edges({ from: 'a' })
-        .map(({ type, properties }) => `${type} ${properties.since}`)
-        .toSorted()
-    expect((await device.import(folder)).problems).toHaveLength(problems)
-    expect(edges()).toEqual([`related ${since}`])
-    for (const [type, suffix] of [
-      ['{file}', ''],
-      [undefined, ''],
-      ['{file}2', '2'],
-      ['{file}', ''],
-    ]) {
-      expect((await device.import(folder, undefined, { type })).problems).toEqual([])
-      expect(edges()).toEqual([`knows${suffix} 2001`, `likes${suffix} 2005`])
-    }
-    await expect(device.import(folder, undefined, { type: '{File}' })).rejects.toThrow('the option type')
-  },
-)
+test('another type replaces the edges of a table', async () => {
+  const [device, folder] = [await open('laptop'), folderWith(relations)]
+  const edges = () =>
+    device.graph
+      .edges({ from: 'a' })
+      .map(({ type, properties }) => `${type} ${properties.since}`)
+      .toSorted()
+  expect((await device.import(folder)).problems).toHaveLength(1)
+  expect(edges()).toEqual(['related 2001'])
+  for (const [type, suffix] of [
+    ['{file}', ''],
+    [undefined, ''],
+    ['{file}2', '2'],
+    ['{file}', ''],
+  ]) {
+    expect((await device.import(folder, undefined, { type })).problems).toEqual([])
+    expect(edges()).toEqual([`knows${suffix} 2001`, `likes${suffix} 2005`])
+  }
+  await expect(device.import(folder, undefined, { type: '{File}' })).rejects.toThrow('the option type')
+})

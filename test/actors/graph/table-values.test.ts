@@ -43,7 +43,7 @@ test('rows that connect the same nodes are reported', async () => {
 })
 
 const imported = async (files: Record<string, string>, options = {}) => {
-  const [device, folder] = [await open('laptop', { compatibility: '0.5' }), folderWith(files)]
+  const [device, folder] = [await open('laptop'), folderWith(files)]
   return { ...device, folder, report: await device.import(folder, undefined, options) }
 }
 

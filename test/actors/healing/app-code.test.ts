@@ -6,7 +6,6 @@ import { decide } from '../../../node/apps/access-decision.ts'
 import { spansProbe } from '../../../node/commands/admin/tracing/spans.ts'
 import { countedView } from '../../../node/features/live-views/counted-view.ts'
 import { serveInProcess } from '../../support/serve.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 type Setup = (node: any, isBad: () => boolean) => Promise<(key: string) => unknown>
 
@@ -78,7 +77,6 @@ const outages: Record<string, Setup> = {
 }
 
 test.each(Object.keys(outages))('reports "%s", and repairs nothing', async (text) => {
-  if (text === 'cannot be indexed') useDefaultsBefore('undoesUnindexedChange')
   await using simulation = await simulateNode()
   let isBad = false
   const request = await outages[text]!(simulation.node, () => isBad)

@@ -33,7 +33,7 @@ function loopOf(provider, name: string, number: number | undefined) {
         tried: [],
         untried: [],
       }),
-      node: { behaviour: {}, apps: { specs: [] }, admin: { drain: async () => cluster.drains++ } },
+      node: { apps: { specs: [] }, admin: { drain: async () => cluster.drains++ } },
     },
     store: { view: async () => ({ open: [] }) },
     trustedNodes: ['other', name],

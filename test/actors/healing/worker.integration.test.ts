@@ -4,10 +4,8 @@ import { healing } from 'troupe/healing'
 import { expect, test } from 'vitest'
 import { quickHealing } from '../../../scenarios/stories/self-heal/incidents.ts'
 import { incidentWith, scratch } from './support.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 test('the worker and the store share a dedicated thread, and repair after a kill', async () => {
-  useDefaultsBefore('resolvesNamesFirst')
   await using folder = await scratch()
   await using node = await startNode({
     apps: ['healing'],

@@ -1,6 +1,6 @@
 // Validation of definitions, variables and decisions about the graph.
 import { validatePipeline } from 'troupe/pipelines'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { criticalPath } from '../../../actors/pipelines/definition/graph.ts'
 import { jsonSchema } from '../../../actors/pipelines/definition/schema.ts'
 import { substituteSql } from '../../../actors/pipelines/definition/variables.ts'
@@ -54,12 +54,9 @@ test.each([
 })
 
 test.each([
-  ['0 0 30 2 *', '0.7', []],
-  ['0 0 30 2 *', '0.8', [{ severity: 'warning', line: 2, message: expect.stringContaining('never') }]],
-  ['0 0 29 2 *', '0.8', []],
-])('the schedule %s with %s has the issues %j', async (cron, compatibility, issues) => {
-  vi.stubEnv('TROUPE_COMPATIBILITY', compatibility)
-  onTestFinished(() => void vi.unstubAllEnvs())
+  ['0 0 30 2 *', [{ severity: 'warning', line: 2, message: expect.stringContaining('never') }]],
+  ['0 0 29 2 *', []],
+])('the schedule %s has the issues %j', async (cron, issues) => {
   expect(
     await validatePipeline(`name: p\nschedule: { cron: ${cron} }\ntasks: { a: { waitMs: 0 } }`),
   ).toMatchObject({ isValid: true, issues })

@@ -232,7 +232,6 @@ const total = defineRead({
 
 export const app = defineApp({
   name: 'conformance',
-  compatibility: '0.6',
   entities: [entity, eventEntity, scriptEntity, room, flow, cron],
   commands: [total],
   access: { room: { role: 'user', presence: true, watch: true, messages: ['pay'] } },

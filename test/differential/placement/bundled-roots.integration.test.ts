@@ -25,7 +25,6 @@ test('each root of the bundled apps and of the demo moves, unless its definition
     load,
     threads: 1,
     journal: folder.path,
-    compatibility: '0.6',
     strict: true,
   })
   await node.spawn(shop, 'shop')

@@ -1,11 +1,11 @@
-// What the table of programs cannot show: earlier compatibilities, untrusted nodes, stored data and changed code.
+// What the table of programs cannot show: untrusted nodes, stored data and changed code.
 import { expect, test } from 'vitest'
 import { defineActor, defineApp, defineSupervisor, topic } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
-import { actor, cart, entity, eventEntity, parent, spreadPool, worker } from './app.ts'
+import { cart, entity, eventEntity, parent, worker } from './app.ts'
 import { load } from './run.ts'
 
 function warningsOf(node) {
@@ -15,32 +15,6 @@ function warningsOf(node) {
   )
   return warnings
 }
-
-test("'0.5' keeps its results in one thread, and warns of those that depend on placement", async () => {
-  await using node = await startTestNode({ load, compatibility: '0.5' })
-  const warnings = warningsOf(node)
-  const ref = node.entity(entity, 'one')
-  await expect(ref.ask('fail', 'subclass')).rejects.toMatchObject({ left: 3 })
-  expect(await ref.ask('unsendable', 'half an emoji')).toBe('a\uD83D')
-  const payment = {}
-  expect(await (await node.spawn(actor)).ask('pay', payment)).toBe(payment)
-  ;(await node.spawn(spreadPool)).tell('range')
-  await node.advance(100)
-  expect(warnings).toEqual([
-    expect.stringContaining('half a character'),
-    expect.stringContaining('loses its mailbox'),
-  ])
-})
-
-test("'0.5' parses a trusted node's payload, with one warning", async () => {
-  await using cluster = new TestCluster()
-  const [a, b] = await cluster.startAll(['a', 'b'], { load, compatibility: '0.5' })
-  const ref = await cluster.through(a.node.spawn(actor, { name: 'till', place: { node: 'b' } }))
-  const warnings = warningsOf(b.node)
-  for (const amount of [1, 2])
-    expect(await cluster.through(ref.ask('pay', { amount }))).toEqual({ amount: 100 * amount })
-  expect(warnings).toEqual([expect.stringContaining('The schema of "pay" has changed')])
-})
 
 test("an untrusted node's payloads are parsed, and it ends no subscription of others", async () => {
   await using cluster = new TestCluster()
@@ -93,7 +67,7 @@ test('entities stay subscribed while every node is replaced, and can then unsubs
 })
 
 test('a stored Set with two refs to one path does not disturb the shared objects after it', async () => {
-  await using node = await startTestNode({ compatibility: '0.6' })
+  await using node = await startTestNode()
   const refs = new Set([1, 2].map(() => new LocalRef(node.runtime.host, undefined, 'member')))
   const job = { id: 1 }
   const codec = new BodyCodec((path) => node.lookup(path))
@@ -134,7 +108,7 @@ test('strict mode names what keeps a tree from moving', async () => {
     ],
   })
   await using node = await startTestNode({
-    apps: [defineApp({ name: 'shop', compatibility: '0.6', actors: [shop, worker] })],
+    apps: [defineApp({ name: 'shop', actors: [shop, worker] })],
   })
   const warnings = warningsOf(node)
   await node.spawn(shop)

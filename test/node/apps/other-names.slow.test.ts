@@ -34,61 +34,57 @@ test.each([
   ['restart', 'actor', {}],
   ['why', 'actor', {}],
   ['tree', 'path', {}],
-])(
-  'with 0.6, %s resolves a name once, and the policy sees only the path',
-  async (command, parameter, input) => {
-    const seen = []
-    const audited = new Set()
-    const app = defineApp({
-      name: 'names',
-      compatibility: '0.6',
-      pathOf(name) {
-        seen.push(`resolve ${name}`)
-        return { front: 'lobby', back: 'vault', hotel: 'lobby', 'hotel/bar': 'lobby' }[name]
+])('%s resolves a name once, and the policy sees only the path', async (command, parameter, input) => {
+  const seen = []
+  const audited = new Set()
+  const app = defineApp({
+    name: 'names',
+    pathOf(name) {
+      seen.push(`resolve ${name}`)
+      return { front: 'lobby', back: 'vault', hotel: 'lobby', 'hotel/bar': 'lobby' }[name]
+    },
+    audit: ({ resource }) => void audited.add(resource),
+    auth: () => ({
+      authenticate: () => undefined,
+      authorize(_caller, { resource }) {
+        seen.push(`authorize ${resource}`)
+        return resource !== 'vault'
       },
-      audit: ({ resource }) => void audited.add(resource),
-      auth: () => ({
-        authenticate: () => undefined,
-        authorize(_caller, { resource }) {
-          seen.push(`authorize ${resource}`)
-          return resource !== 'vault'
-        },
-      }),
-    })
-    await using node = await startNode({ apps: [app], threads: 1, log: false })
-    for (const name of ['lobby', 'vault']) await node.spawn(room, name)
-    await node.spawn(hotel, 'hotel')
-    const call = (name, kind = 'user') =>
-      node.apps.call(
-        command,
-        { [parameter]: name, ...input },
-        { caller: { id: 'guest', kind, roles: ['admin'] } },
-      )
+    }),
+  })
+  await using node = await startNode({ apps: [app], threads: 1, log: false })
+  for (const name of ['lobby', 'vault']) await node.spawn(room, name)
+  await node.spawn(hotel, 'hotel')
+  const call = (name, kind = 'user') =>
+    node.apps.call(
+      command,
+      { [parameter]: name, ...input },
+      { caller: { id: 'guest', kind, roles: ['admin'] } },
+    )
 
-    await expect(call('front', 'anonymous')).rejects.toMatchObject({ code: 'auth-required' })
-    expect(await call('front')).toMatchObject({ path: 'lobby' })
-    await expect(call('back')).rejects.toMatchObject({ code: 'access-denied' })
-    await expect(call('side')).rejects.toMatchObject({ code: 'actor-unknown' })
-    expect(seen).toEqual([
-      'resolve front',
-      'authorize lobby',
-      'resolve back',
-      'authorize vault',
-      'resolve side',
-      'authorize side',
-    ])
-    expect([audited.has('vault'), audited.has('front')]).toEqual([true, false])
-    // An actor with that path comes first.
-    for (const path of command === 'move' ? ['hotel'] : ['hotel/bar', 'hotel'])
-      expect(await call(path)).toMatchObject({ path })
-  },
-)
+  await expect(call('front', 'anonymous')).rejects.toMatchObject({ code: 'auth-required' })
+  expect(await call('front')).toMatchObject({ path: 'lobby' })
+  await expect(call('back')).rejects.toMatchObject({ code: 'access-denied' })
+  await expect(call('side')).rejects.toMatchObject({ code: 'actor-unknown' })
+  expect(seen).toEqual([
+    'resolve front',
+    'authorize lobby',
+    'resolve back',
+    'authorize vault',
+    'resolve side',
+    'authorize side',
+  ])
+  expect([audited.has('vault'), audited.has('front')]).toEqual([true, false])
+  // An actor with that path comes first.
+  for (const path of command === 'move' ? ['hotel'] : ['hotel/bar', 'hotel'])
+    expect(await call(path)).toMatchObject({ path })
+})
 
 test('an ambiguous name is refused with its paths, and state gives the path of a name', async () => {
   const apps = ['lobby', 'vault'].map((path) =>
     defineApp({ name: `${path}-names`, pathOf: (name) => ({ twin: path, front: 'lobby' })[name] }),
   )
-  await using node = await startNode({ apps, threads: 0, compatibility: '0.6' })
+  await using node = await startNode({ apps, threads: 0 })
   for (const name of ['lobby', 'vault']) await node.spawn(room, name)
   await expect(node.apps.call('kill', { actor: 'twin' })).rejects.toMatchObject({
     hint: 'Use one of their paths: lobby, vault.',

@@ -6,7 +6,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const backoff = { minMs: 100, maxMs: 500 }
 
-function appWith(shape: string, site: { error?: Error | undefined }, compatibility: '0.7' | '0.8' = '0.8') {
+function appWith(shape: string, site: { error?: Error | undefined }) {
   const link = defineActor('link', {
     ...(shape !== 'no backoff' && { child: { backoff } }),
     started() {
@@ -18,7 +18,7 @@ function appWith(shape: string, site: { error?: Error | undefined }, compatibili
   const tree = defineSupervisor('tree', { children: [{ name: 'link', actor: link, backoff }] })
   const north = shape === 'listed' ? tree : shape === 'spawned' ? parent : link
   const path = north === link ? 'north' : 'north/link'
-  return { path, apps: [defineApp({ name: 'fleet', compatibility, actors: [link], singletons: { north } })] }
+  return { path, apps: [defineApp({ name: 'fleet', actors: [link], singletons: { north } })] }
 }
 
 function startOne({ apps }) {
@@ -49,14 +49,13 @@ test.each(['root', 'listed', 'spawned'])(
 )
 
 test.each([
-  ['root', new TypeError('url is undefined'), '0.8'],
-  ['listed', new TypeError('url is undefined'), '0.8'],
-  ['spawned', new TypeError('url is undefined'), '0.8'],
-  ['listed', new Fault('port-invalid', 'No such port'), '0.8'],
-  ['no backoff', new Error('ECONNREFUSED'), '0.8'],
-  ['listed', new Error('ECONNREFUSED'), '0.7'],
-] as const)('the start still fails for a %s actor with %s and %s', async (shape, error, compatibility) => {
-  await expect(startOne(appWith(shape, { error }, compatibility))).rejects.toThrow(error.message)
+  ['root', new TypeError('url is undefined')],
+  ['listed', new TypeError('url is undefined')],
+  ['spawned', new TypeError('url is undefined')],
+  ['listed', new Fault('port-invalid', 'No such port')],
+  ['no backoff', new Error('ECONNREFUSED')],
+] as const)('the start still fails for a %s actor with %s', async (shape, error) => {
+  await expect(startOne(appWith(shape, { error }))).rejects.toThrow(error.message)
 })
 
 test.each([
@@ -68,9 +67,9 @@ test.each([
     children: [{ name: 'link', actor: link, backoff, place: { node: 'a' } }],
   })
   await using cluster = new TestCluster()
-  await cluster.start('a', { apps: [defineApp({ name: 'fleet', compatibility: '0.8', actors: [link] })] })
+  await cluster.start('a', { apps: [defineApp({ name: 'fleet', actors: [link] })] })
   const starting = cluster.start('b', {
-    apps: [defineApp({ name: 'fleet', compatibility: '0.8', actors: [link], singletons: { north } })],
+    apps: [defineApp({ name: 'fleet', actors: [link], singletons: { north } })],
   })
   expect(
     await starting.then(

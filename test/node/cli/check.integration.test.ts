@@ -39,7 +39,6 @@ test('check finds what a release breaks, in the folder of a running service and 
 
   const failed = await runCli(['check', '--app', bad, '--from', data])
   expect(failed.stdout.trim().split('\n').toSorted(), failed.stderr).toEqual([
-    // The data has the compatibility with which the next node would build it.
     expect.stringContaining('! user   its index will be built while queries go on'),
     '✘ cart   1 of 1 have data, and this release has no durable definition for them, such as cart/a',
     '✘ order  1 of 1 open runs diverge at the signal "charged", such as order/1',

@@ -367,17 +367,3 @@ export const purse = defineActor('purse', {
   ])
   expect(again).toMatchObject({ code: 0, out: expect.stringMatching(/balance: 11 \}\n$/) })
 })
-
-test('--compatibility applies to the console, and is stored with its journal', async () => {
-  const path = await file(
-    'setting.ts',
-    `import { defineActor } from 'troupe'
-export const setting = defineActor('setting', { on: { isNew: (self) => self.node.behaviour.keepsFloor } })
-`,
-  )
-  const words = ['--load', path, '--journal', join(folder, 'pinned')]
-  for (const pin of [['--compatibility', '0.7'], []]) {
-    const ended = await runProgram([...words, ...pin], 'spawn setting one\nask one isNew\n')
-    expect(ended).toEqual({ code: 0, out: 'one\ntrue\n', err: '' })
-  }
-})

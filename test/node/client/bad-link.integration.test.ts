@@ -161,16 +161,10 @@ test('a member who is invited again gets the watches back', async () => {
   }
 })
 
-test.each([
-  ['0.6', 'ok'],
-  ['0.7', 'caller-changed'],
-])(
-  'with %s, an ask whose expired token is replaced at once ends with %s',
-  async (compatibility, expected) => {
-    await using own = await serveInProcess({ apps: [app], compatibility })
-    using client = connect(own.url, { token: 'expired' })
-    const reply = outcome(client.entity('card', 'renewed').ask('rename', 'x', retry))
-    client.setToken('ada')
-    expect(await reply).toBe(expected)
-  },
-)
+test('an ask whose expired token is replaced at once ends with caller-changed', async () => {
+  await using own = await serveInProcess({ apps: [app] })
+  using client = connect(own.url, { token: 'expired' })
+  const reply = outcome(client.entity('card', 'renewed').ask('rename', 'x', retry))
+  client.setToken('ada')
+  expect(await reply).toBe('caller-changed')
+})

@@ -53,7 +53,6 @@ export const room = defineEntity('room', {
 
 export const app = defineApp({
   name: 'cards',
-  compatibility: '0.8',
   entities: [card, room],
   commands: [
     defineRead({ name: 'whole card', role: 'user', run: (_, { get }) => get(card, 'a') }),

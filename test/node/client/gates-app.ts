@@ -29,7 +29,6 @@ export const gate = defineEntity('gate', {
 
 export const app = defineApp({
   name: 'gates',
-  compatibility: '0.8',
   entities: [gate],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
   access: {

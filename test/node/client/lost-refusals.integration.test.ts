@@ -76,7 +76,7 @@ test('when a refused ask succeeds in its retry, the next ask runs again although
 })
 
 test('a retry does not undo a later change, although its reply may not be stored', async () => {
-  await using service = await serveInProcess({ apps: [app], compatibility: '0.6' })
+  await using service = await serveInProcess({ apps: [app] })
   using link = await badLink(service.url)
   using client = connect(link.url, { token: 'ada' })
   const [entity, direct] = [client.entity('gate', 'a'), service.node.entity(gate, 'a')]

@@ -29,7 +29,6 @@ const myNotes = defineRead({
 
 export const app = defineApp({
   name: 'notes',
-  compatibility: '0.6',
   entities: [board, double],
   commands: [myNotes],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),

@@ -1,5 +1,5 @@
 // One client's messages keep their order behind a refusal or a restart, and a read's reply is stored only on request.
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { Fault } from 'troupe'
 import { Venue } from '../features/rooms/venue.ts'
 import { pace } from './gates-app.ts'
@@ -7,9 +7,7 @@ import { pace } from './gates-app.ts'
 const app = new URL('gates-app.ts', import.meta.url).href
 const retry = { retry: true }
 
-async function openGate(compatibility: string) {
-  vi.stubEnv('TROUPE_COMPATIBILITY', compatibility)
-  onTestFinished(() => void vi.unstubAllEnvs())
+async function openGate() {
   const venue = await Venue.open(['a'], { app })
   onTestFinished(async () => {
     Object.assign(pace, { rule: async () => {}, handler: async () => {} })
@@ -24,7 +22,7 @@ test.for([
   ['a fault of the app', () => Fault.from({ code: 'plan-too-small', message: 'Refused' })],
   ['a bug', () => new TypeError('a bug')],
 ] as const)('no plain ask overtakes a retried ask behind %s in an access rule', async ([, error]) => {
-  const { venue, entity } = await openGate('0.6')
+  const { venue, entity } = await openGate()
   pace.rule = () => Promise.reject(error())
   const refused = entity.ask('slow', undefined, retry).catch(() => 'refused')
   const replies = [refused, entity.ask('count', undefined, retry), entity.ask('count')]
@@ -32,7 +30,7 @@ test.for([
 })
 
 test('no plain ask overtakes a retried ask after a restart that has lost no write', async () => {
-  const { venue, entity, node } = await openGate('0.6')
+  const { venue, entity, node } = await openGate()
   const { host } = node.runtime
   pace.handler = async () => {
     await new Promise((resolve) => void venue.clock.alarm(venue.clock.now() + 100, resolve))
@@ -50,12 +48,9 @@ test('no plain ask overtakes a retried ask after a restart that has lost no writ
   expect(host.cellAt('gate/main').incarnation).toBeGreaterThan(incarnation)
 })
 
-test.for([
-  ['0.6', false],
-  ['0.7', true],
-] as const)('with %s, a change stores the text of an earlier read: %s', async ([compatibility, isStored]) => {
-  const { venue, entity, node } = await openGate(compatibility)
+test('a change stores the text of an earlier read', async () => {
+  const { venue, entity, node } = await openGate()
   await venue.through(Promise.all([entity.ask('relabel', '', retry), entity.ask('count', undefined, retry)]))
   const records = await venue.through(node.runtime.host.durability.journal.read('gate/main', 1, 10))
-  expect(records.some(({ body }) => Buffer.from(body).includes('The label is'))).toBe(isStored)
+  expect(records.some(({ body }) => Buffer.from(body).includes('The label is'))).toBe(true)
 })

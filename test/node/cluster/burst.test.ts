@@ -8,7 +8,7 @@ const load = [new URL('./shutdown/clerk.ts', import.meta.url).pathname]
 
 test('a full queue to a node makes a dead letter of each further tell, and an offer waits', async () => {
   await using cluster = new TestCluster({ seed: 1 })
-  const [{ node }] = await cluster.startAll(['a', 'b'], { load, compatibility: '0.6' })
+  const [{ node }] = await cluster.startAll(['a', 'b'], { load })
   const first = await cluster.through(node.spawn(clerk, { name: 'first', place: { node: 'b' } }))
   const second = await cluster.through(node.spawn(clerk, { name: 'second', place: { node: 'b' } }))
   await cluster.through(Promise.all([first.ask('filed'), second.ask('filed')]))

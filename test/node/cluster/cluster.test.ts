@@ -4,7 +4,6 @@ import { defineActor } from 'troupe'
 import { choosy, mood } from './fixtures/gated-start.ts'
 import { counter as fileCounter } from '../../../scenarios/stories/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
-import { useDefaults } from '../../support/defaults.ts'
 
 const counterFile = new URL('../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 
@@ -88,36 +87,29 @@ test('notifies a watcher once of a node loss', async () => {
   expect(exits).toEqual(['node-lost'])
 })
 
-test.each([
-  ['0.4', 3_000],
-  ['0.8', 3_700],
-])(
-  'with %s, a frozen node detects its removal on resuming, runs nothing stale, and rejoins',
-  async (compatibility, removedMs) => {
-    useDefaults(compatibility)
-    await using cluster = new TestCluster()
-    const nodes = await cluster.startAll(['a', 'b', 'c'], { load: [counterFile] })
-    await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
-    const [a, b, c] = nodes
-    const before = c!.cluster.member
-    const ref = await cluster.through(a!.node.spawn(fileCounter, { name: 'clicks', place: { node: 'c' } }))
-    cluster.freeze('c')
-    const frozenMs = cluster.clock.now()
-    await cluster.until(() => [a, b].every((one) => one!.cluster.facts.memberCount === 2))
-    expect(cluster.clock.now() - frozenMs).toBeLessThanOrEqual(removedMs)
-    ref.tell('increment', 1)
-    expect(await cluster.through(b!.node.find('clicks')!.ask('value'))).toBe(1)
-    expect(c!.cluster.mayAct).toBe(false)
-    cluster.thaw('c')
-    await cluster.until(() => a!.cluster.facts.memberCount === 3)
-    await cluster.until(() => c!.cluster.mayAct)
-    expect(c!.cluster.member).toBeGreaterThan(before)
-    expect(await cluster.through(c!.node.find('clicks')!.ask('value'))).toBe(1)
-    // The other members keep their numbers.
-    const anew = await cluster.through(a!.node.spawn(fileCounter, { name: 'anew', place: { node: 'c' } }))
-    expect(await cluster.through(anew.ask('value'))).toBe(0)
-  },
-)
+test('a frozen node detects its removal on resuming, runs nothing stale, and rejoins', async () => {
+  await using cluster = new TestCluster()
+  const nodes = await cluster.startAll(['a', 'b', 'c'], { load: [counterFile] })
+  await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
+  const [a, b, c] = nodes
+  const before = c!.cluster.member
+  const ref = await cluster.through(a!.node.spawn(fileCounter, { name: 'clicks', place: { node: 'c' } }))
+  cluster.freeze('c')
+  const frozenMs = cluster.clock.now()
+  await cluster.until(() => [a, b].every((one) => one!.cluster.facts.memberCount === 2))
+  expect(cluster.clock.now() - frozenMs).toBeLessThanOrEqual(3_700)
+  ref.tell('increment', 1)
+  expect(await cluster.through(b!.node.find('clicks')!.ask('value'))).toBe(1)
+  expect(c!.cluster.mayAct).toBe(false)
+  cluster.thaw('c')
+  await cluster.until(() => a!.cluster.facts.memberCount === 3)
+  await cluster.until(() => c!.cluster.mayAct)
+  expect(c!.cluster.member).toBeGreaterThan(before)
+  expect(await cluster.through(c!.node.find('clicks')!.ask('value'))).toBe(1)
+  // The other members keep their numbers.
+  const anew = await cluster.through(a!.node.spawn(fileCounter, { name: 'anew', place: { node: 'c' } }))
+  expect(await cluster.through(anew.ask('value'))).toBe(0)
+})
 
 test('keeps the name and retries when a takeover fails', async () => {
   await using cluster = new TestCluster()

@@ -1,7 +1,6 @@
 // Read-only inspection commands.
 import { expect, test } from 'vitest'
 import { openConsole } from './fixtures/test-console.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 test('ls shows parents before their children, at most --limit lines, and says how many are left out', async () => {
   await using harness = await openConsole()
@@ -194,10 +193,9 @@ test('definitions lists what is loaded with its messages', async () => {
 })
 
 test("tail streams a subtree's retained and live events up to its limit", async () => {
-  useDefaultsBefore('deliversCopies')
   await using harness = await openConsole()
   await harness.run('spawn family f 1', 'spawn counter clicks')
-  const tailing = await harness.begin('tail f --since 1m --count 4')
+  const tailing = await harness.begin('tail f --since 1m --count 5')
   await harness.node.settle()
   harness.node.find('clicks')?.tell('crash')
   harness.node.find('f')?.tell('say', 'hello')
@@ -207,6 +205,7 @@ test("tail streams a subtree's retained and live events up to its limit", async 
   expect(kinds).toEqual([
     ['spawned', 'f'],
     ['spawned', 'f/child-1'],
+    ['log', 'f/child-1', expect.stringContaining('cannot move')],
     ['started', 'f'],
     ['log', 'f', 'info: hello'],
   ])

@@ -5,18 +5,17 @@ import { serviceCheck } from '../../../node/service/doctor/cluster-checks.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { app, printer, twin } from './trouble-app.ts'
 
-test.each([
-  ['0.8', 'problem'],
-  ['0.7', 'warning'],
-] as const)('with %s, a hung handler is a %s for doctor', async (compatibility, level) => {
+test('a hung handler is a problem for doctor', async () => {
   await using cluster = new TestCluster()
-  const { node } = await cluster.start('a', { apps: [app], compatibility })
+  const { node } = await cluster.start('a', { apps: [app] })
   const hung = node.entity(twin, 'pump')
   hung.tell('probe')
   await cluster.advance(5_000)
   const check = (serviceCheck as any).run({}, { node, app: { state: { node } } })
   const findings = (await cluster.through<any[]>(check)).filter((one) => one.check === 'stuck work')
-  expect(findings).toMatchObject([{ level, message: expect.stringContaining('"probe" of twin/pump') }])
+  expect(findings).toMatchObject([
+    { level: 'problem', message: expect.stringContaining('"probe" of twin/pump') },
+  ])
 })
 
 test('the age of a backlog is known at its first reading, on any node, and a crash loop is named', async () => {

@@ -50,7 +50,6 @@ test.for([
 test('with mirrors on a slow network', async () => {
   await using cluster = new TestCluster({ journal: 'disk', shape: { latencyMs: 20 } })
   const [{ node }] = await cluster.startAll(['a', 'b', 'c'], {
-    compatibility: '0.8',
     load: [`${import.meta.dirname}/large-page.ts`],
   })
   await cluster.advance(5_000)

@@ -90,13 +90,11 @@ test.each([
 })
 
 test.each([
-  ['0.5', '0.0.0.0', '/ip4/0.0.0.0/tcp/0', []],
-  ['0.5', '127.0.0.1', '/ip4/127.0.0.1/tcp/0', ['warn']],
-  ['0.4', '0.0.0.0', '/ip4/127.0.0.1/tcp/0', ['warn']],
-])('under %s with HTTP on %s, other nodes connect to %s', (compatibility, httpHost, address, logged) => {
+  ['0.0.0.0', '/ip4/0.0.0.0/tcp/0', []],
+  ['127.0.0.1', '/ip4/127.0.0.1/tcp/0', ['warn']],
+])('with HTTP on %s, other nodes connect to %s', (httpHost, address, logged) => {
   const levels = []
   const host = {
-    compatibility: () => compatibility,
     events: { emit: (_, __, { level }) => levels.push(level) },
   }
   expect([peerListenAddresses({ url: 'postgres://db/shop', httpHost }, host), levels]).toEqual([

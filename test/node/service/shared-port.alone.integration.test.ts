@@ -39,14 +39,7 @@ test.skipIf(postgresBin() === undefined)(
 
     await using service = await serveProcesses({
       apps: [app],
-      args: [
-        `--store=${server.url}`,
-        '--nodes=2',
-        '--compatibility=0.5',
-        '--name=big',
-        `--tls-cert=${cert}`,
-        `--tls-key=${key}`,
-      ],
+      args: [`--store=${server.url}`, '--nodes=2', '--name=big', `--tls-cert=${cert}`, `--tls-key=${key}`],
       env: { TROUPE_CLUSTER_SECRET: secret, TROUPE_LOG: 'warn' },
     })
     const [parent] = service.nodes

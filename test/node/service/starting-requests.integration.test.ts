@@ -3,12 +3,11 @@ import { defineApp, defineCommand, startService } from 'troupe'
 import { expect, test } from 'vitest'
 import { freePort } from '../../support/programs.ts'
 
-async function beginStart(options, compatibility) {
+async function beginStart(options) {
   const [entered, mayStart] = [Promise.withResolvers(), Promise.withResolvers()]
   const listen = `127.0.0.1:${await freePort()}`
   const app = defineApp({
     name: 'greetings',
-    ...(compatibility && { compatibility }),
     start: () => (entered.resolve(), mayStart.promise),
     commands: [defineCommand({ name: 'greet', summary: 'Greet.', role: 'public', run: () => 'hello' })],
   })
@@ -21,21 +20,11 @@ async function beginStart(options, compatibility) {
   return { started, mayStart, greeted }
 }
 
-test.each([
-  [{ stopTimeoutMs: 10_000 }, undefined],
-  [{}, '0.5'],
-])('with the options %j and the compatibility %s, a request waits', async (options, compatibility) => {
-  const { started, mayStart, greeted } = await beginStart(options, compatibility)
+test.each([{ stopTimeoutMs: 10_000 }, {}])('with the options %j, a request waits', async (options) => {
+  const { started, mayStart, greeted } = await beginStart(options)
   mayStart.resolve()
   await using _ = await started
   expect(await greeted).toBe(200)
-})
-
-test('a program of 0.4.0 refuses it at once', async () => {
-  const { started, mayStart, greeted } = await beginStart({})
-  expect(await greeted).toBe(503)
-  mayStart.resolve()
-  await using _ = await started
 })
 
 test('a failed start refuses the requests that have waited', async () => {

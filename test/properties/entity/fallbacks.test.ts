@@ -52,7 +52,7 @@ test.each([
       read: ({ state }) => state.payers,
     },
   })
-  const options = { compatibility: '0.5', apps: [defineApp({ name: 'shop', entities: [account, bill] })] }
+  const options = { apps: [defineApp({ name: 'shop', entities: [account, bill] })] }
   await using cluster = new TestCluster({ seed, journal: 'disk' })
   const ask = (type, key, name) =>
     cluster.through(cluster.running[0].node.entity(type, key).ask(name, undefined, { retry: true }))

@@ -14,7 +14,7 @@ const thrownBreaks = [
 const handlers = ['h0', 'h1', 'h2']
 const keys = ['a', 'b', 'c', 'd']
 
-/** With `isSilent`, the bugs are those that need a worker thread or compatibility 0.5. */
+/** With `isSilent`, the bugs are those that need a worker thread or that throw outside a handler. */
 export async function playBadRelease(store, seed: number, isSilent = false) {
   const breaks = isSilent ? silentBreaks : thrownBreaks
   const random = seededRandom(`bad release ${seed}`)
@@ -50,7 +50,7 @@ export async function playBadRelease(store, seed: number, isSilent = false) {
       `release-app.ts?${encodeURIComponent(JSON.stringify([hasEvents, faults]))}`,
       import.meta.url,
     ).href
-    const options = isSilent ? { load: [url], threads: 1, compatibility: '0.5' } : undefined
+    const options = isSilent ? { load: [url], threads: 1 } : undefined
     current = await import(url)
     current.loops.block = store.block
     await store.deploy(current.app, undefined, options)

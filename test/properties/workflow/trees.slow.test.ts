@@ -101,8 +101,7 @@ test.for(seeds)(
       const { status, fault } = runs.get(child)
       return status === 'cancelled' && runs.get(parent).fault?.message === fault.message
     })
-    // With the defaults of 0.4, any parent's cancellation ends a shared child.
-    if (venue.running[0].node.behaviour.keepsSharedChildren) expect(failedByOthers).toEqual([])
+    expect(failedByOthers).toEqual([])
 
     const count = (name: string) => world.effects.get(name)?.size ?? 0
     for (const { key, children } of plans) {

@@ -1,4 +1,4 @@
-// With compatibility 0.5: retries whose asks differ, and messages that break the index.
+// Retries whose asks differ, and messages that break the index.
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineApp, defineEntity, Fault } from 'troupe'
@@ -6,7 +6,6 @@ import { startTestNode } from 'troupe/testing'
 import { Definitions } from '../../../node/platform/modules/definitions.ts'
 import { checkRelease } from '../../../node/apps/release-check/check-release.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 let isClosed = false
 const invoice = defineEntity('invoice', {
@@ -45,7 +44,6 @@ async function renewOnce(failure, asks) {
   const start = async () =>
     (
       await cluster.start('a', {
-        compatibility: '0.5',
         apps: [defineApp({ name: 'club', entities: [member, invoice] })],
       })
     ).node
@@ -194,7 +192,7 @@ test('a refusal that the handler has thrown again is not kept, so that a fix hel
 })
 
 test('only an ask that can change an entity costs a record, and uuid differs between messages', async () => {
-  await using node = await startTestNode({ compatibility: '0.5' })
+  await using node = await startTestNode()
   const till = defineEntity('till', {
     state: () => ({ id: '' }),
     on: {
@@ -230,7 +228,7 @@ describe.each([false, true])('a message that makes index throw, with events: %s'
   })
 
   test('is undone, also as a part of a transaction', async () => {
-    await using node = await startTestNode({ compatibility: '0.5' })
+    await using node = await startTestNode()
     const refs = ['a', 'b'].map((key) => node.entity(bookmark, key))
     await refs[0].ask('save', 'https://tea.test')
     await expect(refs[0].ask('save', 'typo')).rejects.toMatchObject({ code: 'handler-failed' })
@@ -245,14 +243,6 @@ describe.each([false, true])('a message that makes index throw, with events: %s'
       { key: 'a', fields: { site: 'tea.test' } },
     ])
     await refs[0].ask('clear')
-  })
-
-  test('is stored with a warning by default', async () => {
-    useDefaultsBefore('undoesUnindexedChange')
-    await using node = await startTestNode()
-    const warnings = warningsOf(node)
-    await node.entity(bookmark, 'a').ask('save', 'typo')
-    expect(warnings.join()).toContain("With compatibility '0.5'")
   })
 })
 
@@ -282,24 +272,20 @@ test('asks that start together share one more sync, and each later round takes a
       },
     },
   })
-  const syncsWith = async (compatibility) => {
-    await using cluster = new TestCluster({ journal: 'disk' })
-    const { node } = await cluster.start('a', {
-      compatibility,
-      apps: [defineApp({ name: 'shop', entities: [till, invoice] })],
-    })
-    const sell = (rounds) => cluster.through(node.entity(till, 'a').ask('sell', rounds, { retry: true }))
-    // Activations have syncs of their own.
-    await sell([20])
-    const counts = []
-    for (const rounds of [[], [1], [20], [1, 1, 1]]) {
-      let syncs = 0
-      cluster.diskOf('a').hook = ({ op }) => void (op === 'sync' && syncs++)
-      await sell(rounds)
-      counts.push(syncs)
-    }
-    return counts
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const { node } = await cluster.start('a', {
+    apps: [defineApp({ name: 'shop', entities: [till, invoice] })],
+  })
+  const sell = (rounds) => cluster.through(node.entity(till, 'a').ask('sell', rounds, { retry: true }))
+  // Activations have syncs of their own.
+  await sell([20])
+  const counts = []
+  for (const rounds of [[], [1], [20], [1, 1, 1]]) {
+    let syncs = 0
+    cluster.diskOf('a').hook = ({ op }) => void (op === 'sync' && syncs++)
+    await sell(rounds)
+    counts.push(syncs)
   }
-  const [before, recorded] = [await syncsWith('0.4'), await syncsWith('0.5')]
-  expect(recorded.map((syncs, n) => syncs - before[n])).toEqual([0, 1, 1, 3])
+  // The sale takes one sync. A round takes one to record its asks, and one for their effects.
+  expect(counts).toEqual([1, 3, 3, 7])
 })

@@ -3,7 +3,6 @@ import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { serveInProcess } from '../../support/serve.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const unknown = { code: 'entity-unknown' }
 
@@ -91,13 +90,11 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
   })
 
   test('a connection that ends after forget does not bring the entity back', async () => {
-    useDefaultsBefore('endsDeletedRooms')
-    const left = Promise.withResolvers()
     const account = define(
       { creates: ['register'], connections: {} },
       {
         disconnected(self) {
-          left.resolve(hasEvents ? self.persist('credited', 1) : self.state.balance++)
+          void (hasEvents ? self.persist('credited', 1) : self.state.balance++)
           self.after(60_000, 'credit', 7, { durable: true })
         },
       },
@@ -111,8 +108,8 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
     const seat = ada.presence()
     await seat.caughtUp()
     await ada.ask('close')
+    await expect.poll(() => seat.state.error?.details?.code).toBe(4410)
     seat.close()
-    await left.promise
     await expect(ada.ask('credit', 1)).rejects.toMatchObject(unknown)
     await ada.ask('register')
     expect(await ada.ask('balance')).toBe(0)

@@ -99,13 +99,13 @@ test.for(Object.keys(deletions).flatMap((name) => [1, 80].map((count) => [name, 
       Promise.all(
         keys.map((key) => node.entity(desk, 'a').ask('visit', undefined, { idempotencyKey: `${key}` })),
       )
-    const crashed = await startTestNode({ compatibility: '0.8' })
+    const crashed = await startTestNode()
     const journal = journalOf(crashed)
     await visitAll(crashed)
     await deletions[name](crashed)
     await crashed.entity(desk, 'a').ask('restart')
 
-    await using node = await startTestNode({ compatibility: '0.8', journal, seed: 2 })
+    await using node = await startTestNode({ journal, seed: 2 })
     await node.entities(desk)
     await node.advance(23 * 60 * minute)
     expect(await visitAll(node)).toEqual(keys.map(reply))
@@ -120,7 +120,7 @@ test.for(Object.keys(deletions).flatMap((name) => [1, 80].map((count) => [name, 
 )
 
 test('the replies that outlast a deletion do not prolong those of `retry`', async () => {
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   await visit(node, 'before')
   await deletions['an ask with a key'](node)
   await visit(node, 'after')
@@ -131,7 +131,7 @@ test('the replies that outlast a deletion do not prolong those of `retry`', asyn
 })
 
 test('the secret of a deletion expires although the next life has archived keys beside it', async () => {
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   await deletions['an ask with a key'](node)
   await node.advance(30 * minute)
   for (let key = 0; key < 40; key++)

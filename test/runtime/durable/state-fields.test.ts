@@ -40,13 +40,11 @@ test.each(Object.entries(kinds))(
 )
 
 test.for([
-  { compatibility: '0.6', removed: undefined, entries: 'shipping' },
-  { compatibility: '0.7', removed: undefined, entries: 'shipping' },
-  { compatibility: '0.6', removed: ['welcome'], entries: 'shipping' },
-  { compatibility: '0.7', removed: ['welcome'], entries: 'shipping,spring' },
-])('a dictionary never gets a deleted entry back: %j', async ({ compatibility, removed, entries }) => {
+  { removed: undefined, entries: 'shipping' },
+  { removed: ['welcome'], entries: 'shipping,spring' },
+])('a dictionary never gets a deleted entry back: %j', async ({ removed, entries }) => {
   const dictionary = (from: object) => Object.assign(Object.create(null), from)
-  await using node = await startTestNode({ compatibility })
+  await using node = await startTestNode()
   const { journal, codec } = node.runtime.host.durability
   // A record of 0.6.0 has no list of removed fields.
   const state = { version: 1, data: dictionary({ shipping: 1 }), removed }
@@ -66,7 +64,7 @@ test.for([
 test('a dictionary that has lost no entry gains new ones', async () => {
   const journal = new MemoryJournal(new ManualClock())
   async function use(entries: object) {
-    await using node = await startTestNode({ journal, compatibility: '0.7' })
+    await using node = await startTestNode({ journal })
     const coupons = defineEntity('coupons', {
       state: () => Object.assign(Object.create(null), entries),
       on: { use: ({ state }) => (state.welcome++, { ...state }) },

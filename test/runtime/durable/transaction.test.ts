@@ -4,7 +4,6 @@ import { quiesce } from '../../../runtime/migration/quiesce.ts'
 import { describe, expect, test } from 'vitest'
 import { defineActor, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const told: string[] = []
 const handlers = (change) => ({
@@ -280,50 +279,35 @@ test('a handler that goes on after the abort sends nothing', async () => {
   expect([told, await at.balances()]).toEqual([[], [10, 10]])
 })
 
-test('a workflow does not repeat a transaction whose handler hangs', async () => {
-  useDefaultsBefore('pausesSlowTransaction')
-  await using at = await bank()
-  const run = at.node.entity(
-    defineWorkflow('stuck', (flow) => flow.transact('hang', [[account, 'ada']], (one) => one.ask('hang'))),
-    'one',
-  )
+test.each(['handler', 'body'])('a run waits for the fix of a transaction whose %s hangs', async (part) => {
+  await using at = await bank(account)
+  let isFixed = false
+  const body = async (one) => {
+    await one.ask('add', 1)
+    if (!isFixed) await (part === 'body' ? new Promise(() => {}) : one.ask('hang'))
+  }
+  const workflow = defineWorkflow('paused', (flow) => flow.transact('pay', [[account, 'ada']], body))
+  const run = at.node.entity(workflow, 'one')
   await run.ask('start')
-  await at.node.advance(6_000)
-  expect(await run.ask('status')).toMatchObject({ status: 'failed', fault: { code: 'transaction-aborted' } })
+  await at.node.advance(80_000)
+  expect(await run.ask('status')).toMatchObject({
+    status: 'paused',
+    steps: [{ status: 'waiting', attempts: 2, fault: { code: 'workflow-broken' } }],
+  })
+  expect([at.node.entityManager.stuck.count, await at.balances()]).toEqual([1, [10, 10]])
+  const listed = () => at.node.entityManager.stuck.itemsOf(run.path)
+  const before = listed()
+  expect(before[0].fault.message).toContain(part === 'body' ? 'its body' : 'a handler of "account/ada"')
+  // It stays listed during its attempts.
+  for (let second = 0; second < 70; second++) {
+    await at.node.advance(1_000)
+    expect(listed()).toEqual(before)
+  }
+  isFixed = true
+  await at.node.advance(70_000)
+  expect([(await run.ask('status')).status, await at.balances()]).toEqual(['completed', [11, 10]])
+  expect(listed()).toEqual([])
 })
-
-test.each(['handler', 'body'])(
-  'with compatibility 0.5, a run waits for the fix of a transaction whose %s hangs',
-  async (part) => {
-    await using at = await bank(account, { compatibility: '0.5' })
-    let isFixed = false
-    const body = async (one) => {
-      await one.ask('add', 1)
-      if (!isFixed) await (part === 'body' ? new Promise(() => {}) : one.ask('hang'))
-    }
-    const workflow = defineWorkflow('paused', (flow) => flow.transact('pay', [[account, 'ada']], body))
-    const run = at.node.entity(workflow, 'one')
-    await run.ask('start')
-    await at.node.advance(80_000)
-    expect(await run.ask('status')).toMatchObject({
-      status: 'paused',
-      steps: [{ status: 'waiting', attempts: 2, fault: { code: 'workflow-broken' } }],
-    })
-    expect([at.node.entityManager.stuck.count, await at.balances()]).toEqual([1, [10, 10]])
-    const listed = () => at.node.entityManager.stuck.itemsOf(run.path)
-    const before = listed()
-    expect(before[0].fault.message).toContain(part === 'body' ? 'its body' : 'a handler of "account/ada"')
-    // It stays listed during its attempts.
-    for (let second = 0; second < 70; second++) {
-      await at.node.advance(1_000)
-      expect(listed()).toEqual(before)
-    }
-    isFixed = true
-    await at.node.advance(70_000)
-    expect([(await run.ask('status')).status, await at.balances()]).toEqual(['completed', [11, 10]])
-    expect(listed()).toEqual([])
-  },
-)
 
 test('erasing a decider that cannot start takes its decision from its records', async () => {
   await using at = await bank()

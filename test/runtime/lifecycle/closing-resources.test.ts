@@ -9,11 +9,8 @@ import { quiesce } from '../../../runtime/migration/quiesce.ts'
 import { startTestNode } from '../../../scenarios/testing/test-node.ts'
 import { holder, openers } from './holder.ts'
 
-test.each([
-  ['0.8', 1],
-  ['0.7', 3],
-] as const)('with %s, %i of the tells around a restart arrive', async (compatibility, closes) => {
-  await using node = await startTestNode({ compatibility })
+test('the tells of a resource that a restart has closed are dropped', async () => {
+  await using node = await startTestNode()
   const callbacks: (() => void)[] = []
   openers.set('late', (self) => {
     const tell = AsyncResource.bind(() => self.ref.tell('closed'))
@@ -24,7 +21,7 @@ test.each([
   ref.kill()
   await node.advance(10)
   for (const tell of callbacks) tell()
-  expect(await ref.ask('closes')).toBe(closes)
+  expect(await ref.ask('closes')).toBe(1)
 })
 
 test('a shared connection that the old resource has opened still reaches the new incarnation', async () => {
@@ -44,11 +41,8 @@ test('a shared connection that the old resource has opened still reaches the new
   expect(await ref.ask('closes')).toBe(1)
 })
 
-test.each([
-  ['0.8', ['open false', 'close true', 'open false']],
-  ['0.7', ['open false', 'close false', 'open false']],
-] as const)('with %s, a move that fails shows the signal as %j', async (compatibility, expected) => {
-  await using node = await startTestNode({ compatibility })
+test('a move that fails aborts the signal before the resources close', async () => {
+  await using node = await startTestNode()
   const seen: string[] = []
   openers.set('signal', (self) => {
     seen.push(`open ${self.signal.aborted}`)
@@ -59,23 +53,15 @@ test.each([
   await node.advance(10)
   resume()
   await ref.ask('closes')
-  expect(seen).toEqual(expected)
+  expect(seen).toEqual(['open false', 'close true', 'open false'])
 })
 
-test.each([
-  ['0.8', 'start-failed'],
-  ['0.7', 'started'],
-] as const)('with %s, an actor whose file cannot open has %s', async (compatibility, outcome) => {
-  await using node = await startNode({ compatibility, threads: 0 })
+test('an actor whose file cannot open fails to start', async () => {
+  await using node = await startNode({ threads: 0 })
   const file = join(import.meta.dirname, 'missing', 'lines.log')
   const log = defineActor('log', {
     resources: { out: () => createWriteStream(file).on('error', () => {}) },
     on: {},
   })
-  expect(
-    await node.spawn(log).then(
-      () => 'started',
-      ({ code }) => code,
-    ),
-  ).toBe(outcome)
+  await expect(node.spawn(log)).rejects.toMatchObject({ code: 'start-failed' })
 })

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, Family, gate } from '../../supervisors/tree/fixtures.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
@@ -56,11 +55,11 @@ test('a kill abandons the stopping hook without a restart', async () => {
 })
 
 test('a kill while children are stopping kills them too', async () => {
-  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const child = family.member({ stops: (self) => (self.path === 't/c' ? never() : undefined) })
   const top = family.member({
+    supervision: { strategy: 'rest-for-one' },
     child: { shutdownMs: Infinity },
     starts: (self) =>
       void ['a', 'b', 'c'].forEach((name) => self.spawn(child, { name, shutdownMs: Infinity })),

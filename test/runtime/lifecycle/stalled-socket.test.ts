@@ -22,7 +22,7 @@ test.each([Infinity, 5_000])(
         ping: () => 'pong',
       },
     })
-    await using node = await startTestNode({ compatibility: '0.7' })
+    await using node = await startTestNode()
     const ref = await node.spawn(link, { shutdownMs })
     ref.tell('send')
     const reply = ref.ask('ping')

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from '../../supervisors/tree/fixtures.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
@@ -32,12 +31,12 @@ test('a stop that times out does not restart the actor as a kill would', async (
 })
 
 test('every child has its own deadline, by default five seconds', async () => {
-  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const stuck = family.member({ stops: never })
   await node.spawn(
     family.member({
+      supervision: { strategy: 'rest-for-one' },
       child: { shutdownMs: Infinity },
       starts: (self) => void ['a', 'b'].forEach((name) => self.spawn(stuck, name)),
     }),
@@ -54,11 +53,11 @@ test('every child has its own deadline, by default five seconds', async () => {
 })
 
 test("a parent's timeout covers its descendants", async () => {
-  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const stuck = family.member({ stops: never })
   const parent = family.member({
+    supervision: { strategy: 'rest-for-one' },
     child: { shutdownMs: 50 },
     starts: (self) => void ['a', 'b'].forEach((name) => self.spawn(stuck, name)),
   })

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, Family, gate } from '../../supervisors/tree/fixtures.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
@@ -207,11 +206,11 @@ test('a permanent child that fails while its parent stops it does not restart', 
 })
 
 test('a child that fails while its parent stops is not started again', async () => {
-  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const slow = family.member({ stops: () => gate('parent-stops').promise })
   const parent = family.member({
+    supervision: { strategy: 'rest-for-one' },
     starts(self) {
       self.spawn(family.member(), { name: 'a', restart: 'permanent' })
       self.spawn(slow, 'b')

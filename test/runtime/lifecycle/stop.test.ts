@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from '../../supervisors/tree/fixtures.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
@@ -74,12 +73,12 @@ test('children stop depth-first in reverse order', async () => {
 })
 
 test("awaits a child's async hook before stopping the previous sibling", async () => {
-  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const slow = family.member({ stops: () => gate('slow-child').promise })
   await node.spawn(
     family.member({
+      supervision: { strategy: 'rest-for-one' },
       starts: (self) => void [family.member(), slow].map((child, i) => self.spawn(child, `c${i}`)),
     }),
     't',

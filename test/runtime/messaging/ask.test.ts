@@ -77,23 +77,17 @@ describe('results', () => {
     expect(node.runtime.host.totals.restarts).toBe(0)
   })
 
-  test.each([
-    ['0.5', TypeError],
-    ['0.8', Error],
-  ])(
-    'with %s, an unexpected error becomes handler-failed with its cause and restarts the actor',
-    async (compatibility, type) => {
-      await using node = await startTestNode({ compatibility })
-      const ref = await node.spawn(worker)
-      const fault = (await ref.ask('crash').catch((error: unknown) => error)) as Fault
-      expect(fault.code).toBe('handler-failed')
-      expect(fault.message).toContain('Cannot handle "crash" in "local/worker$1": it threw TypeError: a bug')
-      expect(fault.cause).toBeInstanceOf(type)
-      expect(fault.cause).toMatchObject({ name: 'TypeError', message: 'a bug' })
-      expect(await ref.ask('double', 1)).toBe(2)
-      expect(node.runtime.host.totals.restarts).toBe(1)
-    },
-  )
+  test('an unexpected error becomes handler-failed with its cause and restarts the actor', async () => {
+    await using node = await startTestNode()
+    const ref = await node.spawn(worker)
+    const fault = (await ref.ask('crash').catch((error: unknown) => error)) as Fault
+    expect(fault.code).toBe('handler-failed')
+    expect(fault.message).toContain('Cannot handle "crash" in "local/worker$1": it threw TypeError: a bug')
+    expect(fault.cause).toBeInstanceOf(Error)
+    expect(fault.cause).toMatchObject({ name: 'TypeError', message: 'a bug' })
+    expect(await ref.ask('double', 1)).toBe(2)
+    expect(node.runtime.host.totals.restarts).toBe(1)
+  })
 
   test('rejects an unknown message', async () => {
     await using node = await startTestNode()

@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { Fault, Ref } from 'troupe'
 
 const keeper = defineActor('keeper', {
@@ -74,15 +73,11 @@ test('an unserializable send fails the sending actor', async () => {
   expect(node.runtime.host.totals.restarts).toBe(0)
 })
 
-test('deeply freezes a payload for both sender and receiver', async () => {
-  useDefaultsBefore('deliversCopies')
+test("a receiver's change of a payload does not reach the sender", async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(keeper)
-  const payload = { list: [1, 2], deep: { map: new Map([['k', { n: 1 }]]) } }
-  const change = await ref.ask('change', payload).catch((fault: Fault) => fault)
-  expect((change as Fault).message).toContain('TypeError')
-  expect(() => payload.list.push(3)).toThrow(TypeError)
-  expect(() => Object.assign(payload.deep.map.get('k')!, { n: 2 })).toThrow(TypeError)
+  const payload = { list: [1, 2] }
+  await ref.ask('change', payload)
   expect(payload.list).toEqual([1, 2])
 })
 
@@ -94,7 +89,6 @@ test('a payload stays as it is where strict is off', async () => {
 })
 
 test('accepts refs, faults, maps, sets, dates and bytes', async () => {
-  useDefaultsBefore('deliversCopies')
   await using node = await startTestNode()
   const ref = await node.spawn(keeper)
   const payload = {
@@ -106,7 +100,7 @@ test('accepts refs, faults, maps, sets, dates and bytes', async () => {
     nothing: [undefined, null, Number.NaN, -0],
   }
   await ref.ask('keep', payload)
-  expect(await ref.ask('kept')).toBe(payload)
+  expect(await ref.ask('kept')).toEqual(payload)
 })
 
 test('a rejected message does not affect the order of the others', async () => {

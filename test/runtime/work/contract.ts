@@ -1,7 +1,6 @@
 // What the handler API guarantees wherever the actor runs.
 import { expect, test } from 'vitest'
 import { cart, recorder, store, worker } from './actors.ts'
-import { standaloneBehaviour } from '../../../node/platform/compatibility-option.ts'
 
 export const load = [new URL('actors.ts', import.meta.url).href]
 
@@ -141,9 +140,8 @@ export function handlerApiContract(open, { moves, isRemote = false }) {
 
   check('applies accepts only to external payloads', async ({ ref }) => {
     expect(await codeOf(ref.ask('add', 'x', { isExternal: true }))).toBe('payload-refused')
-    const isParsed = isRemote && !standaloneBehaviour().parsesOnlyExternal
-    expect(await codeOf(ref.ask('add', 'x'))).toBe(isParsed ? 'payload-refused' : '0x')
-    expect(await codeOf(ref.ask('add', 'x', { metadata: {} }))).toBe(isParsed ? 'payload-refused' : '0xx')
+    expect(await codeOf(ref.ask('add', 'x'))).toBe('0x')
+    expect(await codeOf(ref.ask('add', 'x', { metadata: {} }))).toBe('0xx')
   })
 
   if (!moves) return

@@ -4,7 +4,6 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { startTestNode } from '../../../scenarios/testing/test-node.ts'
 import { recorder, worker } from './actors.ts'
 import { handlerApiContract, load } from './contract.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 async function openNode(threads) {
   const node = await startTestNode({ threads, load })
@@ -58,15 +57,14 @@ test('a handler drains another node, and hears it drain and leave', async () => 
   expect((await cluster.through(log.ask('all'))).slice(-2)).toEqual(['changed c', 'left c'])
 })
 
-test('accepts applies to a remote payload that was queued during a move', async () => {
-  useDefaultsBefore('parsesOnlyExternal')
+test('accepts applies to an external payload that was queued during a move', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'], { load, threads: 1 })
   const ref = await cluster.through(b.node.spawn(worker, { name: 'worker', place: 'main' }))
   await b.node.admin.suspend(ref)
   const reply = a.node
     .lookup('worker')
-    .ask('add', 'x', { timeoutMs: 60_000 })
+    .ask('add', 'x', { timeoutMs: 60_000, isExternal: true })
     .catch((fault) => fault.code)
   await cluster.advance(500)
   await cluster.through(b.node.move(ref, { thread: 1 }))

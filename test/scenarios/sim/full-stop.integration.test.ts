@@ -3,7 +3,6 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 import { Shutdown } from '../../../node/cluster/shutdown/shutdown.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const wait = (ms: number) => new Promise((resolve) => void setTimeout(resolve, ms))
 const jar = defineEntity('jar', {
@@ -73,7 +72,6 @@ test('a node may wait for a long handler while another node serves', async () =>
 })
 
 test("a long outage fails as Troupe's own guarantee, with the node's name", async () => {
-  useDefaultsBefore('refusesStragglersInFullStop')
   const report = await longestOutageMs(stopOfAll, 1_000).catch(String)
   expect(report).toMatch(/Troupe's own guarantees has failed.*C-ACCURACY: node [abc] .*15000 ms are allowed/)
   expect(report).toMatch(/ms {2}node [abc] has stopped/)

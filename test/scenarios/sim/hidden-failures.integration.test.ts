@@ -147,18 +147,16 @@ test('signatures equal the real ones, and a timeout ends a body that is still st
   expect(seen).toEqual(['TimeoutError', await signAndDerive(), true])
 })
 
-test("a state that a restart would change fails a seed only with '0.6'", async () => {
+test('a state that a restart would change fails a seed', async () => {
   let lastNumber = 0
   const order = defineEntity('order', {
     state: () => ({ number: 0 }),
     events: { placed: (state) => void (state.number = ++lastNumber) },
     on: { place: (self) => self.persist('placed') },
   })
-  const simulateWith = (compatibility) =>
-    simulateApp(defineApp({ name: 'orders', compatibility, entities: [order] }), {
-      ...calm,
-      setup: ({ node }) => node.entity(order, 'ada').ask('place'),
-    })
-  await simulateWith('0.5')
-  await expect(simulateWith('0.6')).rejects.toThrow(/order\/ada has the state .* after a restart/)
+  const simulation = simulateApp(defineApp({ name: 'orders', entities: [order] }), {
+    ...calm,
+    setup: ({ node }) => node.entity(order, 'ada').ask('place'),
+  })
+  await expect(simulation).rejects.toThrow(/order\/ada has the state .* after a restart/)
 })

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineRead, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const dayMs = 86_400_000
 const calm = { seeds: 1, only: [], troubleMs: 1, workload() {} }
@@ -50,7 +49,6 @@ test('skips run timers and sleeps on their days, and the timeline shows the work
 })
 
 test('stuck work, paused runs, unindexed entities and early returns fail a seed, unless they are allowed', async () => {
-  useDefaultsBefore('undoesUnindexedChange')
   const job = defineWorkflow('job', (flow) => flow.step('read', () => undefined.name))
   const item = defineEntity('item', {
     state: () => ({ name: 'tea' }),

@@ -9,7 +9,7 @@ test('a key that a completed step has released does not count as applied twice',
   })
   const refund = defineWorkflow('refund', (flow, key) => flow.ask(wallet, key, 'credit', 500))
   let cents
-  await simulateApp(defineApp({ name: 'wallets', compatibility: '0.7', entities: [wallet, refund] }), {
+  await simulateApp(defineApp({ name: 'wallets', entities: [wallet, refund] }), {
     seeds: 1,
     troubleMs: 3_000,
     shrinkMs: 0,

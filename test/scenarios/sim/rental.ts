@@ -134,7 +134,6 @@ export function rental(bug = '', version = 1) {
   ]
   const app = defineApp({
     name: 'rental',
-    compatibility: '0.8',
     entities: [wallet, till, station, guides, leg, tour, race],
     commands,
     access: {

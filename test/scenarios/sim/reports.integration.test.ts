@@ -7,7 +7,6 @@ import { simulateApp } from 'troupe/testing'
 import { messageFinders } from '../../../scenarios/sim/app/report/causes/messages.ts'
 import { emptyRecording, linkToSenders } from '../../../scenarios/sim/app/report/recording.ts'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 
 const source = readFileSync(import.meta.filename, 'utf8').split('\n')
 const lineOf = (bug: string) =>
@@ -181,18 +180,11 @@ test('a write after an overtaken read', async () => {
   expectFirstCause(report, 'race', 'is based on read()')
 })
 
-test('an earlier compatibility begins the report with the failure', async () => {
-  useDefaultsBefore('beginsReportWithCauses')
-  const report = await reportOf((client) => client.call('bump', { key: 'a' }), { only: [] }, 2)
-  expect(report).toMatch(/^seed 1 failed:\n[^]*\n {2}page: .*\n {2}possible cause: /)
-})
-
-test('only the new compatibility shortens a long failure', async () => {
+test('the report shortens a long failure', async () => {
   const unpaid = Array.from({ length: 50 }, (_, number) => `order ${number} is unpaid`).join('\n')
-  const report = () => reportOf(() => undefined, { only: [], check: () => assert.fail(unpaid) }, 0)
-  expect((await report()).split('\n').length).toBeLessThanOrEqual(40)
-  useDefaultsBefore('beginsReportWithCauses')
-  expect((await report()).replaceAll(/^ +/gm, '')).toContain(unpaid)
+  const report = await reportOf(() => undefined, { only: [], check: () => assert.fail(unpaid) }, 0)
+  expect(report).toContain('order 0 is unpaid')
+  expect(report.split('\n').length).toBeLessThanOrEqual(40)
 })
 
 test("a workflow's transaction after an overtaken read", async () => {
@@ -244,10 +236,9 @@ test("a module's variable", async () => {
 })
 
 test.each([
-  ['0.8', [], 'fails'],
-  ['0.8', ['poller'], 'passes'],
-  ['0.7', [], 'warns'],
-] as const)('with %s and allowStuck %j, a crash loop %s', async (compatibility, allowStuck, expected) => {
+  [[], 'fails'],
+  [['poller'], 'passes'],
+] as const)('with allowStuck %j, a crash loop %s', async (allowStuck, expected) => {
   const poller = defineActor('poller', {
     child: { backoff: { minMs: 200, maxMs: 1_000 } },
     started: (self) => self.after(100, 'poll'),
@@ -255,13 +246,9 @@ test.each([
   })
   using write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   const options = { seeds: 1, only: [], troubleMs: 100, allowStuck, workload: () => undefined }
-  const result = await simulateApp(
-    defineApp({ name: 'polls', compatibility, singletons: { poller } }),
-    options,
-  ).catch(String)
+  const result = await simulateApp(defineApp({ name: 'polls', singletons: { poller } }), options).catch(
+    String,
+  )
   const named = (text: unknown) => String(text).includes('poller still crashes on a bug')
-  expect([named(result), write.mock.calls.filter(named).length]).toEqual([
-    expected === 'fails',
-    Number(expected === 'warns'),
-  ])
+  expect([named(result), write.mock.calls.filter(named).length]).toEqual([expected === 'fails', 0])
 })

@@ -99,42 +99,36 @@ test.each([
   await expect(simulated(dial, () => undefined)).rejects.toThrow(text)
 })
 
-test.each(['0.7', '0.8'] as const)(
-  'with %s, the services of setup answer a singleton that starts',
-  async (compatibility) => {
-    const tariffs = defineActor('tariffs', {
-      state: () => ({ price: '' }),
-      resources: {
-        socket: () => ((socket) => once(socket, 'connect').then(() => socket))(connect(7000, 'site')),
-      },
-      async started({ state }) {
-        state.price = await (
-          await fetch('https://tariffs.example', { signal: AbortSignal.timeout(1_000) })
-        ).text()
-      },
-      on: { price: ({ state }) => state.price },
-    })
-    await simulateApp(defineApp({ name: 'prices', compatibility, singletons: { tariffs } }), {
-      ...calm,
-      async setup({ service, node }) {
-        service('tcp://site:7000', (socket) => socket.resume())
-        service('https://tariffs.example', () => new Response('3'))
-        expect(await node.lookup(tariffs, 'tariffs').ask('price')).toBe('3')
-      },
-    })
-  },
-)
+test('the services of setup answer a singleton that starts', async () => {
+  const tariffs = defineActor('tariffs', {
+    state: () => ({ price: '' }),
+    resources: {
+      socket: () => ((socket) => once(socket, 'connect').then(() => socket))(connect(7000, 'site')),
+    },
+    async started({ state }) {
+      state.price = await (
+        await fetch('https://tariffs.example', { signal: AbortSignal.timeout(1_000) })
+      ).text()
+    },
+    on: { price: ({ state }) => state.price },
+  })
+  await simulateApp(defineApp({ name: 'prices', singletons: { tariffs } }), {
+    ...calm,
+    async setup({ service, node }) {
+      service('tcp://site:7000', (socket) => socket.resume())
+      service('https://tariffs.example', () => new Response('3'))
+      expect(await node.lookup(tariffs, 'tariffs').ask('price')).toBe('3')
+    },
+  })
+})
 
-test('a simulated scenario opens no real connection, unless its compatibility is older', async () => {
+test('a simulated scenario opens no real connection', async () => {
   let connections = 0
   const server = createServer((socket) => void (connections++, socket.destroy())).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
   valve.port = (server.address() as any).port
-  const file = (name: string) => new URL(name, import.meta.url).pathname
-  await expect(playScenario(file('valve-drill.ts'))).rejects.toMatchObject({ code: 'simulation-left' })
-  const reached = once(server, 'connection')
-  expect((await playScenario(file('valve-drill-0.7.ts'))).isKept).toBe(true)
-  await reached
-  expect(connections).toBe(1)
+  const drill = new URL('valve-drill.ts', import.meta.url).pathname
+  await expect(playScenario(drill)).rejects.toMatchObject({ code: 'simulation-left' })
+  expect(connections).toBe(0)
 })

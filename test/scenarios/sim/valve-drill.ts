@@ -9,16 +9,11 @@ export const link = defineActor('link', {
   on: { open: () => void connect(valve.port, '127.0.0.1').on('error', () => {}) },
 })
 
-export function drillFor(compatibility: '0.7' | '0.8') {
-  return defineScenario({
-    compatibility,
-    summary: 'A valve opens.',
-    promise: 'done',
-    async play({ node }) {
-      await (await node.spawn(link)).ask('open')
-      return 'done'
-    },
-  })
-}
-
-export const drill = drillFor('0.8')
+export const drill = defineScenario({
+  summary: 'A valve opens.',
+  promise: 'done',
+  async play({ node }) {
+    await (await node.spawn(link)).ask('open')
+    return 'done'
+  },
+})

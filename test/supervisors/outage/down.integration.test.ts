@@ -43,7 +43,7 @@ test.each(runs)('%j', async ({ successor, home, threads }) => {
 
 test("a placed child's failure during its parent's move costs one restart", async () => {
   await using cluster = new TestCluster()
-  const nodes = await cluster.startAll(['a', 'b', 'c'], { load, compatibility: '0.6' })
+  const nodes = await cluster.startAll(['a', 'b', 'c'], { load })
   const [{ node }] = nodes
   const failures = []
   for (const one of nodes)

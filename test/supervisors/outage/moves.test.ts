@@ -6,7 +6,7 @@ import { database, load, remoteLink, reset } from './actors.ts'
 test('a group moves while the start of its child fails', async () => {
   reset()
   await using cluster = new TestCluster({ shape: { latencyMs: 5 } })
-  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load, compatibility: '0.8' })
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load })
   const tree = await cluster.through(node.spawn(remoteLink, 'shop'))
   database.isDown = true
   node.lookup('link').tell('job')

@@ -9,7 +9,6 @@ import { longestBackoffMs } from './generated-trees.ts'
 const options = {
   load: [fileURLToPath(new URL('generated-trees.ts', import.meta.url))],
   threads: 1,
-  compatibility: '0.8',
 } as const
 /** For the starts themselves, which cross the network for placed children. */
 const startsMs = 1_000

@@ -9,7 +9,7 @@ beforeEach(reset)
 test.each([0, 1, 3])(
   'with %i threads, stopping hooks reach older roots through idle ones',
   async (threads) => {
-    const node = await startTestNode({ compatibility: '0.8', threads, load })
+    const node = await startTestNode({ threads, load })
     let next = await node.spawn(client, 'store')
     for (let count = 0; count < 5; count++) next = await node.spawn(relay, {}, next)
     for (const name of 'abc') await node.spawn(buffer, name, next)
@@ -19,18 +19,15 @@ test.each([0, 1, 3])(
 )
 
 test('idle roots take no call each', async () => {
-  const node = await startTestNode({ compatibility: '0.8', threads: 2, load })
+  const node = await startTestNode({ threads: 2, load })
   for (let count = 0; count < 500; count++) await node.spawn(counter)
   const calls = vi.spyOn(node.coordinator, 'call')
   await node.stop()
   expect(calls.mock.calls.length).toBeLessThan(20)
 })
 
-test.each([
-  ['0.6', 45, [955]],
-  ['0.7', 1_000, []],
-])('with %s, %i of 1,000 dynamic children clean up', async (compatibility, expected, logged) => {
-  await using node = await startTestNode({ compatibility })
+test('all of 1,000 dynamic children clean up', async () => {
+  await using node = await startTestNode()
   const { clock, events } = node.runtime.host
   const skipped = []
   events.follow(({ kind, detail }) => kind === 'log' && skipped.push(detail.details.skippedHooks))
@@ -43,5 +40,5 @@ test.each([
   for (let count = 0; count < 1_000; count++) await parent.ask('add')
   parent.stop()
   await node.advance(5_001)
-  expect([cleaned, skipped]).toEqual([expected, logged])
+  expect([cleaned, skipped]).toEqual([1_000, []])
 })

@@ -23,7 +23,7 @@ import {
 } from './actors.ts'
 
 beforeEach(reset)
-const start = (options = {}) => startTestNode({ compatibility: '0.8', threads: 2, load, ...options })
+const start = (options = {}) => startTestNode({ threads: 2, load, ...options })
 
 async function restartInOutage(node, definition) {
   const root = await node.spawn(definition, { name: 'shop', place: { thread: 1 } })
@@ -122,12 +122,11 @@ test.each([keyedPool, placedPool])(
 )
 
 test.each([
-  ['0.4', {}, 'restarting'],
-  ['0.6', { intensity: 3 }, 'stopped'],
-  ['0.7', { intensity: 3 }, 'restarting'],
-  ['0.7', { directives: [{ error: Error, directive: 'stop' }] }, 'stopped'],
-])('with %s and %j, a failing worker is %s', async (compatibility, supervision, status) => {
-  await using node = await start({ compatibility, threads: 0 })
+  [{}, 'restarting'],
+  [{ intensity: 3 }, 'restarting'],
+  [{ directives: [{ error: Error, directive: 'stop' }] }, 'stopped'],
+])('with %j, a failing worker is %s', async (supervision, status) => {
+  await using node = await start({ threads: 0 })
   const pool = await node.spawn(definePool('pool', { worker: counter, size: 2, supervision }), 'pool')
   for (let count = 0; count < 4; count++) node.lookup('pool/worker-1').tell('crash')
   await node.settle()
@@ -136,7 +135,7 @@ test.each([
     problems: [expect.stringMatching(/worker-1.*a bug/)],
   })
   const results = await Promise.allSettled([pool.ask('add'), pool.ask('add')])
-  expect(results.map((result) => result.value)).toEqual(compatibility === '0.6' ? [undefined, 1] : [1, 2])
+  expect(results.map((result) => result.value)).toEqual([1, 2])
 })
 
 test.each(['crash', 'thread loss'])(
@@ -167,14 +166,11 @@ test.each(['crash', 'thread loss'])(
   },
 )
 
-test.each([
-  ['0.6', 1],
-  ['0.7', 2],
-])("with %s, a listed child's rule leaves a count of %i after a move", async (compatibility, count) => {
-  await using node = await start({ compatibility })
+test("a listed child's rule applies after a move", async () => {
+  await using node = await start()
   await node.move(await node.spawn(shop, { name: 'shop', place: { thread: 1 } }), { thread: 2 })
   for (const message of ['add', 'crash']) node.lookup('shop/first').tell(message)
-  expect(await node.lookup('shop/first').ask('add')).toBe(count)
+  expect(await node.lookup('shop/first').ask('add')).toBe(2)
 })
 
 test.each([0, 2])(

@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from './fixtures.ts'
-import { useDefaultsBefore } from '../../support/defaults.ts'
 import type { AutoShutdown, RestartType, Strategy } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 
@@ -144,11 +143,10 @@ test('a permanent supervisor restarts after auto-shutdown, as in OTP', async () 
 })
 
 test("a significant child's exit during a parent's restart does not stop the new incarnation", async () => {
-  useDefaultsBefore('stopsChildrenTogether')
   await using node = await startTestNode()
   const family = new Family()
   const parent = family.member({
-    supervision: { autoShutdown: 'any-significant' },
+    supervision: { strategy: 'rest-for-one', autoShutdown: 'any-significant' },
     starts(self) {
       self.spawn(family.member(), { name: 'a', significant: true })
       self.spawn(family.member({ stops: () => gate('significant-halt').promise }), 'slow')

@@ -13,7 +13,7 @@ test(
     await using cleanup = new AsyncDisposableStack()
     const model = cleanup.use(await startModel())
     const options = { apps: ['agents'], config: model.config }
-    let [service] = cleanup.use(await serveProcesses({ ...options, args: ['--compatibility=0.6'] })).nodes
+    let [service] = cleanup.use(await serveProcesses({ ...options })).nodes
     const expenses = new Expenses(31)
     const upload = (name, text) => service.call('pipeline upload', { file: { name, text } })
     const remove = (path) => service.call('pipeline file delete', { path })
@@ -76,7 +76,7 @@ test(
       if (day === 20) {
         const { data } = await restoredCopy(service.data)
         await service.kill()
-        service = cleanup.use(await serveInProcess({ ...options, data, compatibility: '0.6' }))
+        service = cleanup.use(await serveInProcess({ ...options, data }))
       }
       const { fault, warnings, anomalies } = await run(service, 'report')
       expect(fault, `day ${day}`).toBeUndefined()
@@ -93,7 +93,7 @@ test(
 
 test('a report on daily snapshots is right for each of 30 days, although only the names have the day', async () => {
   await using model = await startModel()
-  await using service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.8' })
+  await using service = await serveInProcess({ apps: ['agents'], config: model.config })
   const expected = []
   // With three values, most days equal an earlier one.
   for (const [index, tea] of fc.sample(fc.nat(2), { seed: 31, numRuns: 30 }).entries()) {

@@ -124,7 +124,7 @@ test('an import continues from the rows that 0.4.0 imported', async ({ skip }) =
   await old.close()
   writeFileSync(join(tables, 'more.csv'), 'id,desk\na,7\n')
   writeFileSync(join(tables, 'n.csv'), rows.replace('d,3.10,4', 'd,3.10,'))
-  const current = await open('upgraded', { folder, compatibility: '0.5' })
+  const current = await open('upgraded', { folder })
   expect([(await current.import(tables)).problems, current.graph.conflicts()]).toEqual([[], []])
   expect(contents(current).map(({ properties }) => properties)).toEqual([
     { python: '3.10', age: 1, desk: 7 },

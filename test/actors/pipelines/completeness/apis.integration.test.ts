@@ -8,7 +8,7 @@ import { spentQuota, styles, ticketApi } from './ticket-api.ts'
 
 const service = await serveInProcess({ apps: ['pipelines'] })
 /** Before the row `createsStrictPipelines`, a pipeline is strict only on request. */
-const earlier = await serveInProcess({ apps: ['pipelines'], compatibility: '0.6' })
+const earlier = await serveInProcess({ apps: ['pipelines'] })
 afterAll(() => Promise.all([service.stop(), earlier.stop()]))
 let pipelines = 0
 

@@ -5,7 +5,6 @@ import { createServer } from 'node:http'
 import { startNode } from 'troupe'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { runExternalTask } from '../../../../actors/pipelines/local/external-task.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 import { api, eventually, project } from '../fixtures.ts'
 
 const copy = (read, write, sink = {}) => ({ tasks: { a: { read }, load: { inputs: ['a'], write, ...sink } } })
@@ -23,17 +22,6 @@ test.for([table, { path: 'out.csv' }])('an empty source does not empty %j', asyn
     warnings: [],
   })
   expect((await read({ ...write, mode: undefined })).rows).toEqual([])
-})
-
-test('an earlier compatibility empties the target with a warning', async () => {
-  useDefaultsBefore('keepsLastGoodResult')
-  const { run, put, read } = project({ 'in.csv': 'id\n1\n' })
-  await run(copy(csv, table))
-  put('in.csv', 'id\n')
-  expect((await run(copy(csv, table))).warnings).toContain(
-    'load: The target had rows, and this run has none for it',
-  )
-  expect((await read({ ...table, mode: undefined })).rows).toEqual([])
 })
 
 test('an append, an increment and a new target may be empty', async () => {
@@ -143,8 +131,7 @@ test('a refused run alerts with its cause, reads again in a rerun, and can be ac
   await expect(start('rerun', { run: 5, accept: true })).rejects.toThrow('Run 6 has a newer result')
 })
 
-test.for([true, false])('the tasks of an outside scheduler compare their runs: %s', async (compares) => {
-  if (!compares) useDefaultsBefore('keepsLastGoodResult')
+test('the tasks of an outside scheduler compare their runs', async () => {
   const tasks = {
     ...copy(csv, { path: 'out.csv' }).tasks,
     fresh: { read: { ...csv, cursor: 'id' } },
@@ -162,10 +149,8 @@ test.for([true, false])('the tasks of an outside scheduler compare their runs: %
   await play('1')
   expect(await play('2')).toEqual(['id', '1'])
   put('in.csv', 'id\n')
-  if (compares) {
-    await expect(play('3')).rejects.toMatchObject({ code: 'rows-missing' })
-    expect(readFileSync(path('out.csv'), 'utf8')).toContain('1')
-  }
-  expect(await play('3', compares)).toEqual(['id'])
-  expect(lines.join().includes('The target had rows')).toBe(compares)
+  await expect(play('3')).rejects.toMatchObject({ code: 'rows-missing' })
+  expect(readFileSync(path('out.csv'), 'utf8')).toContain('1')
+  expect(await play('3', true)).toEqual(['id'])
+  expect(lines.join()).toContain('The target had rows')
 })

@@ -47,7 +47,6 @@ test.for([
 })
 
 test('lost files come first, even if they begin like others, and known overlaps take one line', async () => {
-  vi.stubEnv('TROUPE_COMPATIBILITY', '0.8')
   onTestFinished(() => void vi.unstubAllEnvs())
   const common = Array.from({ length: 40 }, (_, row) => `item${row},1\n`).join('')
   const { run, path } = project(filesOf(20, (day) => `item,n\n${common}last,${day}\n`))

@@ -1,4 +1,4 @@
-// With compatibility 0.6, a node outlasts a partition as it does a pause, on either store.
+// A node outlasts a partition as it does a pause, on either store.
 import { expect, test } from 'vitest'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { poster, shop } from '../roots/print-shop.ts'
@@ -7,9 +7,9 @@ import { Bank } from './bank.ts'
 const load = [new URL('../roots/print-shop.ts', import.meta.url).pathname]
 const names = ['a', 'b', 'c']
 
-async function open(cluster, compatibility) {
+async function open(cluster) {
   shop.wait = (ms) => pause(cluster.clock, ms)
-  await cluster.startAll(names, { load, compatibility })
+  await cluster.startAll(names, { load })
   await cluster.advance(3_000)
   return () => cluster.running.map(({ node }) => node.cluster.member)
 }
@@ -22,7 +22,7 @@ test.for([
   ['postgres', 'b', 3_200, 'drop'],
 ])('%s: %s keeps its mailboxes through a cut of %i ms (%s)', async ([store, name, cutMs, flavour]) => {
   await using cluster = new Bank(store)
-  const members = await open(cluster, '0.6')
+  const members = await open(cluster)
   const before = members()
   const refs = [...'klmnopqrs'].map((key) => cluster.node('c').node.entity(poster, key))
   const marks = Array.from({ length: 20 }, (_, mark) => mark)
@@ -43,12 +43,10 @@ test.for([
   for (const ref of refs) expect(await cluster.through(ref.ask('marks'))).toEqual(marks)
 })
 
-test.for([
-  ['0.5', 1_800],
-  ['0.6', 3_500],
-])('with %s, a node that only sends is removed after %i ms', async ([compatibility, toleratedMs]) => {
+test('a node that only sends is removed after 3.5 s', async () => {
+  const toleratedMs = 3_500
   await using cluster = new Bank()
-  await open(cluster, compatibility)
+  await open(cluster)
   const [a, b, c] = names.map((name) => cluster.peerOf(name))
   const { facts } = cluster.node('a').cluster
   const heal = cluster.network.partition({ from: [a, b], to: [c], flavour: 'drop', isOneWay: true })

@@ -14,23 +14,19 @@ async function restart(cluster, name: string) {
 }
 
 test.each([
-  ['0.8', {}, 'draining'],
-  ['0.8', { untilRestart: true }, 'up'],
-  ['0.7', {}, 'up'],
-])(
-  'with %s, a drain %j outlasts a lost lease, and a restart leaves the node %s',
-  async (compatibility, options, status) => {
-    await using cluster = await Machines.open(compatibility, 'abc', [counting])
-    await cluster.drain('c', options)
-    const before = cluster.facts.memberByName('c').number
-    await cluster.loseLease('c')
-    expect(cluster.facts.memberByName('c').number).toBeGreaterThan(before)
-    expect(cluster.statusOf('c')).toBe('draining')
-    await restart(cluster, 'c')
-    expect(cluster.statusOf('c')).toBe(status)
-    expect(await cluster.through(cluster.node('a').node.lookup('starts/c').ask('get'))).toBe(3)
-  },
-)
+  [{}, 'draining'],
+  [{ untilRestart: true }, 'up'],
+])('a drain %j outlasts a lost lease, and a restart leaves the node %s', async (options, status) => {
+  await using cluster = await Machines.open('abc', [counting])
+  await cluster.drain('c', options)
+  const before = cluster.facts.memberByName('c').number
+  await cluster.loseLease('c')
+  expect(cluster.facts.memberByName('c').number).toBeGreaterThan(before)
+  expect(cluster.statusOf('c')).toBe('draining')
+  await restart(cluster, 'c')
+  expect(cluster.statusOf('c')).toBe(status)
+  expect(await cluster.through(cluster.node('a').node.lookup('starts/c').ask('get'))).toBe(3)
+})
 
 test('a drain ends with an undo, also while the node is away, and with a new machine', async () => {
   await using cluster = await Machines.open()
@@ -49,7 +45,7 @@ test('a drain ends with an undo, also while the node is away, and with a new mac
 })
 
 test('a shrink to one node lasts through a network cut and a restart', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [library, counting])
+  await using cluster = await Machines.open('abc', [library, counting])
   for (const name of 'bc') await cluster.addToBook(name, `book-${name}`, 5)
   const result = {
     remaining: ['a'],
@@ -81,7 +77,7 @@ test('a shrink to one node lasts through a network cut and a restart', async () 
 })
 
 test('a shrink removes a dead node, and waits for the data that only that node has', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [library, counting])
+  await using cluster = await Machines.open('abc', [library, counting])
   await cluster.addToBook('c', 'book', 5)
   const local = await cluster.through(
     cluster.node('c').node.spawn(book, { name: 'local', onNodeLoss: 'wait' }),
@@ -99,12 +95,4 @@ test('a shrink removes a dead node, and waits for the data that only that node h
   expect([votersOf(cluster), ...holders(cluster)].toSorted()).toEqual([1, 'a', 'b'])
   expect(await cluster.through(cluster.node('a').node.lookup('local').ask('get'))).toEqual([1, 1])
   await cluster.expectAllServed()
-})
-
-test('with 0.7, a restart undoes a shrink', async () => {
-  await using cluster = await Machines.open('0.7')
-  expect(await cluster.shrink('c')).toMatchObject({ waitingFor: null, isRetired: false })
-  expect(holders(cluster).has('c')).toBe(false)
-  await restart(cluster, 'c')
-  expect(cluster.statusOf('c')).toBe('up')
 })

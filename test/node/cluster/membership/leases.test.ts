@@ -55,16 +55,11 @@ test('a member with a grown lease is removed only after that lease has expired',
   bank.kill('c')
 })
 
-test.each(
-  stores.flatMap((store) => [
-    [store, '0.4', 2_500],
-    [store, '0.5', 3_200],
-  ]),
-)('%s, compatibility %s: a pause of %d ms removes no node', async (store, compatibility, pauseMs) => {
+test.each(stores)('%s: a pause of 3.2 s removes no node', async (store) => {
   await using bank = new Bank(store)
-  await bank.open(undefined, () => ({ compatibility }))
+  await bank.open()
   for (const name of bank.names) {
-    await bank.pause(name, pauseMs)
+    await bank.pause(name, 3_200)
     await bank.advance(3_070)
   }
   expect(bank.running.map(({ cluster }) => cluster.member)).toEqual([1, 2, 3])

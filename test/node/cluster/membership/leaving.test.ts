@@ -3,20 +3,17 @@ import { describe, expect, test } from 'vitest'
 import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { rebindMs } from '../../../../node/cluster/peers/member-links.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { useDefaults } from '../../../support/defaults.ts'
 
-// From '0.6', a node also lingers for roots that may be on their way to it.
-describe.each([
-  ['0.5', 20],
-  ['0.8', 250],
-] as const)('with %s', (compatibility, promptMs) => {
+describe('a node that leaves', () => {
+  /** It lingers for roots that may be on their way to it. */
+  const promptMs = 250
+
   test.for([
     ['one that follows', ['c'], promptMs],
     ['the one that leads', ['a'], promptMs],
     ['two at once', ['b', 'c'], promptMs],
     ['all at once, though the first takes the leader along and the last the quorum', ['a', 'b', 'c'], 1_000],
   ] as const)('%s: notifies its peers and stops promptly', async ([_what, names, ms]) => {
-    useDefaults(compatibility)
     await using cluster = new TestCluster()
     const nodes = await cluster.startAll(['a', 'b', 'c'])
     await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))

@@ -12,7 +12,7 @@ test(
   async () => {
     await using cluster = new TestCluster()
     const load = [`${import.meta.dirname}/../../journal/large-page.ts`]
-    const [first] = await cluster.startAll(['a', 'b', 'c'], { compatibility: '0.8', load })
+    const [first] = await cluster.startAll(['a', 'b', 'c'], { load })
     const sizes = []
     const replayed = []
     let edits = 0
@@ -24,7 +24,6 @@ test(
         node,
         cluster: member,
       } = await cluster.start(`pod-${pod}`, {
-        compatibility: '0.8',
         seeds: ['a'],
         load: isHost ? load : [],
       })

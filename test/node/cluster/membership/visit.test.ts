@@ -5,7 +5,6 @@ import { visitorLabel } from '../../../../runtime/cluster/state/member.ts'
 import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { account } from '../../../../scenarios/stories/hello/account.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 const load = [new URL('../../../../scenarios/stories/hello/account.ts', import.meta.url).href]
 const visiting = { load, labels: [visitorLabel], mirrors: 0 }
@@ -103,16 +102,4 @@ test('a visitor names a root that it cannot stop in time, and stops it after a f
   cluster.kill('c')
   expect(await cluster.through(own.visit!.stopOwnRoots(node.runtime.host, 20))).toEqual(['own'])
   expect(await cluster.through(own.visit!.stopOwnRoots(node.runtime.host, 5_000))).toEqual([])
-})
-
-test("a visitor's compatibility applies only to itself, whereas a member's is stored", async () => {
-  useDefaultsBefore('guardsRooms')
-  await using cluster = new TestCluster()
-  const { node } = await cluster.start('a', { load })
-  const visitor = await cluster.start('v', { ...visiting, compatibility: '0.7' })
-  await cluster.advance(1_000)
-  expect([node.behaviour.guardsRooms, visitor.node.behaviour.guardsRooms]).toEqual([false, true])
-  await cluster.start('b', { load, compatibility: '0.7' })
-  await cluster.advance(1_000)
-  expect(node.behaviour.guardsRooms).toBe(true)
 })

@@ -6,57 +6,49 @@ import { copyFindings } from '../../../../node/service/doctor/copy-checks.ts'
 import { BackupCoordinator } from '../../../../node/service/recovery/backup-coordinator.ts'
 import { countingUnmirrored, library, Machines } from './machines.ts'
 
-async function withoutC(compatibility: string) {
-  const cluster = await Machines.open(compatibility, 'abc', [countingUnmirrored])
+async function withoutC() {
+  const cluster = await Machines.open('abc', [countingUnmirrored])
   cluster.kill('c')
   await cluster.advance(16_000)
   return cluster
 }
 
-test.each([
-  ['0.8', 'asked a'],
-  ['0.7', 'starts/c'],
-])("with %s, a cut without a node's per-node actor ends with: %s", async (compatibility, message) => {
-  await using cluster = await withoutC(compatibility)
+test("a cut goes on without a node's per-node actor", async () => {
+  await using cluster = await withoutC()
   const app = { peers: { call: (name) => Promise.reject(new Error(`asked ${name}`)) } }
   const parts = { access: {}, writer: { hold: async () => ({}) }, health: { waitFor: (_, work) => work } }
   const coordinator = new BackupCoordinator(cluster.node('a').node, app as any, parts as any)
-  await expect(cluster.through(coordinator.cut())).rejects.toThrow(message)
+  await expect(cluster.through(coordinator.cut())).rejects.toThrow('asked a')
 })
 
-test.each([
-  ['0.8', 'problem'],
-  ['0.7', 'warning'],
-])('with %s, a stopped actor without a live copy is a %s', async (compatibility, level) => {
-  await using cluster = await withoutC(compatibility)
+test('a stopped actor without a live copy is a problem', async () => {
+  await using cluster = await withoutC()
   expect([...copyFindings(cluster.node('a').node)]).toMatchObject([
     {
-      level,
+      level: 'problem',
       message: expect.stringMatching(/^1 stopped actors.*: starts\/c$/),
       hint: expect.stringMatching(/backup.*"accept-loss c"\.$/),
     },
   ])
 })
 
-test.each([
-  ['0.8', 'isFromJournalBackup', false],
-  ['0.7', 'isFromJournalBackup', true],
-  ['0.7', 'isFromBackup', false],
-  ['0.6', 'isFromBackup', true],
-])('with %s, a node that %s counts as current: %s', async (compatibility, marker, isCurrent) => {
-  await using cluster = await Machines.open(compatibility)
-  await cluster.all('kill', 'abc')
-  const open = Cluster.open.bind(Cluster)
-  const spy = vi.spyOn(Cluster, 'open')
-  spy.mockImplementation((deps) => open({ ...deps, [marker]: deps.name === 'a' }))
-  onTestFinished(() => spy.mockRestore())
-  await cluster.all('boot', 'ab')
-  await cluster.advance(6_000)
-  expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0] === 0).toBe(isCurrent)
-})
+test.each(['isFromJournalBackup', 'isFromBackup'])(
+  'a node that %s does not count as current',
+  async (marker) => {
+    await using cluster = await Machines.open()
+    await cluster.all('kill', 'abc')
+    const open = Cluster.open.bind(Cluster)
+    const spy = vi.spyOn(Cluster, 'open')
+    spy.mockImplementation((deps) => open({ ...deps, [marker]: deps.name === 'a' }))
+    onTestFinished(() => spy.mockRestore())
+    await cluster.all('boot', 'ab')
+    await cluster.advance(6_000)
+    expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0]).toBeGreaterThan(0)
+  },
+)
 
 test('the preview of a loss says to which time each kind of data returns', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [countingUnmirrored])
+  await using cluster = await Machines.open('abc', [countingUnmirrored])
   const writtenMs = cluster.clock.wall()
   const restore = cluster.remainsOf('a').imageOfJournal()
   await cluster.advance(6_000)
@@ -77,7 +69,7 @@ test('the preview of a loss says to which time each kind of data returns', async
 })
 
 test('a cut without c restores all that a and b served, and only the missing root waits', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [library, countingUnmirrored])
+  await using cluster = await Machines.open('abc', [library, countingUnmirrored])
   for (const name of 'abc') await cluster.addToBook(name, `book-${name}`, 3)
   await cluster.advance(3_000)
   cluster.kill('c')
@@ -97,7 +89,7 @@ test('a cut without c restores all that a and b served, and only the missing roo
 })
 
 test('doctor forgets the per-node actor of a shrunk node at once, and a repeated shrink still names it', async () => {
-  await using cluster = await withoutC('0.8')
+  await using cluster = await withoutC()
   const result = { waitingFor: null, uncopiedRoots: ['starts/c'], endsFloor: true }
   expect(await cluster.shrink('c')).toMatchObject(result)
   expect([...copyFindings(cluster.node('a').node)]).toEqual([])

@@ -13,9 +13,7 @@ test('timers ring on nodes that have only copied their sleeping entities', async
       ring: ({ state }) => void rung.push(state.key),
     },
   })
-  const apps = [
-    defineApp({ name: 'alarms', compatibility: '0.6', entities: [{ definition: alarm, idleMs: 1_000 }] }),
-  ]
+  const apps = [defineApp({ name: 'alarms', entities: [{ definition: alarm, idleMs: 1_000 }] })]
   await using cluster = new TestCluster({ journal: 'disk' })
   const { node } = await cluster.start('a', { apps })
   const keys = Array.from({ length: 9 }, (_, index) => `k${index}`)

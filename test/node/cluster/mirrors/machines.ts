@@ -42,9 +42,9 @@ export class Machines extends StockedCluster {
   /** By path, the totals of the stopped books. */
   books = new Map<string, number>()
 
-  static async open(compatibility = '0.8', names = 'abc', apps = [library]) {
+  static async open(names = 'abc', apps = [library]) {
     const cluster = new Machines({ journal: 'disk' })
-    Object.assign(cluster, { nodeOptions: { compatibility }, moreApps: apps })
+    cluster.moreApps = apps
     await cluster.open(names, 12)
     return cluster
   }

@@ -9,16 +9,15 @@ function startsOf(cluster: Machines, name: string) {
 }
 
 test.each([
-  ['0.8', 2, counting],
-  ['0.8', 1, countingUnmirrored],
-  ['0.7', 1, counting],
-])('with %s, a per-node actor has %i copies', async (compatibility, copies, app) => {
-  await using cluster = await Machines.open(compatibility, 'abc', [app])
+  [2, counting],
+  [1, countingUnmirrored],
+])('a per-node actor has %i copies', async (copies, app) => {
+  await using cluster = await Machines.open('abc', [app])
   for (const name of 'abc') expect(cluster.facts.replicas(`starts/${name}`).inSync).toHaveLength(copies)
 })
 
 test('every machine is replaced, after a crash or a drain, and its per-node actor continues', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [counting])
+  await using cluster = await Machines.open('abc', [counting])
   for (const name of 'abc') {
     if (name === 'c') expect(await cluster.drain(name)).not.toHaveProperty('uncopiedRoots')
     await cluster.replace(name)
@@ -28,7 +27,7 @@ test('every machine is replaced, after a crash or a drain, and its per-node acto
 })
 
 test('the actor of a dead node runs nowhere, and its records outlast a shrink and a second loss', async () => {
-  await using cluster = await Machines.open('0.8', 'abcd', [counting])
+  await using cluster = await Machines.open('abcd', [counting])
   cluster.kill('d')
   await cluster.advance(16_000)
   expect(cluster.facts.home('starts/d')).toBeUndefined()
@@ -43,14 +42,14 @@ test('the actor of a dead node runs nowhere, and its records outlast a shrink an
 })
 
 test.each(['ab', 'bc', 'ca'])('after a power cut, %s start with their per-node actors', async (names) => {
-  await using cluster = await Machines.open('0.8', 'abc', [counting])
+  await using cluster = await Machines.open('abc', [counting])
   await cluster.all('kill', 'abc')
   await cluster.all('boot', names)
   for (const name of names) expect(await startsOf(cluster, name)).toBe(2)
 })
 
 test('a drain names an unmirrored actor, and a start without its records gives the remedy at once', async () => {
-  await using cluster = await Machines.open('0.8', 'abc', [countingUnmirrored])
+  await using cluster = await Machines.open('abc', [countingUnmirrored])
   expect(await cluster.drain('c')).toMatchObject({ roots: 0, uncopiedRoots: ['starts/c'] })
   cluster.kill('c')
   await cluster.advance(4_000)

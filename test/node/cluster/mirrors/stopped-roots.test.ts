@@ -36,7 +36,7 @@ test('a drain waits until the stopped roots of its node are copied', async () =>
 })
 
 test('a restart copies no stopped root, and a lost holder is counted', async () => {
-  await using cluster = await Machines.open('0.8', 'abcde')
+  await using cluster = await Machines.open('abcde')
   await cluster.addToBook('e', 'book', 5)
   const before = cluster.facts.replicas('book')
   await cluster.all('stop', 'e')

@@ -8,17 +8,14 @@ function editLog(cluster, name: string, edit: (log: Buffer) => Buffer) {
   disk.put(file, edit(Buffer.from(disk.contents(file))))
 }
 
-test.each([
-  ['0.8', true],
-  ['0.7', false],
-])('with %s, two nodes serve everything after a torn write: %s', async (compatibility, serves) => {
-  await using cluster = await Machines.open(compatibility)
+test('two nodes serve everything after a torn write', async () => {
+  await using cluster = await Machines.open()
   await cluster.all('kill', 'abc')
   editLog(cluster, 'a', (log) => Buffer.concat([log, Buffer.alloc(512)]))
   await cluster.all('boot', 'ab')
   await cluster.advance(6_000)
-  expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0] === 0).toBe(serves)
-  if (serves) await cluster.expectAllServed()
+  expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0]).toBe(0)
+  await cluster.expectAllServed()
 })
 
 test('an acknowledged write that the disk tears is fetched from the other holder', async () => {
@@ -41,25 +38,19 @@ test('a replaced machine keeps its copies once its journal is longer than the lo
   await cluster.expectAllServed()
 })
 
-test.each([
-  ['0.8', true],
-  ['0.7', false],
-])(
-  'with %s and a long lease, a crashed mirror gets only what it missed: %s',
-  async (compatibility, isCheap) => {
-    await using cluster = new Machines({ journal: 'disk' })
-    Object.assign(cluster.nodeOptions, { compatibility, leaseMs: 5_000 })
-    await cluster.open('abc', 600)
-    const { visits } = cluster
-    cluster.kill('c')
-    // The writes to its own shards fail with it.
-    await cluster.through(
-      Promise.allSettled(Array.from({ length: 20 }, (_, key) => cluster.write(`item/k${key}`))),
-    )
-    await cluster.advance(6_000)
-    await cluster.ready('c')
-    await cluster.settle()
-    expect(cluster.visits - visits < 100, `${cluster.visits - visits} visits`).toBe(isCheap)
-    await cluster.checkCopies()
-  },
-)
+test('with a long lease, a crashed mirror gets only what it missed', async () => {
+  await using cluster = new Machines({ journal: 'disk' })
+  Object.assign(cluster.nodeOptions, { leaseMs: 5_000 })
+  await cluster.open('abc', 600)
+  const { visits } = cluster
+  cluster.kill('c')
+  // The writes to its own shards fail with it.
+  await cluster.through(
+    Promise.allSettled(Array.from({ length: 20 }, (_, key) => cluster.write(`item/k${key}`))),
+  )
+  await cluster.advance(6_000)
+  await cluster.ready('c')
+  await cluster.settle()
+  expect(cluster.visits - visits).toBeLessThan(100)
+  await cluster.checkCopies()
+})

@@ -21,7 +21,7 @@ async function disksOf(cluster: Machines) {
 test.each(['wait', 'stop'] as const)(
   'its records reach no other node, also in a restart: %s',
   async (policy) => {
-    await using cluster = await Machines.open('0.7')
+    await using cluster = await Machines.open()
     await stopOn(cluster, 'c', policy)
     await cluster.all('stop', 'c')
     await cluster.ready('c')
@@ -38,8 +38,8 @@ test.each(['wait', 'stop'] as const)(
   },
 )
 
-test.each(['0.7', '0.8'])('a shrink moves its records to one remaining node: %s', async (compatibility) => {
-  await using cluster = await Machines.open(compatibility)
+test('a shrink moves its records to one remaining node', async () => {
+  await using cluster = await Machines.open()
   await stopOn(cluster, 'c', 'wait')
   expect(await cluster.shrink('c')).toMatchObject({ waitingFor: null })
   await cluster.all('kill', 'c')

@@ -5,7 +5,6 @@ import { aloneMsMax } from '../../../../node/cluster/membership/membership.ts'
 import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { drainNode } from '../../../../node/cluster/moves/drain.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { useDefaults, useDefaultsBefore } from '../../../support/defaults.ts'
 
 const fileOf = (name: string): string =>
   new URL(`../../../../scenarios/stories/hello/${name}.ts`, import.meta.url).pathname
@@ -73,28 +72,26 @@ test('named, anonymous and durable roots and entities keep serving during shutdo
 })
 
 test.each([
-  ['that is alone', ['a']],
-  ['whose others have died a moment ago', ['a', 'b', 'c']],
-] as const)('a node %s stops immediately without draining', async (_what, names) => {
-  if (names.length > 1) useDefaultsBefore('drainsThoroughly')
-  await using cluster = new TestCluster()
-  await cluster.startAll(names, { load: [counterFile] })
-  const { node, cluster: own } = cluster.node('a')
-  await cluster.until(() => own.mayAct)
-  await cluster.through(node.spawn(counter, 'clicks'))
-  for (const name of names.slice(1)) cluster.kill(name)
-  await cluster.advance(20)
-  expect(own.mayAct).toBe(true)
-  const startMs = cluster.clock.now()
-  await cluster.through(node.stop())
-  expect(cluster.clock.now() - startMs).toBeLessThanOrEqual(aloneMsMax)
-})
+  ['that is alone', ['a'], 0],
+  ['whose others have died a moment ago', ['a', 'b', 'c'], 5_000],
+] as const)(
+  'a node %s stops without draining, after it has waited for peers',
+  async (_what, names, waitMs) => {
+    await using cluster = new TestCluster()
+    await cluster.startAll(names, { load: [counterFile] })
+    const { node, cluster: own } = cluster.node('a')
+    await cluster.until(() => own.mayAct)
+    await cluster.through(node.spawn(counter, 'clicks'))
+    for (const name of names.slice(1)) cluster.kill(name)
+    await cluster.advance(20)
+    expect(own.mayAct).toBe(true)
+    const startMs = cluster.clock.now()
+    await cluster.through(node.stop())
+    expect(cluster.clock.now() - startMs).toBeLessThanOrEqual(waitMs + aloneMsMax)
+  },
+)
 
-test.each([
-  ['0.5', 8_000],
-  ['0.8', 8_500],
-])('with %s, a node without a quorum ends in time, and moves nothing', async (compatibility, stopMs) => {
-  useDefaults(compatibility)
+test('a node without a quorum ends in time, and moves nothing', async () => {
   await using cluster = await openTown()
   const { node } = cluster.node('c')
   await cluster.through(node.spawn(counter, { name: 'clicks', place: { node: 'c' } }))
@@ -102,7 +99,7 @@ test.each([
   await cluster.advance(5_000)
   const startMs = cluster.clock.now()
   await cluster.through(node.stop())
-  expect(cluster.clock.now() - startMs).toBeLessThan(stopMs)
+  expect(cluster.clock.now() - startMs).toBeLessThan(8_500)
   heal()
 })
 

@@ -3,7 +3,6 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { defineActor } from 'troupe'
 import { MemoryNode } from '../../../../transports/memory/memory-network-node.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { useDefaults } from '../../../support/defaults.ts'
 import type { DialTarget, Purpose } from '../../../../runtime/contracts/transport.ts'
 import type { ClusterNodeOptions } from '../../../../scenarios/testing/test-cluster.ts'
 
@@ -233,11 +232,7 @@ describe('a degraded link', () => {
   })
 })
 
-test.each([
-  ['0.4', 4_000],
-  ['0.8', 4_700],
-])('with %s, a paused node is not rerouted, and is still removed', async (compatibility, removedMs) => {
-  useDefaults(compatibility)
+test('a paused node is not rerouted, and is still removed', async () => {
   await using net = await Net.open('abc')
   net.cluster.freeze('c')
   await net.cluster.advance(900)
@@ -245,7 +240,7 @@ test.each([
   await net.cluster.advance(2_000)
   expect([...'abc'].map((name) => net.mesh(name).relayed.bytes)).toEqual([0, 0, 0])
   net.cluster.freeze('c')
-  await net.cluster.until(() => net.cluster.node('a').cluster.facts.memberCount === 2, removedMs)
+  await net.cluster.until(() => net.cluster.node('a').cluster.facts.memberCount === 2, 4_700)
   net.cluster.kill('c')
 })
 

@@ -164,7 +164,6 @@ test('after two of three disks are lost, the backup and the survivor each give t
 })
 
 test('a backup that is as long as the council last heard does not serve until the loss is accepted', async () => {
-  vi.stubEnv('TROUPE_COMPATIBILITY', '0.8')
   await using cluster = new ProcessCluster()
   await cluster.form()
   await cluster.cli('backup saved --whole-cluster --cluster c/cluster')

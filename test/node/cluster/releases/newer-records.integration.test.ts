@@ -29,13 +29,13 @@ const changes = {
   ],
 }
 
-function release(spec, compatibility = '0.8') {
+function release(spec) {
   const tally = defineEntity('tally', spec)
   const vote = defineWorkflow('vote', (flow, key: string) =>
     flow.transact('add', [[tally, key]], (one) => one.ask('add')),
   )
   const apps = [defineApp({ name: 'polls', entities: [tally, vote] })]
-  return { tally, vote, options: { apps, compatibility } }
+  return { tally, vote, options: { apps } }
 }
 
 /** Node `a` has the newer code, has written each entity once, and is down. */
@@ -80,19 +80,17 @@ test('retry ends with the cause if the newer code does not return', async () => 
   })
 })
 
-test.each([
-  ['with the defaults of 0.7', release(saved, '0.7'), release({ ...saved, ...conversions }, '0.7')],
-  ['if the newer code lacks an upgrade', release({ ...saved, version: 2 }), release(saved)],
-])('retry does not wait %s', async (_, reader, writer) => {
+test('retry does not wait if the newer code lacks an upgrade', async () => {
+  const [reader, writer] = [release({ ...saved, version: 2 }), release(saved)]
   await using cluster = new TestCluster({ seed: 1 })
   const node = await loseNewerNode(cluster, reader, writer)
   const asked = node.entity(reader.tally, 'k0').ask('add', undefined, { retry })
   await expect(cluster.through(asked)).rejects.toMatchObject({ code: 'actor-failed' })
 })
 
-test("a workflow's transaction waits for the newer code with the defaults of 0.7 too", async () => {
+test("a workflow's transaction waits for the newer code", async () => {
   await using cluster = new TestCluster({ seed: 1 })
-  const [older, newer] = changes['a state'].map((spec) => release(spec, '0.7'))
+  const [older, newer] = changes['a state'].map((spec) => release(spec))
   const node = await loseNewerNode(cluster, older, newer)
   const runs = keys.map((key) => node.entity(older.vote, key))
   await cluster.through(Promise.all(runs.map((run, index) => run.ask('start', keys[index], { retry }))))
@@ -108,7 +106,6 @@ test('retry waits for the newer code of entities in worker threads', async () =>
   const [older, newer] = ['v1.ts', 'v2.ts'].map((file) => ({
     load: [new URL(file, import.meta.url).pathname],
     threads: 2,
-    compatibility: '0.8',
   }))
   const first = await cluster.start('a', newer)
   for (const key of keys) await cluster.through(first.node.entity(newerAccount, key).ask('deposit', 5))

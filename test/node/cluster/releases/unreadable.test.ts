@@ -16,7 +16,7 @@ function release(options) {
   const room = defineEntity('room', { state: () => ({ count: 0 }), view: (state) => state, on, ...options })
   const records = []
   return {
-    apps: [defineApp({ name: 'rooms', compatibility: '0.6', entities: [room], access })],
+    apps: [defineApp({ name: 'rooms', entities: [room], access })],
     log: { sink: (record) => records.push(record) },
     reports: () => records.filter(({ message }) => message.includes('cannot read stored entities of "room"')),
     add: (node) =>

@@ -1,6 +1,7 @@
 // Tests routing and validation of cluster spawns.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
+import { RefTable } from '../../../../runtime/messaging/ref-table.ts'
 import { spawnInCluster } from '../../../../node/cluster/roots/cluster-spawn.ts'
 import { StateFixture } from '../../../runtime/cluster/state/state-fixture.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
@@ -21,7 +22,7 @@ class Bench {
       coordinator: {
         spawn: (order: Record<string, unknown>) => Promise.resolve(this.here.push(order)),
         rootHost: {
-          endpoint: { runtime: { host: { registry: new Map(), compatibility: () => 'current' } } },
+          endpoint: { runtime: { host: { registry: new Map(), refs: new RefTable(), cellAt() {} } } },
         },
       },
       facts: () => this.town.state,

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest'
 import { boss, group, worker } from '../fixtures/remote-family.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { useDefaults } from '../../../support/defaults.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { RefOf } from 'troupe'
 
@@ -179,32 +178,25 @@ test('works in worker threads and survives a thread move of the parent', async (
   expect(await cluster.through(home.chief.ask('work', 1))).toBe(1)
 })
 
-test.each([
-  ['0.5', 'b'],
-  ['0.8', 'a'],
-])(
-  'with %s, keeps supervising after parent and child move to other nodes',
-  async (compatibility, restartedOn) => {
-    useDefaults(compatibility)
-    await using cluster = new TestCluster()
-    const home = await family(cluster)
-    const [a, , c] = home.nodes
-    const work = (): Promise<unknown> => cluster.through(home.chief.ask('work', 1))
-    expect(await work()).toBe(1)
-    await cluster.through(a!.node.move(home.chief, { node: 'c' }))
-    expect(await work()).toBe(2)
-    await cluster.through(a!.node.move({ path: 'hand' }, { node: 'a' }))
-    expect([await work(), livesOn(home), livesOn(home, 'chief')]).toEqual([3, ['a'], ['c']])
-    await expect(cluster.through(c!.node.find('hand')!.ask('fail'))).rejects.toMatchObject({
-      code: 'handler-failed',
-    })
-    await cluster.advance(500)
-    expect([await work(), livesOn(home)]).toEqual([1, [restartedOn]])
-    home.chief.stop()
-    await cluster.until(() => homeOf(home) === undefined)
-    expect(livesOn(home)).toEqual([])
-  },
-)
+test('keeps supervising after parent and child move to other nodes', async () => {
+  await using cluster = new TestCluster()
+  const home = await family(cluster)
+  const [a, , c] = home.nodes
+  const work = (): Promise<unknown> => cluster.through(home.chief.ask('work', 1))
+  expect(await work()).toBe(1)
+  await cluster.through(a!.node.move(home.chief, { node: 'c' }))
+  expect(await work()).toBe(2)
+  await cluster.through(a!.node.move({ path: 'hand' }, { node: 'a' }))
+  expect([await work(), livesOn(home), livesOn(home, 'chief')]).toEqual([3, ['a'], ['c']])
+  await expect(cluster.through(c!.node.find('hand')!.ask('fail'))).rejects.toMatchObject({
+    code: 'handler-failed',
+  })
+  await cluster.advance(500)
+  expect([await work(), livesOn(home)]).toEqual([1, ['a']])
+  home.chief.stop()
+  await cluster.until(() => homeOf(home) === undefined)
+  expect(livesOn(home)).toEqual([])
+})
 
 test('reports a failed start and cleans up', async () => {
   await using cluster = new TestCluster()

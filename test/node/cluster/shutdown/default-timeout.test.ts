@@ -1,4 +1,4 @@
-// With compatibility 0.6, a cluster's node that code has started stops as `troupe serve` does.
+// A cluster's node that code has started stops as `troupe serve` does.
 import { expect, test } from 'vitest'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Bank } from '../membership/bank.ts'
@@ -9,7 +9,7 @@ const load = [new URL('../roots/print-shop.ts', import.meta.url).pathname]
 /** Three nodes, and an entity as another node than its owner sees it. */
 async function open(cluster, options) {
   shop.wait = (ms) => pause(cluster.clock, ms)
-  await cluster.startAll(['a', 'b', 'c'], { load, compatibility: '0.6', ...options })
+  await cluster.startAll(['a', 'b', 'c'], { load, ...options })
   const owner = await cluster.through(cluster.node('a').node.entity(poster, 'k').ask('render', 1))
   await cluster.advance(3_000)
   const { node } = cluster.running.find(({ name }) => name !== owner)
@@ -43,14 +43,4 @@ test('the node stays for the replies of an entity that has moved away', async ()
 
   const [homes] = await cluster.through(Promise.all([Promise.all(replies), cluster.stop(owner)]))
   expect(new Set(homes)).toEqual(new Set([owner, target]))
-})
-
-test('with 0.5, it does not wait for a slow handler', async () => {
-  await using cluster = new Bank()
-  const { owner, ref } = await open(cluster, { compatibility: '0.5' })
-  ref.tell('render', 12_000)
-  await cluster.advance(100)
-  const startMs = cluster.clock.now()
-  await cluster.through(cluster.stop(owner))
-  expect(cluster.clock.now() - startMs).toBeLessThan(10_000)
 })

@@ -10,7 +10,7 @@ const actors = Array.from({ length: 30 }, (_, key) => `account/a${key}`)
 
 export async function startBank() {
   const apps = [join(import.meta.dirname, '../../stores/backup/bank-app.ts')]
-  const { nodes, stop } = await serveProcesses({ count: 3, apps, args: ['--compatibility=0.8'] })
+  const { nodes, stop } = await serveProcesses({ count: 3, apps })
   onTestFinished(stop)
   const acknowledged: { actor: string; id: string }[] = []
   return {

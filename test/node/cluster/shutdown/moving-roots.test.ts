@@ -4,24 +4,18 @@ import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
 import { delayTransfer } from './slow-transfer.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 const load = [new URL('clerk.ts', import.meta.url).pathname]
 
 /** Moves a clerk with a full mailbox from c to b, and stops c at `step`. Returns what the clerk did, and where. */
-async function stopDuringMove(cluster, { compatibility, thread, count, busyMs = 500 }, step, disturb) {
+async function stopDuringMove(cluster, { thread, count, busyMs = 500 }, step, disturb) {
   let isReached = false
   const failpoint = (at) => {
     if (at !== step) return
     isReached = true
     disturb(moving)
   }
-  const [a, , c] = await cluster.startAll(['a', 'b', 'c'], {
-    load,
-    compatibility,
-    threads: thread,
-    failpoint,
-  })
+  const [a, , c] = await cluster.startAll(['a', 'b', 'c'], { load, threads: thread, failpoint })
   await cluster.advance(3_000)
   const done = []
   desk.wait = (ms) => pause(cluster.clock, ms)
@@ -41,9 +35,9 @@ async function stopDuringMove(cluster, { compatibility, thread, count, busyMs = 
 }
 
 describe.for([
-  { store: 'embedded', compatibility: undefined, thread: 0, count: 1 },
-  { store: 'embedded', compatibility: '0.6', thread: 1, count: 100 },
-  { store: 'postgres', compatibility: '0.6', thread: 0, count: 100 },
+  { store: 'embedded', thread: 0, count: 1 },
+  { store: 'embedded', thread: 1, count: 100 },
+  { store: 'postgres', thread: 0, count: 100 },
 ])('%o', (setup) => {
   const filedOn = (node) => Array.from({ length: setup.count }, (_, number) => `${number} on ${node}`)
 
@@ -90,15 +84,14 @@ describe.for([
   })
 })
 
-// Releases 0.4.0 and 0.5.0 give these faults.
 test.for([
-  [0, 1_400, 'actor-stopped'],
-  [1, 1_400, 'actor-stopped'],
-  [0, 8_000, 'move-busy'],
-])('on thread %i, a move that waits for a handler of %i ms fails with %s', async ([thread, busyMs, code]) => {
-  if (code === 'actor-stopped') useDefaultsBefore('drainsThoroughly')
+  [0, 1_400, 'completes'],
+  [1, 1_400, 'completes'],
+  [0, 8_000, 'is refused'],
+])('on thread %i, a move that waits for a handler of %i ms %s', async ([thread, busyMs, end]) => {
   await using cluster = new Bank()
   let result
   await stopDuringMove(cluster, { thread, busyMs, count: 0 }, 'booked', (moving) => (result = moving))
-  expect(await result).toMatchObject({ code, outcome: 'known' })
+  if (end === 'completes') expect(await result).toBeUndefined()
+  else expect(await result).toMatchObject({ code: 'move-busy', outcome: 'known' })
 })

@@ -36,7 +36,7 @@ export async function rollOut(store, fault, seed) {
   const state = { doing: 'starting', slowest: { ms: 0 } }
 
   async function start(name) {
-    const { node } = await cluster.start(name, { load, threads: seed % 2, compatibility: '0.6' })
+    const { node } = await cluster.start(name, { load, threads: seed % 2 })
     node.stopTimeoutMs = stopTimeoutMsDefault
   }
   async function ask(type, key, message, payload) {

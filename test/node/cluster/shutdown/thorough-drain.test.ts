@@ -1,4 +1,4 @@
-// With compatibility 0.6, a root keeps its state and mail when a stop meets a move or a brief partition.
+// A root keeps its state and mail when a stop meets a move or a brief partition.
 import { describe, expect, test } from 'vitest'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
@@ -13,7 +13,7 @@ async function expectNothingLost({ store, threads, count }, disturb) {
   await using cluster = new Bank(store)
   const steps = new Set()
   const failpoint = (step) => void steps.add(step)
-  const [a] = await cluster.startAll(['a', 'b', 'c'], { load, compatibility: '0.6', threads, failpoint })
+  const [a] = await cluster.startAll(['a', 'b', 'c'], { load, threads, failpoint })
   await cluster.advance(4_000)
   desk.wait = (ms) => pause(cluster.clock, ms)
   const ref = await cluster.through(a.node.spawn(clerk, { name: 'clerk', place: { node: 'c' } }))

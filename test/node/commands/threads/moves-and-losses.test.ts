@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest'
 import { streamsOpenMax } from '../../../../node/commands/command-server.ts'
 import { openConsole } from '../../console/fixtures/test-console.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 import type { TestConsole } from '../../console/fixtures/test-console.ts'
 import type { Answer } from '../../../../node/commands/framework/format/envelope.ts'
 import type { Outcome } from '../../../../node/console/shell/outcome.ts'
@@ -281,16 +280,10 @@ test('a dead letter is sent on to where its actor has moved', async () => {
 })
 
 test('"threads" says which thread is silent, and lists the others at once', async () => {
-  useDefaultsBefore('omitsSpareThread')
   await using harness = await openSet()
   harness.node.threads.freeze(1)
   const { answers } = await during(harness, 'threads', () => harness.node.advance(600))
   expect(answers[0]?.data).toMatchObject({
-    threads: [
-      { status: 'main' },
-      { slot: 1, status: 'silent', actors: null, roots: 3 },
-      { status: 'up' },
-      { slot: null },
-    ],
+    threads: [{ status: 'main' }, { slot: 1, status: 'silent', actors: null, roots: 3 }, { status: 'up' }],
   })
 })

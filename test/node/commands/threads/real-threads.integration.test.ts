@@ -3,7 +3,6 @@ import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { eventually } from '../../../support/readiness.ts'
 import { openThreadedConsole } from './threaded-console.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 function fileBeside(name: string): string {
   return fileURLToPath(new URL(name, import.meta.url))
@@ -48,7 +47,6 @@ test('single-actor commands work before and after a move', async () => {
 })
 
 test('list commands cover all threads and the counters reconcile', async () => {
-  useDefaultsBefore('omitsSpareThread')
   await using harness = await openThreadedConsole()
   for (const [name, place] of [
     ['a', 'main'],
@@ -88,7 +86,6 @@ test('list commands cover all threads and the counters reconcile', async () => {
       { slot: 0, status: 'main', roots: 1, actors: 1 },
       { slot: 1, id: 1, status: 'up', roots: 1, actors: 1 },
       { slot: 2, id: 2, status: 'up', roots: 1, actors: 1 },
-      { slot: null, status: expect.stringMatching(/spare|starting/) },
     ],
   })
 })

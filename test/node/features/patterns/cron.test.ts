@@ -59,16 +59,15 @@ test('failed runs and invalid requests leave the schedule in place', async () =>
 })
 
 test.for([
-  { compatibility: '0.8', before: [], isAtOnce: true },
-  { compatibility: '0.7', before: [], isAtOnce: false },
-  { compatibility: '0.8', before: [], change: { timeZone: 'UTC', catchUp: 'once' }, isAtOnce: true },
-  { compatibility: '0.8', before: ['cancel'], isAtOnce: false },
-  { compatibility: '0.8', before: ['schedule', { pattern: '@daily' }], isAtOnce: false },
-  { compatibility: '0.8', before: [], change: { payload: { to: 'b' } }, isAtOnce: false },
-  { compatibility: '0.8', before: [], change: { catchUp: 'each' }, isAtOnce: false },
-  { compatibility: '0.8', before: [], change: { timeZone: 'Asia/Tokyo' }, isAtOnce: false },
-])('a repeated schedule beside its running job: %j', async ({ compatibility, before, change, isAtOnce }) => {
-  await using node = await startTestNode({ compatibility })
+  { before: [], isAtOnce: true },
+  { before: [], change: { timeZone: 'UTC', catchUp: 'once' }, isAtOnce: true },
+  { before: ['cancel'], isAtOnce: false },
+  { before: ['schedule', { pattern: '@daily' }], isAtOnce: false },
+  { before: [], change: { payload: { to: 'b' } }, isAtOnce: false },
+  { before: [], change: { catchUp: 'each' }, isAtOnce: false },
+  { before: [], change: { timeZone: 'Asia/Tokyo' }, isAtOnce: false },
+])('a repeated schedule beside its running job: %j', async ({ before, change, isAtOnce }) => {
+  await using node = await startTestNode()
   const [end, replies] = [Promise.withResolvers(), []]
   let runs = 0
   const ref = node.entity(defineCron('cron', { run: () => (runs++, end.promise) }), 'a')

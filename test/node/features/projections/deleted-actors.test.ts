@@ -28,7 +28,7 @@ test.each([1, 2])(
   'a projection counts reused keys once through crashes, and keeps no dead cursor (seed %i)',
   async (seed) => {
     await using cluster = new TestCluster({ journal: 'disk' })
-    const options = { load, compatibility: '0.8' }
+    const options = { load }
     await cluster.startAll(['a', 'b', 'c'], options)
     const project = (spec = totals()) => cluster.through(cluster.node('a').node.project(spec))
     const askAll = (keys, name) =>
@@ -79,30 +79,21 @@ test.each(['node', 'cluster'])(
   },
 )
 
-test.for([
-  ['0.7', '0.7', 1],
-  ['0.7', '0.7', 100],
-  ['0.6', '0.7', 100],
-  ['0.6', '0.6', 1],
-])(
-  'replies that were forgotten under %s expire only under 0.7 (then %s, %i keys)',
-  async ([before, after, keys]) => {
-    await using node = await startTestNode({ compatibility: before })
-    const add = (key) => node.entity(cart, 'a').ask('add', 'private', { idempotencyKey: `key ${key}` })
-    const projection = await node.project(totals())
-    for (let key = 0; key < keys; key++) await add(key)
-    await node.entity(cart, 'a').ask('close')
-    node.runtime.host.compatibility = () => after
-    await node.advance(dayMs - 60_000)
-    expect(await add(0)).toBe('private')
-    await node.advance(3_600_000)
-    expect((await storedText(node, 'cart/')).includes('private')).toBe(after === '0.6')
-    expect(projection.state).toEqual({ added: keys, closed: 1 })
-  },
-)
+test.for([1, 100])('the replies of %i keys of a deleted actor expire', async (keys) => {
+  await using node = await startTestNode()
+  const add = (key) => node.entity(cart, 'a').ask('add', 'private', { idempotencyKey: `key ${key}` })
+  const projection = await node.project(totals())
+  for (let key = 0; key < keys; key++) await add(key)
+  await node.entity(cart, 'a').ask('close')
+  await node.advance(dayMs - 60_000)
+  expect(await add(0)).toBe('private')
+  await node.advance(3_600_000)
+  expect(await storedText(node, 'cart/')).not.toContain('private')
+  expect(projection.state).toEqual({ added: keys, closed: 1 })
+})
 
 test('a live stream archives the cursors of deleted actors, and gives each event of a reused key once', async () => {
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   const counts = { added: 0, $forgotten: 0 }
   const stop = new AbortController()
   const reading = (async () => {
@@ -125,7 +116,7 @@ test('steps that end together release their keys in few writes, and the replies 
     state: () => ({ paid: 0 }),
     on: { pay: ({ state }) => `receipt ${++state.paid}` },
   })
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   await Promise.all(Array.from({ length: 12 }, (_, key) => node.entity(order, `k${key}`).ask('start')))
   await node.advance(1_000)
   expect(await storedText(node, 'till/')).toContain('receipt 12')
@@ -144,7 +135,7 @@ test('the refusal of a step expires too', async () => {
     },
   })
   const order = defineWorkflow('order', (flow) => flow.ask(bank, 'one', 'pay').catch(() => undefined))
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   await node.entity(order, 'a').ask('start')
   await node.advance(1_000)
   expect(await storedText(node, 'bank/')).toContain('private')
@@ -159,7 +150,6 @@ test.for(['stops', 'crashes'])(
     const start = async () => {
       const { node } = await cluster.start('a', {
         load: [...load, `${import.meta.dirname}/../../journal/large-page.ts`],
-        compatibility: '0.8',
       })
       return { node, projection: await cluster.through(node.project(totals({ scope: 'node' }))) }
     }
@@ -186,7 +176,7 @@ test('no key of a run that asks one entity again and again is archived for good'
     await flow.ask(cart, 'a', 'close')
     await flow.ask(cart, 'a', 'add', 'public')
   })
-  await using node = await startNode({ compatibility: '0.8', journal: temporaryFolder(), threads: 0 })
+  await using node = await startNode({ journal: temporaryFolder(), threads: 0 })
   await node.entity(order, 'a').ask('start', undefined, { timeoutMs: 60_000 })
   await workflowResult(node.entity(order, 'a'))
   const stored = await storedText(node, 'cart/a/keys$lasting')

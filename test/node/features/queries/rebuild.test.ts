@@ -39,7 +39,7 @@ test.for([
 ])('a release that adds %s finds the one stored entity that has it', async ([, added]) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-rebuild-'))
   for (const index of [({ value }) => ({ value }), added, added]) {
-    await using node = await startNode({ journal: folder.path, log: false, compatibility: '0.6' })
+    await using node = await startNode({ journal: folder.path, log: false })
     const meter = defineEntity('meter', {
       state: () => ({ value: 0 }),
       index,
@@ -59,7 +59,7 @@ test('a lone node that is rolled back has caught up when it has started', async 
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-rebuild-'))
   for (const [release, factor] of [1, 3, 1].entries()) {
     const meter = meterOf(factor)
-    const apps = [defineApp({ name: 'meters', compatibility: '0.6', entities: [meter] })]
+    const apps = [defineApp({ name: 'meters', entities: [meter] })]
     await using node = await startNode({ journal: folder.path, log: false, apps })
     expect(
       release < 2 ||

@@ -1,4 +1,4 @@
-// A private room as the manual builds it, with the compatibility '0.6'.
+// A private room as the manual builds it.
 import { defineApp, defineEntity, Fault } from 'troupe'
 
 export const expired = new Set()
@@ -57,7 +57,6 @@ export const tickets = new Set()
 
 export const app = defineApp({
   name: 'clubs',
-  compatibility: '0.6',
   roles: { staff: { summary: 'Watches devices.' } },
   entities: [{ definition: club, idleMs: 4_000 }, device],
   auth: () => ({

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import { defineApp, defineEntity } from 'troupe'
 import { hall } from './hall-app.ts'
 import { Venue } from './venue.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 describe.each([0, 1])('with %i worker threads', (threads) => {
   test('tells the entity who joins and leaves, and sends only what has committed', async () => {
@@ -89,7 +88,6 @@ test('a client that returns within the grace period keeps its connection', async
 })
 
 test('after a close, the client gets nothing more on any channel and does not return', async () => {
-  useDefaultsBefore('reopensClosedWatches')
   await using venue = await Venue.open(['a', 'b', 'c'])
   const [owner, edge] = venue.around()
   const [tom, raw] = [await venue.join('tom', [edge]), await venue.dial('tom', [edge])]
@@ -177,7 +175,6 @@ test.each([
 })
 
 test('a bug in disconnected is stuck work, and forget keeps the connections', async () => {
-  useDefaultsBefore('endsDeletedRooms')
   await using venue = await Venue.open()
   const [buggy, ada] = [await venue.join('buggy'), await venue.join('ada')]
   await venue.ask('clear')

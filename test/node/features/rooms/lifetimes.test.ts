@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest'
 import { tickets, waits } from './club-app.ts'
 import { Venue } from './venue.ts'
-import { useDefaults } from '../../../support/defaults.ts'
 
 const staff = { id: 'staff', roles: ['staff'], attributes: { team: 7 } }
 
@@ -124,16 +123,12 @@ test.for(['embedded', 'database'])(
   },
 )
 
-test.for([
-  ['0.5', false],
-  ['0.6', true],
-])("with %s, a room stores a caller's attributes: %s", async ([compatibility, isStored]) => {
-  useDefaults(compatibility)
+test("a room stores a caller's attributes", async () => {
   await using venue = await Venue.open(['a'], { app: 'lobby-app.ts' })
   await venue.join({ id: 'ada', attributes: { team: 'night shift' } }, ['a'], 'lobby')
   const { journal } = venue.running[0].node.runtime.host.durability
   const records = await venue.through(journal.read('lobby/main', 1, 10))
-  expect(records.some(({ body }) => Buffer.from(body).includes('night shift'))).toBe(isStored)
+  expect(records.some(({ body }) => Buffer.from(body).includes('night shift'))).toBe(true)
 })
 
 test('rooms with attributes make way for others, and keep those attributes', async () => {

@@ -1,4 +1,4 @@
-// A room of an app that sets no compatibility.
+// A room with the default settings.
 import { defineApp, defineEntity } from 'troupe'
 
 export const lobby = defineEntity('lobby', {

@@ -58,7 +58,7 @@ test('the methods of flow take their arguments as they are at the call', async (
 })
 
 test.for([0, 60_000])('a shared child lasts until its last parent gives up, after %i ms', async (waitMs) => {
-  const { node, start, cancel, child, statusOf, undone } = await family({ compatibility: '0.8' })
+  const { node, start, cancel, child, statusOf, undone } = await family()
   const ids = Array.from({ length: 12 }, (_, index) => `p${index}`)
   for (const id of ids) await start(id)
   // A parent that is refused does not wait.
@@ -74,22 +74,15 @@ test.for([0, 60_000])('a shared child lasts until its last parent gives up, afte
   expect(undone).toEqual(['other', ...ids].map((id) => `${id} charge`))
 })
 
-test("with '0.7', any parent's cancellation ends a shared child", async () => {
-  const { start, cancel, child } = await family({ compatibility: '0.7' })
-  for (const id of ['one', 'two']) await start(id)
-  await cancel('two')
-  expect(await child()).toBe('cancelled')
-})
-
-test.for(['0.4', '0.8'].flatMap((value) => [0, 60_000].map((waitMs) => [value, waitMs])))(
-  'with %s after %i ms, cancelling failed parents ends a child for which nobody else waits',
-  async ([compatibility, waitMs]) => {
-    const { node, start, fail, cancel, child, statusOf, undone } = await family({ compatibility })
+test.for([0, 60_000])(
+  'after %i ms, cancelling failed parents ends a child for which nobody else waits',
+  async (waitMs) => {
+    const { node, start, fail, cancel, child, statusOf, undone } = await family()
     for (const id of ['one', 'two']) await start(id).then(() => fail(id))
     await node.advance(waitMs)
     await cancel('one')
     expect(await child()).toBe('running')
-    expect((await statusOf('one')).status).toBe(compatibility === '0.8' ? 'failed' : 'compensating')
+    expect((await statusOf('one')).status).toBe('failed')
     await cancel('two')
     expect(await child()).toBe('cancelled')
     for (const id of ['one', 'two'])
@@ -138,7 +131,7 @@ test('another parent is refused only if the key has the ids of both', async () =
 })
 
 test('a parent that began before parents were counted leaves a child that another has only just joined', async () => {
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   node.runtime.host.formatLevel = () => 8
   const rates = defineWorkflow('rates', (flow) => flow.waitFor('go'))
   const invoice = defineWorkflow('invoice', (flow) => flow.child(rates, 'today'))
@@ -152,19 +145,13 @@ test('a parent that began before parents were counted leaves a child that anothe
   expect(await node.entity(invoice, 'z').ask('status')).toMatchObject({ status: 'completed', result: 7 })
 })
 
-test.for([
-  ['0.8', 'running'],
-  ['0.7', 'cancelled'],
-])(
-  "with %s, a parent's cancellation leaves a run that a user has started %s",
-  async ([compatibility, status]) => {
-    const { shared, start, cancel, child, statusOf } = await family({ compatibility })
-    await shared.ask('start')
-    await start('one')
-    await cancel('one')
-    expect([(await statusOf('one')).status, await child()]).toEqual(['cancelled', status])
-  },
-)
+test("a parent's cancellation leaves a run that a user has started running", async () => {
+  const { shared, start, cancel, child, statusOf } = await family()
+  await shared.ask('start')
+  await start('one')
+  await cancel('one')
+  expect([(await statusOf('one')).status, await child()]).toEqual(['cancelled', 'running'])
+})
 
 test('a parent that has met a cancelled child can begin again once that child is deleted', async () => {
   const { node, shared, parent, start, cancel, statusOf } = await family()
@@ -185,7 +172,7 @@ test.for([
   { length: 1_000_000, isDeleted: true },
   { length: 1_000_000, isDeleted: false },
 ])('idle parents write nothing, and all get the result: %j', async ({ length, isDeleted }) => {
-  await using node = await startTestNode({ compatibility: '0.8' })
+  await using node = await startTestNode()
   const rates = defineWorkflow('rates', (flow) => flow.waitFor('go').then(() => 'x'.repeat(length)))
   const invoice = defineWorkflow('invoice', async (flow) => (await flow.child(rates, 'today')).length)
   const parents = Array.from({ length: 20 }, (_, index) => node.entity(invoice, `p${index}`))

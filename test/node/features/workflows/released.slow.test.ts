@@ -63,7 +63,7 @@ test('runs of an earlier release continue', { timeout: 60_000 }, async () => {
 
 test('runs with children that 0.7.0 has stored continue', { timeout: 60_000 }, async () => {
   using folder = unpack('children')
-  await using node = await startNode({ journal: folder.path, compatibility: '0.8', threads: 0, log: false })
+  await using node = await startNode({ journal: folder.path, threads: 0, log: false })
   for (const workflow of [crawl, part, sharer, trip]) node.entities(workflow)
   const resultOf = (workflow, key) => workflowResult(node.entity(workflow, key)).catch(({ code }) => code)
   const finish = (key) => node.entity(part, key).ask('signal', { name: 'go' })
@@ -95,7 +95,7 @@ test(
   { timeout: 60_000 },
   async () => {
     using folder = unpack('cron')
-    await using node = await startNode({ journal: folder.path, compatibility: '0.8', threads: 0, log: false })
+    await using node = await startNode({ journal: folder.path, threads: 0, log: false })
     using _ = { [Symbol.dispose]: job.end.resolve }
     const ref = node.entity(sweep, 'all')
     await expect.poll(() => job.runs, { timeout: 30_000 }).toHaveLength(1)

@@ -5,10 +5,7 @@ import { expect, test } from 'vitest'
 import { defineApp, defineEntity, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 
-test.each([
-  ['0.5', false],
-  ['0.6', true],
-])('with %s, a burst delays no later timer; it ends within a second: %s', async (compatibility, isFast) => {
+test('a burst delays no later timer, and ends within a second', async () => {
   const latenessMs = new Map()
   const alarm = defineEntity('alarm', {
     state: (key) => ({ key }),
@@ -17,7 +14,7 @@ test.each([
       ring: (self, dueMs) => void latenessMs.set(self.state.key, self.now() - dueMs),
     },
   })
-  await using node = await startTestNode({ compatibility })
+  await using node = await startTestNode()
   node.entities(alarm, { idleMs: 1_000 })
   await Promise.all(
     Array.from({ length: 3_500 }, (_, key) => node.entity(alarm, `k${key}`).ask('set', 60_000)),
@@ -26,7 +23,7 @@ test.each([
   await node.advance(70_000)
   expect(latenessMs.size).toBe(3_501)
   expect(latenessMs.get('later')).toBeLessThanOrEqual(1_000)
-  expect(Math.max(...latenessMs.values()) <= 1_000).toBe(isFast)
+  expect(Math.max(...latenessMs.values())).toBeLessThanOrEqual(1_000)
 })
 
 const customer = defineEntity('customer', {
@@ -68,11 +65,8 @@ test.each([
   },
 )
 
-test.each([
-  ['0.5', 9],
-  ['0.6', 1],
-])('with %s, idle entities with many timers and keys keep %i states', async (compatibility, count) => {
-  await using node = await startTestNode({ compatibility })
+test('idle entities with many timers and keys keep one state', async () => {
+  await using node = await startTestNode()
   node.entities(customer, { idleMs: 1_000 })
   // More than one batch of the sweep.
   const refs = Array.from({ length: 1_100 }, (_, key) => node.entity(customer, `c${key}`))
@@ -85,7 +79,7 @@ test.each([
   await node.advance(1_500)
 
   expect(node.entityManager.activations.count).toBe(0)
-  for (const { path } of refs) expect(await storedStates(node, path)).toHaveLength(count)
+  for (const { path } of refs) expect(await storedStates(node, path)).toHaveLength(1)
   expect((await storedStates(node, ref.path)).at(-1)).toMatchObject({ atMs, cause, state })
   expect(await node.query(customer, { where: { visits: 8 }, count: true, limit: 0 })).toMatchObject({
     total: 1_100,
@@ -100,21 +94,17 @@ test.each([
   expect(await journal.wakes(Infinity, 2_000)).toHaveLength(1_100)
 })
 
-test.each([
-  ['0.5', 3],
-  ['0.6', 1],
-])('with %s, one retry keeps %i of three states', async (compatibility, count) => {
-  await using node = await startTestNode({ compatibility })
+test('one retry keeps one of three states', async () => {
+  await using node = await startTestNode()
   const ref = node.entity(customer, 'c')
   for (const retry of [true, false, false]) await ref.ask('visit', undefined, { retry })
-  expect(await storedStates(node, ref.path)).toHaveLength(count)
+  expect(await storedStates(node, ref.path)).toHaveLength(1)
 })
 
 test('an idle entity adds no step to the history that historyKeepMs keeps', async () => {
   using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
   const app = defineApp({
     name: 'shop',
-    compatibility: '0.6',
     entities: [{ definition: customer, idleMs: 1_000 }],
   })
   await using node = await startNode({ apps: [app], journal: folder.path, historyKeepMs: 1e9 })

@@ -9,7 +9,6 @@ import { Runtime } from '../../../../runtime/runtime.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { threadStallMsDefault, threadStartMsMax } from '../../../../node/hosting/threads/stall-detector.ts'
 import { SupervisionTree } from '../../../../supervisors/tree.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 import type { RunThread } from '../../../../scenarios/testing/memory-threads.ts'
 
 const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Fix it.' })
@@ -64,7 +63,6 @@ class Camp {
     const opened = this.workerPool.open(count)
     for (const { id } of this.workerPool.members) this.workerPool.ready(id, undefined)
     await opened
-    for (const { id } of this.workerPool.members) this.workerPool.ready(id, undefined)
     await this.clock.settle()
   }
 
@@ -73,23 +71,20 @@ class Camp {
   }
 }
 
-test('starts the requested workers and a spare, fully connected', async () => {
-  useDefaultsBefore('omitsSpareThread')
+test('starts the requested workers, fully connected', async () => {
   const camp = new Camp()
   await camp.open(2)
   expect(camp.slots).toEqual([
     [1, 1],
     [2, 2],
-    [3, 0],
   ])
   expect(camp.workerPool.serving.map(({ id }) => id)).toEqual([1, 2])
-  expect(camp.started).toEqual([1, 2, 3])
-  expect(camp.wired.toSorted()).toEqual(['1-2', '1-3', '2-1', '2-3', '3-1', '3-2'])
+  expect(camp.started).toEqual([1, 2])
+  expect(camp.wired.toSorted()).toEqual(['1-2', '2-1'])
 })
 
 describe('the successor of a lost thread', () => {
-  test('is the spare one, at once and in its slot; another becomes the spare', async () => {
-    useDefaultsBefore('omitsSpareThread')
+  test('starts at once in its slot', async () => {
     const camp = new Camp()
     await camp.open(2)
     camp.threads.kill(1)
@@ -98,22 +93,9 @@ describe('the successor of a lost thread', () => {
     expect(camp.slots).toEqual([
       [2, 2],
       [3, 1],
-      [4, 0],
     ])
-    expect(camp.workerPool.inSlot(1)?.isReady).toBe(true)
-    expect(camp.wired).toContain('4-3')
+    expect(camp.wired).toContain('3-2')
     expect([camp.workerPool.replaced, [...camp.workerPool.replacedIn]]).toEqual([1, [[1, 1]]])
-  })
-
-  test('is a new one where the spare one is lost as well', async () => {
-    useDefaultsBefore('omitsSpareThread')
-    const camp = new Camp()
-    await camp.open(1)
-    camp.threads.kill(2)
-    camp.threads.kill(1)
-    await camp.clock.settle()
-    expect(camp.workerPool.serving.map(({ slot }) => slot)).toEqual([1])
-    expect(camp.workerPool.members).toHaveLength(2)
   })
 
   test('has the same kind', async () => {
@@ -126,26 +108,10 @@ describe('the successor of a lost thread', () => {
     expect(camp.workerPool.inSlot(2)?.kind).toBe('dedicated')
     expect(camp.workerPool.inSlot(1)?.kind).toBe('shared')
   })
-
-  test('of a spare one is a spare one, unless that was never ready', async () => {
-    useDefaultsBefore('omitsSpareThread')
-    const camp = new Camp()
-    await camp.open(1)
-    camp.threads.kill(2)
-    await camp.clock.settle()
-    expect(camp.slots).toEqual([
-      [1, 1],
-      [3, 0],
-    ])
-    camp.threads.kill(3)
-    await camp.clock.settle()
-    expect(camp.slots).toEqual([[1, 1]])
-  })
 })
 
 describe('an unresponsive thread', () => {
   test('is pinged and then terminated, without affecting others', async () => {
-    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(2)
     await camp.clock.advance(5_000)
@@ -156,7 +122,7 @@ describe('an unresponsive thread', () => {
     await camp.clock.advance(threadStallMsDefault)
     expect(camp.pinged).toEqual([2])
     expect(camp.lost).toEqual([[2, 2, 'thread-stalled']])
-    expect(camp.threads.alive).toEqual([1, 3, 4])
+    expect(camp.threads.alive).toEqual([1, 3])
   })
 
   test('survives if it responds', async () => {
@@ -201,28 +167,19 @@ test('reports a startup failure to callers awaiting readiness', async () => {
 })
 
 test('a thread that fails to load modules is neither used nor restarted in a loop', async () => {
-  useDefaultsBefore('omitsSpareThread')
   const camp = new Camp()
   await camp.open(1)
   camp.threads.kill(1)
   await camp.clock.settle()
-  // The new spare one, and whatever comes after it.
-  camp.workerPool.ready(3, failed)
-  await camp.clock.advance(60_000)
   expect(camp.slots).toEqual([[2, 1]])
-  camp.threads.kill(2)
-  await camp.clock.settle()
-  const last = camp.workerPool.inSlot(1)!
-  expect(last.id).toBe(4)
-  camp.workerPool.ready(4, failed)
+  camp.workerPool.ready(2, failed)
   await camp.clock.advance(60_000)
-  expect(camp.started).toEqual([1, 2, 3, 4])
+  expect(camp.started).toEqual([1, 2])
 })
 
 test('enforces the thread limit', async () => {
-  useDefaultsBefore('omitsSpareThread')
   const camp = new Camp()
-  await camp.open(threadsMax - 1)
+  await camp.open(threadsMax)
   expect(() => camp.workerPool.add('dedicated')).toThrow(expect.objectContaining({ code: 'threads-full' }))
   expect(camp.workerPool.members).toHaveLength(threadsMax)
 })
@@ -239,13 +196,12 @@ describe('a thread whose wire is closed', () => {
   })
 
   test('is ended if it does not', async () => {
-    useDefaultsBefore('omitsSpareThread')
     const camp = new Camp()
     await camp.open(1)
     camp.workerPool.expectEnd(camp.workerPool.inSlot(1)!)
     await camp.clock.advance(endMsMax)
     expect(camp.lost).toEqual([[1, 1, 'thread-lost']])
-    expect(camp.threads.alive).toEqual([2, 3])
+    expect(camp.threads.alive).toEqual([2])
   })
 })
 

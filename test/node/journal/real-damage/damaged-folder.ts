@@ -21,7 +21,7 @@ const refOf = (node, key) => node.entity(key % 4 === 0 ? diary : account, `k${ke
 /** Each round leaves out some keys, so that every table of the index has the newest value of some. */
 const notesOf = (key) => rounds.filter((round) => key % round === 0).map((round) => `${key} in ${round}`)
 
-export const open = (journal: string) => startNode({ journal, threads: 0, compatibility: '0.8' })
+export const open = (journal: string) => startNode({ journal, threads: 0 })
 
 /** Leaves several log files and several tables. */
 export async function stock(folder: string) {

@@ -56,7 +56,6 @@ const job = defineWorkflow('job', (flow, how = 'type') => flow.ask(fund, 'one', 
 })
 const app = defineApp({
   name: 'funds',
-  compatibility: '0.5',
   entities: [fund, job],
   commands: [
     defineRead({
@@ -120,31 +119,26 @@ test.each([
   }
 })
 
-test.each(['0.4', '0.5', '0.6'])(
-  "with %s, the mark tells an app's own text from a bug's",
-  async (compatibility) => {
-    await using service = await serveInProcess({ apps: [app], compatibility, http: { showsBugs: false } })
-    async function faultsOf(how) {
-      await service.node.entity(job, how).ask('start', how)
-      await service.node.entity(job, how).ask('ended')
-      const { fault } = await service.client('ada').entity('job', how).ask('status')
-      return [fault, ...(await failuresOf(service, 'ada', how))].map((one) => Fault.from(one).toJSON())
-    }
-    const whole = {
-      message: 'There is a ticket "TypeError: no cart"',
-      hint: 'Correct it.',
-      details: { field: 'title' },
-    }
-    for (const fault of await faultsOf('own')) {
-      expect(fault).toMatchObject(
-        compatibility === '0.5' ? { details: { reference: expect.any(String) } } : whole,
-      )
-      expect(fault).not.toHaveProperty('textMark')
-    }
-    for (const how of ['quoted', 'detailed', 'plain'])
-      expect(JSON.stringify(await faultsOf(how))).not.toContain(secret)
-  },
-)
+test("the mark tells an app's own text from a bug's", async () => {
+  await using service = await serveInProcess({ apps: [app], http: { showsBugs: false } })
+  async function faultsOf(how) {
+    await service.node.entity(job, how).ask('start', how)
+    await service.node.entity(job, how).ask('ended')
+    const { fault } = await service.client('ada').entity('job', how).ask('status')
+    return [fault, ...(await failuresOf(service, 'ada', how))].map((one) => Fault.from(one).toJSON())
+  }
+  const whole = {
+    message: 'There is a ticket "TypeError: no cart"',
+    hint: 'Correct it.',
+    details: { field: 'title' },
+  }
+  for (const fault of await faultsOf('own')) {
+    expect(fault).toMatchObject(whole)
+    expect(fault).not.toHaveProperty('textMark')
+  }
+  for (const how of ['quoted', 'detailed', 'plain'])
+    expect(JSON.stringify(await faultsOf(how))).not.toContain(secret)
+})
 
 test('a record without the mark is judged by its wording, also after it is copied', () => {
   const { textMark, ...stored } = new Fault('ticket-exists', 'TypeError: no cart').toJSON()
@@ -193,9 +187,9 @@ test('a paused run shows its bug only to operators', async () => {
 })
 
 test.each(['subscription-expired', 'offer-expired', 'token-expired', 'seat-unavailable'])(
-  'the refusal %s clears a watched value without any setting',
+  'the refusal %s clears a watched value',
   async (code) => {
-    await using service = await serveInProcess({ apps: [app], compatibility: '0.4' })
+    await using service = await serveInProcess({ apps: [app] })
     const client = service.client('ada')
     const watches = [client.watchRead('total'), client.entity('fund', 'one').watch()]
     for (const watch of watches) expect(await settled(watch)).toBe('content')

@@ -28,7 +28,7 @@ const program = (version: 2 | 3) => `
   ${register[version]}
   const run = () => api.trace.getTracer('shop').startSpan('charge').end()
   const pay = defineCommand({ name: 'pay', summary: 'Pay.', role: 'public', risk: 'low', run })
-  const apps = [defineApp({ name: 'shop', compatibility: '0.8', commands: [pay] })]
+  const apps = [defineApp({ name: 'shop', commands: [pay] })]
   const service = await startService({ apps, threads: 0, log: false, http: { listen: '127.0.0.1:0' } })
   const headers = { 'content-type': 'application/json', traceparent: '00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01' }
   await (await fetch(service.url + '/api/v1/commands/pay', { method: 'POST', body: '{}', headers })).text()

@@ -28,7 +28,6 @@ const command = (name, run) =>
 
 export const app = defineApp({
   name: 'buggy',
-  compatibility: '0.8',
   entities: [shelf, brokenStep, brokenRun, shipping],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
   access: {

@@ -8,7 +8,6 @@ import { eventually } from '../../../support/readiness.ts'
 import { serveInProcess } from '../../../support/serve.ts'
 import { account, app, tally } from './bank-app.ts'
 import { openSite } from './site.ts'
-import { useDefaultsBefore } from '../../../support/defaults.ts'
 
 type Service = Awaited<ReturnType<typeof serveInProcess>>
 
@@ -96,7 +95,6 @@ test('completes a transaction that a cut has caught between its commits', async 
 })
 
 test('names what crosses the selection, and leaves the partners of an entity that cannot be reverted', async () => {
-  useDefaultsBefore('dropsReplacedStates')
   const service = await openSite().serve()
   const { node, call } = service
   const at = await service.save('before').then(now)

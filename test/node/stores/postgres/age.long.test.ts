@@ -26,7 +26,7 @@ describe.skipIf(postgresBin() === undefined)('on PostgreSQL', () => {
   test("a cluster's projection resumes without a cursor for each actor", async () => {
     await using server = await startPostgres({ fsync: 'off' })
     for (const round of [1, 2]) {
-      await using node = await startNode({ store: { url: server.url, secret }, compatibility: '0.8' })
+      await using node = await startNode({ store: { url: server.url, secret } })
       const on = { added: (state) => void state.added++, $forgotten: (state) => void state.closed++ }
       const projection = await node.project({
         name: 'totals',

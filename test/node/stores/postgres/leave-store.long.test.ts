@@ -32,7 +32,7 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
   const user = { name: 'ada', password: 'a long password for ada' }
   const amounts = Array.from({ length: 1_200 }, (_, index) => index)
 
-  await using first = await serveInProcess({ apps: [app], store, compatibility: '0.2' })
+  await using first = await serveInProcess({ apps: [app], store })
   await first.call('user create', user)
   await vault(first.node).set('bank', 'a stored secret')
   await eventually(() => first.node.entity(tally, 'one').ask('sum'))
@@ -57,7 +57,6 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
     const { node, call } = service
     expect(await call('login', user)).toHaveProperty('token')
     expect(await vault(node).get('bank')).toBe('a stored secret')
-    expect(node.runtime.host.compatibility()).toBe('0.2')
     expect(clusterKey(node).previous?.id).toBe(id)
     await node.entity(tally, 'one').ask('add', 7, { idempotencyKey: '7', retry: true })
     expect(await Array.fromAsync(node.events({ actor: 'tally/one' }), ({ payload }) => payload)).toEqual(

@@ -12,7 +12,7 @@ export async function runCatchUpStory(seed: number) {
     journal: pick(['disk', 'disk', 'memory']),
     shape: { latencyMs, jitterMs: latencyMs },
   })
-  cluster.nodeOptions = { compatibility: pick(['0.5', '0.6', '0.6']), mirrors: pick([1, 1, 2]) }
+  cluster.nodeOptions = { mirrors: pick([1, 1, 2]) }
   const names = pick(['abc', 'abc', 'abcd'])
   await cluster.open(names, 20)
   const erased = new Set()

@@ -24,12 +24,9 @@ test('a rolling restart without any drain strands no shard if it waits for the c
   expect(await bank.wrongAccounts('b')).toEqual([])
 })
 
-test.each([
-  ['0.5', 200],
-  ['0.6', 503],
-])('with %s, /readyz answers %i while a restarted node lacks its copies', async (compatibility, status) => {
+test('/readyz fails while a restarted node lacks its copies', async () => {
   await using bank = new Bank('embedded', 1, { latencyMs: 20 })
-  await bank.open(['a', 'b', 'c'], () => ({ compatibility }))
+  await bank.open(['a', 'b', 'c'])
   bank.kill('c')
   await bank.until(() => bank.running.every(({ cluster }) => cluster.facts.memberCount === 2))
   await bank.deposit('a', 5_000)
@@ -38,7 +35,7 @@ test.each([
   addHealthRoutes(http, { node })
   await bank.until(() => cluster.health.status === 'ok')
   expect(pendingCopiesOf(cluster)).toBeDefined()
-  expect((await http.inject('/readyz')).statusCode).toBe(status)
+  expect((await http.inject('/readyz')).statusCode).toBe(503)
   await bank.until(() => pendingCopiesOf(cluster) === undefined)
   expect((await http.inject('/readyz')).statusCode).toBe(200)
 })

@@ -96,15 +96,6 @@ test('nodes that stop one after the other pass on their last copies', async () =
   await cluster.checkCopies()
 })
 
-test('without 0.6, the shards of a lost node get new copies at once', async () => {
-  await using cluster = new StockedCluster()
-  cluster.nodeOptions = { compatibility: '0.5' }
-  await cluster.open('abc', 100)
-  cluster.kill('c')
-  await cluster.advance(10_000)
-  for (const name of 'ab') expect((await cluster.logOf(name)).size).toBe(100)
-})
-
 test.each(['memory', 'disk'])(
   'a wiped %s journal is copied once, and not at its next restart',
   async (journal) => {

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { account } from '../account.ts'
 import { asker } from '../asker.ts'
+import { clusterShrink } from '../../../../../node/commands/built-in/cluster/cluster-shrink.ts'
 import { ClusterDesks } from '../../../console/fixtures/cluster-console.ts'
 import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
 import { teller } from '../teller.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
-import { useDefaultsBefore } from '../../../../support/defaults.ts'
 
 const load = ['../account.ts', '../teller.ts'].map((file) => new URL(file, import.meta.url).pathname)
 const askerFile = new URL('../asker.ts', import.meta.url).pathname
@@ -58,13 +58,13 @@ test.each([
 const heldByC = /held by c \(\w+\)$/
 
 test('keeps all writes when growing from one node and shrinking to another', async () => {
-  useDefaultsBefore('keepsFloor')
   await using cluster = await open(['a'])
   await restart(cluster, ['b', 'c'])
   expect(await deposit(cluster)).toEqual(all(2))
-  await cluster.through(cluster.stop('a'))
-  await cluster.advance(10_000)
-  await cluster.through(cluster.stop('c'))
+  const context = { node: cluster.node('b').node, signal: new AbortController().signal }
+  const { waitingFor } = await cluster.through(clusterShrink.run({ nodes: 'a,c' }, context))
+  expect(waitingFor).toBeNull()
+  for (const name of 'ac') await cluster.through(cluster.stop(name))
   expect(await deposit(cluster, 'b')).toEqual(all(3))
 })
 

@@ -2,14 +2,12 @@
 import { describe, expect, test } from 'vitest'
 import { entityAt, StockedCluster } from './stocked-cluster.ts'
 import { voteKeptMs } from '../../../../../node/cluster/consensus/voters.ts'
-import { hasFloor } from '../../../../../runtime/cluster/state/redundancy.ts'
 import { clusterShrink } from '../../../../../node/commands/built-in/cluster/cluster-shrink.ts'
 
 const size = 40
 
-async function open(compatibility: string | undefined, names = 'abc') {
+async function open(names = 'abc') {
   const cluster = new StockedCluster({ journal: 'disk' })
-  cluster.nodeOptions = { compatibility }
   await cluster.open(names, size)
   return cluster
 }
@@ -39,13 +37,13 @@ async function expectWritesOnTwoDisks(cluster) {
 }
 
 test.each([
-  [undefined, 'kill', 'ab'],
-  ['0.8', 'kill', 'bc'],
-  ['0.8', 'stop', 'ab'],
-  ['0.8', 'stop', 'ac'],
-  ['0.8', 'stop', 'bc'],
-])('with %s, after a %s of all nodes, %s serve everything on two disks', async (compatibility, how, pair) => {
-  await using cluster = await open(compatibility)
+  ['kill', 'ab'],
+  ['kill', 'bc'],
+  ['stop', 'ab'],
+  ['stop', 'ac'],
+  ['stop', 'bc'],
+])('after a %s of all nodes, %s serve everything on two disks', async (how, pair) => {
+  await using cluster = await open()
   await all(cluster, how, 'abc')
   await all(cluster, 'boot', pair)
   await expectWritesOnTwoDisks(cluster)
@@ -55,7 +53,7 @@ test.each([
 test.each(['ab', 'ac', 'bc'])(
   'after the nodes stop one by one between writes, %s serve everything',
   async (pair) => {
-    await using cluster = await open('0.8')
+    await using cluster = await open()
     await all(cluster, 'stop', 'c')
     await cluster.fill(size / 2)
     await all(cluster, 'stop', 'b')
@@ -71,7 +69,7 @@ test.each(['ab', 'ac', 'bc'])(
 test.each(['a', 'b'])(
   'when %s dies during the hold, the returning node and the substitute serve',
   async (dead) => {
-    await using cluster = await open('0.6')
+    await using cluster = await open()
     await cluster.fill(10 * size)
     cluster.kill('c')
     await cluster.advance(6_000)
@@ -92,7 +90,7 @@ test.each([
   ['while its mirror has a substitute', 'a', 'c'],
   ['while it is a stand-in', 'b', 'c'],
 ])('a journal that returns a moment old %s loses nothing', async (_, away, crashing) => {
-  await using cluster = await open('0.8')
+  await using cluster = await open()
   await all(cluster, 'kill', away)
   await cluster.advance(6_000)
   await cluster.fill(size)
@@ -107,7 +105,7 @@ test.each([
 })
 
 test('the count of copies reports lasting gaps, and leaves a hold alone', async () => {
-  await using cluster = await open('0.8', 'abcde')
+  await using cluster = await open('abcde')
   const measure = () => cluster.running[0].cluster.mirrors.copies.measure()
   expect(measure()).toMatchObject({ shards: [0, 0, 256], unavailable: 0, unprotected: 0 })
   const holders = cluster.facts.replicas('#0').inSync.join('')
@@ -121,7 +119,7 @@ test('the count of copies reports lasting gaps, and leaves a hold alone', async 
 })
 
 test('a node without a quorum does not count the copies of its dead peers', async () => {
-  await using cluster = await open('0.8')
+  await using cluster = await open()
   const counts = async () => {
     const reports = await cluster.through(cluster.node('a').node.admin.nodes())
     return reports.find(({ name }) => name === 'a').statistics.copies.shards
@@ -137,9 +135,9 @@ test('a node without a quorum does not count the copies of its dead peers', asyn
 
 describe('the floor', () => {
   test('holds a write back while only one journal is up', async () => {
-    await using cluster = await open('0.8')
+    await using cluster = await open()
     await all(cluster, 'stop', 'bc')
-    await cluster.start('b', { hasJournal: false, compatibility: '0.8' })
+    await cluster.start('b', { hasJournal: false })
     await cluster.advance(10_000)
     expect(cluster.node('a').cluster.mayAct).toBe(true)
     const write = entityAt(cluster.node('a').node, 'item/new').ask('add', 1)
@@ -149,7 +147,7 @@ describe('the floor', () => {
   })
 
   test('keeps three seats for any time, and gives an absent one to a node with a new name', async () => {
-    await using cluster = await open('0.8')
+    await using cluster = await open()
     await all(cluster, 'stop', 'c')
     await cluster.advance(voteKeptMs + 5_000)
     expect(votersOf(cluster)).toBe(3)
@@ -161,19 +159,8 @@ describe('the floor', () => {
     await expectAllServed(cluster)
   })
 
-  test('ends with a node of an older compatibility, and returns without it', async () => {
-    await using cluster = await open('0.8')
-    for (const compatibility of ['0.6', '0.7']) {
-      await all(cluster, 'stop', 'c')
-      cluster.nodeOptions = { compatibility }
-      await cluster.ready('c')
-      await cluster.advance(3_000)
-      expect(hasFloor(cluster.facts)).toBe(compatibility === '0.7')
-    }
-  })
-
   test.each(['c', 'a,b'])('lets "cluster shrink %s" leave a cluster that restarts', async (nodes) => {
-    await using cluster = await open('0.8')
+    await using cluster = await open()
     const context = { node: cluster.node('a').node, signal: new AbortController().signal }
     const { remaining, waitingFor } = await cluster.through(clusterShrink.run({ nodes }, context))
     expect(waitingFor).toBeNull()

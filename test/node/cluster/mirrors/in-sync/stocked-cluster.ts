@@ -31,7 +31,7 @@ export class StockedCluster extends TestCluster {
   acknowledged = new Map<string, string[]>()
   processes = []
   moreApps = []
-  nodeOptions = { compatibility: '0.6' }
+  nodeOptions = {}
   #notes = 0
 
   get facts() {

@@ -6,7 +6,6 @@ import { completion } from '../../../../../node/console/parser/completion.ts'
 import { sizeText } from '../../../../../node/commands/framework/format/units.ts'
 import { openConsole } from '../../../console/fixtures/test-console.ts'
 import { TestNode } from 'troupe/testing'
-import { useDefaultsBefore } from '../../../../support/defaults.ts'
 import type { TestConsole } from '../../../console/fixtures/test-console.ts'
 
 async function openSet(): Promise<TestConsole> {
@@ -69,7 +68,6 @@ test('the banner says how many threads there are', async () => {
 })
 
 test('threads are listed with what is in them', async () => {
-  useDefaultsBefore('omitsSpareThread')
   await using harness = await openSet()
   const lines = (await harness.run('threads')).split('\n')
   expect(lines[0]).toMatch(/^SLOT +ID +STATUS +ROOTS +ACTORS +LOAD/)
@@ -77,7 +75,6 @@ test('threads are listed with what is in them', async () => {
     ['0', '0', 'main', '0', '0'],
     ['1', '1', 'up', '1', '1'],
     ['2', '2', 'up', '2', '3'],
-    ['3', 'spare', '0', '0', '%'],
   ])
 })
 

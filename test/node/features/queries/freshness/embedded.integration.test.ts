@@ -8,7 +8,6 @@ import { ResultCache } from '../../../../../node/features/queries/result-cache.t
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 import { CardModel, clientOf, keys } from './card-model.ts'
 import { app, card, meter } from './cards-app.ts'
-import { useDefaultsBefore } from '../../../../support/defaults.ts'
 
 const options = { apps: [app] }
 const stateOf = (rank) => ({ rank, tags: [`t${rank}`], text: 't' })
@@ -139,7 +138,6 @@ test('an owner that has handed a shard off without hearing of the result does no
 })
 
 test('a query by key ignores another entity that cannot be indexed, and a cached list does not', async () => {
-  useDefaultsBefore('undoesUnindexedChange')
   const {
     cluster,
     nodes: [{ node }],

@@ -21,7 +21,7 @@ const item = itemWith(({ rank }) => ({ rank }))
 async function filledFolder() {
   const data = mkdtempSync(join(tmpdir(), 'troupe-kept-'))
   onTestFinished(() => rmSync(data, { recursive: true }))
-  const options = { data, threads: 0, compatibility: '0.7' } as const
+  const options = { data, threads: 0 } as const
   await using node = await startNode(options)
   await Promise.all(Array.from({ length: 50 }, (_, n) => node.entity(item, `k${n}`).ask('set', n, patient)))
   await node.query(item, patient)

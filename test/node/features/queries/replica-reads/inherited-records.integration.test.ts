@@ -1,6 +1,5 @@
 // A new owner may have a record that its predecessor never acknowledged. Once a read has shown it, it must not be lost.
 import { describe, expect, test, vi } from 'vitest'
-import { inheritedWaitMs } from '../../../../../node/cluster/mirrors/failover/inherited-records.ts'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
 import { planQuery } from '../../../../../node/features/queries/query-plan.ts'
 import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
@@ -67,12 +66,7 @@ function stall({ cluster }) {
   return vi.spyOn(cluster.mirrors.server, 'handle').mockImplementation(async () => undefined)
 }
 
-describe.each([
-  { mirrors: 1, compatibility: '0.8' },
-  { mirrors: 2, compatibility: '0.8' },
-  { mirrors: 1, compatibility: '0.7' },
-  { mirrors: 2, compatibility: '0.7', foundingLevel: 8 },
-])('with $mirrors mirrors and $compatibility', (options) => {
+describe.each([{ mirrors: 1 }, { mirrors: 2 }])('with $mirrors mirrors', (options) => {
   test.each(Object.keys(reads))('a record that %s has shown survives a second failure', async (name) => {
     const { cluster, nodes } = await inherit(options)
     expect(await cluster.through(reads[name](cluster, nodes[1]))).toBe(both)
@@ -101,14 +95,6 @@ test('a query fails while a stalled replica lacks the record, until that replica
   await expect(cluster.through(early)).rejects.toMatchObject({ code: 'records-unreachable' })
   heal()
   expect(await cluster.through(queried(nodes[1], { keys: [key] }))).toBe(both)
-})
-
-test('before 0.8, reads wait only briefly for a stalled replica, and only once', async () => {
-  const { cluster, nodes } = await inherit({ compatibility: '0.7' })
-  stall(nodes[2])
-  expect(await cluster.through(queried(nodes[1], { keys: [key] }), inheritedWaitMs + 50)).toBe(both)
-  for (const read of Object.values(reads))
-    expect(await cluster.through(read(cluster, nodes[1]), 150)).toBe(both)
 })
 
 test('a baseline does not hide a write in flight', async () => {
@@ -178,23 +164,17 @@ test('after a failover to a node that has copied many entities, a read replicate
   expect(inherited.length).toBeLessThan(10)
 })
 
-test.each([
-  ['0.8', 1],
-  ['0.7', 0],
-])(
-  'with %s, a large catch-up makes an idle owner renew its baselines %i times',
-  async (compatibility, times) => {
-    const paths = Array.from({ length: 750 }, (_, number) => `rack/r-${number}`)
-    const cluster = await ShelfCluster.open({ mirrors: 1, paths, compatibility })
-    const holders = cluster.holdersOf(path)
-    const { baselines, ownership, sets } = holders[0].cluster.mirrors
-    const { member } = cluster.running.find((one) => !holders.includes(one)).cluster
-    const renewals = vi.spyOn(baselines, 'renew')
-    for (const shard of ownership.shardKeys()) sets.runner.start({ key: shard, member, epoch: 0 })
-    await cluster.advance(10_000)
-    expect(renewals).toHaveBeenCalledTimes(times)
-  },
-)
+test('a large catch-up makes an idle owner renew its baselines once', async () => {
+  const paths = Array.from({ length: 750 }, (_, number) => `rack/r-${number}`)
+  const cluster = await ShelfCluster.open({ mirrors: 1, paths })
+  const holders = cluster.holdersOf(path)
+  const { baselines, ownership, sets } = holders[0].cluster.mirrors
+  const { member } = cluster.running.find((one) => !holders.includes(one)).cluster
+  const renewals = vi.spyOn(baselines, 'renew')
+  for (const shard of ownership.shardKeys()) sets.runner.start({ key: shard, member, epoch: 0 })
+  await cluster.advance(10_000)
+  expect(renewals).toHaveBeenCalledTimes(1)
+})
 
 test('a handoff passes on a record that is still uncommitted', async () => {
   const { cluster, nodes } = await inherit({ mirrors: 1 })

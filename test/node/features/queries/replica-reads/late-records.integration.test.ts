@@ -35,11 +35,7 @@ async function seqOn(cluster: ShelfCluster, node): Promise<number> {
   return (await cluster.through(journalOf(node).head(path))).seq
 }
 
-describe.each([
-  { mirrors: 1, compatibility: '0.8' },
-  { mirrors: 2, compatibility: '0.8' },
-  { mirrors: 2, compatibility: '0.7' },
-])('with $mirrors mirrors and $compatibility', (options) => {
+describe.each([{ mirrors: 1 }, { mirrors: 2 }])('with $mirrors mirrors', (options) => {
   test('a record that the new owner was still syncing at its first read survives a second failure', async () => {
     const { cluster, owner, successor } = await failOver(options, 'successor')
     await cluster.through(successor.node.queries.query('shelf', {}))
@@ -52,16 +48,13 @@ describe.each([
   })
 })
 
-test.each(['0.8', '0.7'])(
-  'with %s, a handoff includes a record that the new owner was still syncing',
-  async (compatibility) => {
-    const { cluster, successor, third } = await failOver({ mirrors: 1, compatibility }, 'successor')
-    await cluster.through(successor.cluster.drain(successor.cluster.member))
-    await cluster.advance(syncMs + 5_000)
-    expect(cluster.nodesOf(path)[0]).toBe(third)
-    expect(await cluster.shown(path)).toEqual([both])
-  },
-)
+test('a handoff includes a record that the new owner was still syncing', async () => {
+  const { cluster, successor, third } = await failOver({ mirrors: 1 }, 'successor')
+  await cluster.through(successor.cluster.drain(successor.cluster.member))
+  await cluster.advance(syncMs + 5_000)
+  expect(cluster.nodesOf(path)[0]).toBe(third)
+  expect(await cluster.shown(path)).toEqual([both])
+})
 
 test('a mirror does not show a record that it was still syncing when the new owner compared its copy', async () => {
   const { cluster, owner, successor } = await failOver({ mirrors: 2 }, 'third')

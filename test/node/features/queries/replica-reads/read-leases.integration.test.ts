@@ -20,11 +20,8 @@ function dropCopiesTo({ cluster }): void {
   vi.spyOn(cluster.mirrors.server, 'handle').mockImplementation(async () => undefined)
 }
 
-test.each([
-  ['0.7', 20],
-  [undefined, 0],
-])('with compatibility %s, ten reads by key and ten gets make %i checks', async (compatibility, checks) => {
-  const cluster = await ShelfCluster.open(compatibility && { compatibility })
+test('ten reads by key and ten gets make no check', async () => {
+  const cluster = await ShelfCluster.open()
   const [, mirror] = cluster.nodesOf(path)
   await renewLease(cluster, mirror)
   const calls = vi.spyOn(mirror.cluster, 'call')
@@ -32,7 +29,7 @@ test.each([
     await cluster.through(itemsByKey(mirror))
     await cluster.through(cluster.stateOn(mirror, path))
   }
-  expect(calls.mock.calls.filter(([, method]) => method === 'writes')).toHaveLength(checks)
+  expect(calls.mock.calls.filter(([, method]) => method === 'writes')).toEqual([])
 })
 
 test('a mirror that misses the end of its place in the set stops reading when its lease ends', async () => {
@@ -114,16 +111,12 @@ test('a lease does not cover a shard without records', async () => {
 })
 
 test('a failover does not wait for read leases', async () => {
-  const resumedMs: number[] = []
-  for (const options of [{ compatibility: '0.7' }, {}]) {
-    const cluster = await ShelfCluster.open(options)
-    const [owner, mirror] = cluster.nodesOf(path)
-    await cluster.shown(path)
-    cluster.kill(owner.name)
-    await cluster.until(() => mirror.cluster.facts.member(owner.cluster.member) === undefined)
-    const startMs = cluster.clock.now()
-    await cluster.through(cluster.add(mirror, path, 'second'))
-    resumedMs.push(cluster.clock.now() - startMs)
-  }
-  expect(resumedMs[1]).toBeLessThan(resumedMs[0] + readLeaseMs / 2)
+  const cluster = await ShelfCluster.open()
+  const [owner, mirror] = cluster.nodesOf(path)
+  await cluster.shown(path)
+  cluster.kill(owner.name)
+  await cluster.until(() => mirror.cluster.facts.member(owner.cluster.member) === undefined)
+  const startMs = cluster.clock.now()
+  await cluster.through(cluster.add(mirror, path, 'second'))
+  expect(cluster.clock.now() - startMs).toBeLessThan(readLeaseMs / 2)
 })

@@ -31,26 +31,6 @@ test('the owners answer until the cluster is finalized', async () => {
   expect(await cluster.remoteReadsOf(b)).toEqual([])
 })
 
-test.each([1, 2])(
-  'before 0.8, with %i mirrors, a mirror reads from the owner and waits for no slow disk there',
-  async (mirrors) => {
-    const cluster = await ShelfCluster.open({ compatibility: '0.7', mirrors })
-    const [owner, mirror] = cluster.holdersOf('shelf/r-0')
-    await cluster.shown('shelf/r-0')
-    const calls = cluster.running.map((one) => vi.spyOn(one.cluster, 'call'))
-    const heal = cluster.slowSyncs(owner, 300)
-    const adding = cluster.add(owner, 'shelf/r-0', 'second')
-    await cluster.advance(20)
-    const items = await cluster.through(Promise.all(cluster.itemsOn(mirror, 'shelf/r-0')), 10)
-    expect(items).toEqual(['first', 'first', 'first'])
-    await cluster.through(adding)
-    heal()
-    await cluster.advance(1_000)
-    expect(calls.flatMap(({ mock }) => mock.calls.map(([, method]) => method))).not.toContain('committedRows')
-    expect(await cluster.remoteReadsOf(mirror)).toContain(owner.name)
-  },
-)
-
 test.each(paths)('no node shows a write to "%s" while one mirror lacks it', async (path) => {
   const cluster = await ShelfCluster.open()
   const [owner, , slow] = cluster.nodesOf(path)

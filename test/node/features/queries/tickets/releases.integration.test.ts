@@ -25,9 +25,9 @@ async function filled(first: any = releases.first, count = 30) {
     await node.stop()
     rmSync(journal, { recursive: true })
   })
-  async function release(options, compatibility?) {
+  async function release(options) {
     await node?.stop()
-    node = await startNode({ journal, threads: 0, apps: [appOf(options, compatibility)] })
+    node = await startNode({ journal, threads: 0, apps: [appOf(options)] })
     return { ...clientOf(node, options.index), node }
   }
   const [model, client] = [new TicketModel(1), await release(first)]
@@ -113,13 +113,10 @@ test('a rollback does not use the values of a field that was removed meanwhile',
   expect((await client.query(byScore)).total).toBe(model.sent.length)
 })
 
-test.each([
-  [{ indexVersion: 2 }, '0.6'],
-  [{}, '0.5'],
-])('with %o and %s, only a query by key answers during the build', async (options, compatibility) => {
+test('with a new indexVersion, only a query by key answers during the build', async () => {
   const { release } = await filled()
   holdBuilds()
-  const client = await release({ ...releases.added, ...options }, compatibility)
+  const client = await release({ ...releases.added, indexVersion: 2 })
   await expect(client.query({ timeoutMs: 50 })).rejects.toMatchObject(incomplete)
   expect(await client.query({ keys: ['t3'] })).toMatchObject({
     rows: [{ fields: { score: 4 } }],

@@ -19,7 +19,6 @@ const fill = defineCommand({
 
 export const app = defineApp({
   name: 'tickets',
-  compatibility: '0.6',
   entities: [ticket],
   commands: [fill],
   access: { ticket: { role: 'admin' } },

@@ -43,5 +43,4 @@ export function ticketOf(options): any {
   })
 }
 
-export const appOf = (options, compatibility: any = '0.6') =>
-  defineApp({ name: 'tickets', compatibility, entities: [ticketOf(options)] })
+export const appOf = (options) => defineApp({ name: 'tickets', entities: [ticketOf(options)] })

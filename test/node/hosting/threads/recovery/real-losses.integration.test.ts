@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { startNode } from 'troupe'
 import { serveProcesses } from '../../../../support/serve.ts'
-import { useDefaultsBefore } from '../../../../support/defaults.ts'
 
 const line = expect.stringMatching(/^plans-app/)
 
@@ -28,7 +27,6 @@ test.each([
 })
 
 test('a replacement runs the files as they were, and refuses to start without one', async () => {
-  useDefaultsBefore('omitsSpareThread')
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-losses-'))
   const release = (price) => {
     const files = {

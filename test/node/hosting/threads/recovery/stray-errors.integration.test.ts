@@ -1,7 +1,6 @@
 // A stray error costs the actor that made it, and not its neighbours.
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { useDefaultsBefore } from '../../../../support/defaults.ts'
 
 const actors = new URL('stray-actors.ts', import.meta.url).href
 
@@ -41,11 +40,8 @@ test.each([0, 1])(
   },
 )
 
-test.each(['throwLater', 'exit', 'spin'])(
-  'an entity that ends its thread by %s is named and isolated',
-  (message) => {
-    if (message === 'throwLater') useDefaultsBefore('containsCallbackErrors')
-    const body = `
+test.each(['exit', 'spin'])('an entity that ends its thread by %s is named and isolated', (message) => {
+  const body = `
     const seen = []
     let losses = 0
     node.runtime.host.events.follow(({ kind, subject }) => {
@@ -58,19 +54,18 @@ test.each(['throwLater', 'exit', 'spin'])(
       seen.push(await join())
     }
     console.log(String(seen))`
-    const options = { threads: 1, ...(message === 'spin' && { threadStallMs: 1_000 }) }
-    expect(printedBy(options, body)).toBe('careless/k,1,careless/k,2\n')
-  },
-)
+  const options = { threads: 1, ...(message === 'spin' && { threadStallMs: 1_000 }) }
+  expect(printedBy(options, body)).toBe('careless/k,1,careless/k,2\n')
+})
 
-test.each([0, 1])('with 0.7 and %i threads, a throwing callback restarts only its actor', (threads) => {
+test.each([0, 1])('with %i threads, a throwing callback restarts only its actor', (threads) => {
   const body = `
     const actor = await node.spawn(careless)
     await actor.ask('count')
     await actor.ask('throwLater')
     while ((await actor.ask('count')) !== 1) await setTimeout(20)
     console.log(await actor.ask('awaitThrow').catch(({ code }) => code), String([await actor.ask('count'), await join()]))`
-  expect(printedBy({ threads, compatibility: '0.8' }, body)).toBe('handler-failed 1,2\n')
+  expect(printedBy({ threads }, body)).toBe('handler-failed 1,2\n')
 })
 
 test.each([
@@ -78,17 +73,17 @@ test.each([
   ['throwLaterSync', 1],
   ['throwAfterRestart', 1],
   ['throwAfterDown', 0],
-])('with 0.7, the callback of %s restarts only its actor, with %i threads', (message, threads) => {
+])('the callback of %s restarts only its actor, with %i threads', (message, threads) => {
   const body = `
     const actor = await node.spawn(careless)
     await actor.ask('count')
     await actor.ask('${message}')
     while ((await actor.ask('count')) !== 1) await setTimeout(20)
     console.log(String(await join()))`
-  expect(printedBy({ threads, compatibility: '0.8' }, body)).toBe('2\n')
+  expect(printedBy({ threads }, body)).toBe('2\n')
 })
 
-test.each([0, 1])('with 0.7 and in thread %i, a stray error fails its own incarnation, at once', (thread) => {
+test.each([0, 1])('in thread %i, a stray error fails its own incarnation, at once', (thread) => {
   const body = `
     const spawn = () => node.spawn(careless, { place: { thread: ${thread} }, directives: [{ code: 'sold-out', directive: 'restart' }] })
     const [queued, burst, caller, mover] = await Promise.all([spawn(), spawn(), spawn(), spawn()])
@@ -101,13 +96,13 @@ test.each([0, 1])('with 0.7 and in thread %i, a stray error fails its own incarn
     await setTimeout(100)
     const restarts = await Promise.all([burst, caller, mover].map((ref) => ref.ask('restarts')))
     console.log(String([count, restarts, await join()]))`
-  expect(printedBy({ threads: 1, compatibility: '0.8' }, body)).toBe('1,1,1,0,2\n')
+  expect(printedBy({ threads: 1 }, body)).toBe('1,1,1,0,2\n')
 })
 
-test("with 0.7, a stopped actor's callback and the host's own still end their threads", () => {
+test("a stopped actor's callback and the host's own still end their threads", () => {
   const body = `
     await (await node.spawn(careless)).ask('stopAndThrow')
     while (node.coordinator.workerPool.replaced === 0) await setTimeout(20)
     setImmediate(() => { throw new Error(['from', 'the', 'host'].join(' ')) })`
-  expect(() => printedBy({ threads: 1, compatibility: '0.8' }, body)).toThrow('from the host')
+  expect(() => printedBy({ threads: 1 }, body)).toThrow('from the host')
 })

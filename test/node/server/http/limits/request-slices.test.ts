@@ -5,10 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { defineApp, defineCommand, startService } from '../../../../../index.ts'
 import { connect } from '../../../../../node/client/index.ts'
 
-test.each([
-  ['0.7', 10],
-  ['0.8', 2],
-] as const)('a burst starts in slices: with %s, %i ms in each turn', async (compatibility, sliceMs) => {
+test('a burst starts in slices of 2 ms in each turn', async () => {
   let nowMs = 0
   let inTurn = 0
   const turns: number[] = []
@@ -19,7 +16,7 @@ test.each([
   const commands = [defineCommand({ name: 'render', summary: 'Take a millisecond.', role: 'public', run })]
   using data = mkdtempDisposableSync(join(tmpdir(), 'troupe-slices-'))
   await using service = await startService({
-    apps: [defineApp({ name: 'sample', compatibility, commands })],
+    apps: [defineApp({ name: 'sample', commands })],
     threads: 0,
     log: false,
     data: data.path,
@@ -31,5 +28,5 @@ test.each([
   using _ = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
   await Promise.all(Array.from({ length: 200 }, () => client.call('render')))
   // The first and the last turns are not full.
-  expect(turns.toSorted((a, b) => a - b)[turns.length >> 1]).toBe(sliceMs)
+  expect(turns.toSorted((a, b) => a - b)[turns.length >> 1]).toBe(2)
 })

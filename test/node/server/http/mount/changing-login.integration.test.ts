@@ -94,13 +94,9 @@ test('a visitor does not see what authenticate has thrown', async () => {
   ])
 })
 
-test.for([
-  ['0.7', 'caller-changed'],
-  ['0.6', 'done'],
-])('with %s, a request between two changes of cookies is %s', async ([compatibility, outcome]) => {
+test('a request between two changes of cookies fails with caller-changed', async () => {
   await using own = await startService({
     apps: [app],
-    compatibility,
     threads: 0,
     http: { listen: '127.0.0.1:0' },
   })
@@ -119,5 +115,5 @@ test.for([
   client.reconnect()
   const between = [write(true), write(false)]
   client.reconnect()
-  expect(await Promise.all([...between, write(true)])).toEqual([outcome, outcome, 'done'])
+  expect(await Promise.all([...between, write(true)])).toEqual(['caller-changed', 'caller-changed', 'done'])
 })

@@ -1,0 +1,8 @@
+import { expect, test } from 'vitest'
+import { confineLaptops } from '../../../actors/academy/service/confinement.ts'
+
+test('laptops are confined by default', () => {
+  const messageFilters = new Map()
+  confineLaptops({ config: {}, cluster: { messageFilters }, every() {} })
+  expect(messageFilters.get('academy')({ kind: 'local', path: 'grades', message: 'read' })).toBe(false)
+})

@@ -1,0 +1,12 @@
+// The edits that programs of the previous release need today. Each must follow a row of the changelog.
+
+export interface Edit {
+  /** The first cell of a row of the newest table "What you must do" in CHANGELOG.md. */
+  readonly row: string
+  /** A file of the previous release, in which `find` occurs. */
+  readonly file: string
+  readonly find: string
+  readonly replace: string
+}
+
+export const edits: readonly Edit[] = []
