@@ -6,7 +6,6 @@ import { programsFor, runsDefault, workloadNames } from './suite.ts'
 import { runStandalone, standaloneSuites } from './standalone.ts'
 import { suites } from './suites.ts'
 import { tableFoot, tableHead, tableRow } from './table.ts'
-import { setUnpinned } from '../scripts/unpinned.ts'
 import type { RunRequest } from './arguments.ts'
 import type { Result } from './compare.ts'
 
@@ -24,10 +23,6 @@ const usage = [
 
 // Workloads fail actors and kill nodes on purpose. Their processes inherit this.
 process.env['TROUPE_LOG'] ??= 'silent'
-// They also get the newest defaults wherever they set none.
-setUnpinned(process.env['TEST_COMPATIBILITY'] ?? '0.8')
-process.env['NODE_OPTIONS'] =
-  `${process.env['NODE_OPTIONS'] ?? ''} --import=${import.meta.resolve('../scripts/unpinned.ts')}`
 // The reader may close the pipe early, as `head` does.
 process.stdout.on('error', () => process.exit(0))
 process.exitCode = await main()
