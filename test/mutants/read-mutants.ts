@@ -146,8 +146,8 @@ export const copyReadMutants: readonly Mutant[] = [
   {
     name: 'a large catch-up leaves its old baseline',
     file: 'node/cluster/mirrors/catch-up/baseline-renewal.ts',
-    find: 'if (hasCopied && ',
-    plant: 'if (!hasCopied && false && ',
+    find: 'if (hasCopied) return true',
+    plant: '',
     tests: [inherited],
     testName: 'a large catch-up',
   },

@@ -65,7 +65,13 @@ const outages: Record<string, Setup> = {
     return (key) => node.entity(shop, key).ask('go')
   },
   async 'cannot be indexed'(node, isBad) {
-    const shop = entity({ index: () => ({ isOpen: bugIf(isBad()) }) })
+    // An entity would undo the message. A durable actor stores its event.
+    const shop = defineActor('shop', {
+      state: () => ({}),
+      index: () => ({ isOpen: bugIf(isBad()) }),
+      events: { gone() {} },
+      on: { go: (self) => self.persist('gone') },
+    })
     await node.apps.add(defineApp({ name: 'shop', entities: [shop] }))
     return (key) => node.entity(shop, key).ask('go')
   },

@@ -4,7 +4,7 @@ import { readText } from '../../../scripts/source-tree.ts'
 import { edits } from './edits.ts'
 import { hasHistory, ReleaseTree } from './release-tree.ts'
 
-const pages = ['README.md', 'docs/guides/entities.md', 'docs/guides/workflows.md', 'docs/guides/queries.md']
+const pages = ['README.md', 'docs/build/entities.md', 'docs/build/workflows.md', 'docs/build/queries.md']
 
 test('each edit follows a row of the changelog', () => {
   const [, newest = ''] = readText('CHANGELOG.md').split(/^## /m)
