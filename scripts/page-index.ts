@@ -43,7 +43,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration compatibility upgrade-earlier earlier-releases entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
+    'api/README commands console configuration entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
   ],
   [
     'Internals',
@@ -52,10 +52,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   ],
 ]
 
-/**
- * `guides/` is left out: it only forwards the paths that the messages of earlier releases name.
- * @throws {Error} if a page is in no section
- */
+/** @throws {Error} if a page is in no section */
 export function sections(): Section[] {
   const listed = order.map(([title, folder, names]) => ({
     title,
@@ -66,7 +63,7 @@ export function sections(): Section[] {
   }))
   const known = new Set(listed.flatMap(({ pages }) => pages.map(({ path }) => `docs/${path}`)))
   const missing = pathsUnder('docs').find(
-    (path) => /^docs\/(?!README|guides|reference\/api).*\.md$/.test(path) && !known.has(path),
+    (path) => /^docs\/(?!README|reference\/api).*\.md$/.test(path) && !known.has(path),
   )
   if (missing !== undefined) throw new Error(`Add ${missing} to a section in scripts/page-index.ts`)
   return listed

@@ -71,7 +71,6 @@ function seatPlayers(self: Match): void {
 
 export const app = defineApp({
   name: 'arena',
-  compatibility: '0.8',
   requires: ['identity'],
   entities: [match],
   access: { match: { role: 'user', presence: true, watch: true, query: true, messages: ['steer'] } },

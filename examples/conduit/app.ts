@@ -8,7 +8,6 @@ import { writes } from './writes.ts'
 
 export const app = defineApp({
   name: 'conduit',
-  compatibility: '0.8',
   entities: [user, claim, article, comment, favorite],
   commands: [...accountCommands, ...reads, ...writes],
   start: () => void secret(),

@@ -14,7 +14,6 @@ const support = defineAgent('support', {
 
 export const app = defineApp({
   name: 'support',
-  compatibility: '0.8',
   requires: ['agents'],
   entities: [support],
   roles: { supervisor: { summary: 'approves refunds' } },

@@ -73,7 +73,6 @@ const isMember: NonNullable<AccessRule['allows']> = async ({ caller, key, entity
 
 export const app = defineApp({
   name: 'tickets',
-  compatibility: '0.8',
   entities: [org, seat, wallet, checkout, payment, waitingRoom],
   commands: [refund, webhook],
   web: { dir: new URL('./dist', import.meta.url) },

@@ -6,7 +6,6 @@ The manual for the installed version is in \`node_modules/troupe/docs/\`. Begin 
 
 These rules are easy to break:
 
-- Keep \`compatibility\` pinned in \`defineApp\`.
 - An entity's handler is all or nothing. Throw a \`Fault\` to refuse a message. Any other error is a bug.
 - Ask other entities before the handler's first change. To act after it, use \`tell\` with \`reliable: true\`, or a workflow.
 - Keep plain data in states and payloads: no functions or class instances. Module variables are not shared between threads or nodes.

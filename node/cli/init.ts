@@ -55,7 +55,6 @@ const add = defineCommand({
 
 export const app = defineApp({
   name: 'counters',
-  compatibility: '0.8',
   entities: [counter],
   commands: [add],
   // A logged-in user may use the counter that has their name.

@@ -56,7 +56,7 @@ http:
   port: 7400
   # A kubernetes.io/tls Secret. Without one, nodes serve plain HTTP for an ingress that terminates TLS.
   tlsSecret: ''
-  # Without that Secret: the proxies that add to X-Forwarded-For. More than 1 needs an image of 0.5.0 or later.
+  # Without that Secret: the proxies that add to X-Forwarded-For.
   proxyHops: 1
   allowedHosts: []
 clusterPort: 4001

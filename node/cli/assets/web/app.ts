@@ -34,7 +34,6 @@ export const list = defineEntity('list', {
 
 export const app = defineApp({
   name: 'shop',
-  compatibility: '0.8',
   entities: [list],
   roles: { shopper: { summary: 'shares the order lists' } },
   access: { list: { role: 'shopper', messages: ['order', 'mark', 'clear'], watch: true, presence: true } },
