@@ -133,15 +133,11 @@ test.for([
   expect(check.warnings[0]).toMatch(new RegExp(`without exploring.*${message}`))
 })
 
-test('only a strict request adds file names, which a repair hides while it shows the hint', async () => {
+test('a series has its file names, which a repair hides while it shows the hint', async () => {
   await upload('visit_zebra.csv', 'id,n\n1,2\n')
   const source = { path: 'visit_*.csv', series: true }
   const answer = { sql: 'FROM visit' }
-  expect((await generate({ sources: [source] }, answer)).check.output.rows).toEqual([{ id: 1, n: 2 }])
-  const { id, check } = await generate(
-    { sources: [{ ...source, hide: ['_file'] }], strict: true, name: 'visits' },
-    answer,
-  )
+  const { id, check } = await generate({ sources: [{ ...source, hide: ['_file'] }], name: 'visits' }, answer)
   expect(check.output.rows).toEqual([{ id: 1, n: 2, _file: 'visit_zebra.csv' }])
   expect(JSON.stringify(model.seen)).not.toContain('zebra')
   await service.call('pipeline approve', { id })

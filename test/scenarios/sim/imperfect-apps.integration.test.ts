@@ -1,7 +1,7 @@
 // Skipped time, routes, bad releases, and the failures that simulateApp finds without a check.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { defineApp, defineEntity, defineRead, defineWorkflow } from 'troupe'
+import { defineActor, defineApp, defineEntity, defineRead, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
 const dayMs = 86_400_000
@@ -52,7 +52,6 @@ test('stuck work, paused runs, unindexed entities and early returns fail a seed,
   const job = defineWorkflow('job', (flow) => flow.step('read', () => undefined.name))
   const item = defineEntity('item', {
     state: () => ({ name: 'tea' }),
-    index: ({ name }) => ({ length: name.length }),
     on: {
       rename: ({ state }, name) => void (state.name = name),
       arm: (self) => void self.after(10, 'crash', undefined, { durable: true }),
@@ -60,10 +59,18 @@ test('stuck work, paused runs, unindexed entities and early returns fail a seed,
       crash: () => undefined.name,
     },
   })
-  const app = defineApp({ name: 'bugs', entities: [job, item] })
+  // An entity would undo a change that it cannot index. A durable actor stores its event.
+  const label = defineActor('label', {
+    state: () => ({ name: 'tea' }),
+    index: ({ name }) => ({ length: name.length }),
+    events: { renamed: (state, name) => void (state.name = name) },
+    on: { rename: (self, name) => self.persist('renamed', name) },
+  })
+  const app = defineApp({ name: 'bugs', entities: [job, item, label] })
   async function setup({ node }) {
     await node.entity(job, 'one').ask('start')
-    for (const name of ['arm', 'send', 'rename']) await node.entity(item, name).ask(name, null)
+    for (const name of ['arm', 'send']) await node.entity(item, name).ask(name, null)
+    await node.entity(label, 'one').ask('rename', null)
   }
   const check = ({ node }) =>
     node.transact([node.entity(item, 'hasty')], (one) => void one.ask('rename', 'milk'))
@@ -72,14 +79,14 @@ test('stuck work, paused runs, unindexed entities and early returns fail a seed,
     'job/one is paused:',
     'the stuck timer',
     'the stuck message',
-    'item is not indexed',
+    'label is not indexed',
     'Await every ask',
   ])
     expect(report).toContain(text)
   await simulateApp(app, {
     ...calm,
     setup,
-    allowStuck: ['job/one', 'item'],
+    allowStuck: ['job/one', 'item', 'label'],
     workload: ({ skip }) => skip(9 * dayMs),
   })
 })

@@ -1,5 +1,6 @@
 // Tests the lifecycle checkers with valid and invalid histories.
 import { describe, expect, test } from 'vitest'
+import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { checkSupervision } from '../../../../scenarios/testing/checkers/check-supervision.ts'
 import { checkTree } from '../../../../scenarios/testing/checkers/check-tree.ts'
@@ -332,6 +333,23 @@ cases('C-SUP', judge, [
 
 test('a missing decision in an incomplete history is inconclusive', () => {
   expect(checkSupervision([spawned(1), failed(1)], false).holds).toBe('unknown')
+})
+
+test('an entity that starts again while it passivates counts as a new actor', async () => {
+  await using node = await startTestNode()
+  const recorder = new LifecycleRecorder(node.runtime)
+  const stopped = Promise.withResolvers<void>()
+  const sleeper = defineActor('sleeper', { stopping: () => stopped.promise, on: { wake() {} } })
+  node.entities(sleeper, { idleMs: 1_000 })
+  await node.entity(sleeper, 'a').ask('wake')
+  await node.advance(2_500)
+  node.entity(sleeper, 'a').tell('wake')
+  stopped.resolve()
+  await node.settle()
+  const ids = recorder.history
+    .filter((one) => one.type === 'spawned' && one.path === 'sleeper/a')
+    .map(({ id }) => id)
+  expect([ids.length, new Set(ids).size]).toEqual([2, 2])
 })
 
 test('records a valid history from a running node', async () => {

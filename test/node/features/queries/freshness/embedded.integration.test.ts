@@ -1,5 +1,6 @@
 // Cached queries and reads in a simulated embedded cluster.
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { defineActor, defineApp } from 'troupe'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
 import { LiveServer } from '../../../../../node/features/live-views/live-server.ts'
 import { FollowedTypes } from '../../../../../node/features/queries/freshness/change-follower.ts'
@@ -138,13 +139,23 @@ test('an owner that has handed a shard off without hearing of the result does no
 })
 
 test('a query by key ignores another entity that cannot be indexed, and a cached list does not', async () => {
-  const {
-    cluster,
-    nodes: [{ node }],
-  } = await start()
-  const query = (given) => cluster.through(node.query(card, { ...given, allowIncomplete: false }))
+  // An entity would undo a change that it cannot index. A durable actor stores its event.
+  const label = defineActor('label', {
+    state: () => ({ text: '' }),
+    index: ({ text }) => ({ length: text.length }),
+    events: { set: (state, text) => void (state.text = text) },
+    on: { set: (self, text) => self.persist('set', text) },
+  })
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], {
+    apps: [defineApp({ name: 'labels', entities: [label] })],
+  })
+  await cluster.advance(3_000)
+  const set = (key, text) => cluster.through(node.entity(label, key).ask('set', text))
+  for (const key of keys) await set(key, key)
+  const query = (given) => cluster.through(node.query(label, { ...given, allowIncomplete: false }))
   for (const _ of [1, 2]) for (const limit of [1, 2, 3]) await query({ limit })
-  await cluster.through(node.entity(card, 'h').ask('set', { ...stateOf(1), tags: null }))
+  await set('h', null)
   expect((await query({ keys: keys.slice(0, 7) })).rows).toHaveLength(7)
   await expect(query({ keys: ['h'] })).rejects.toMatchObject({ code: 'index-incomplete' })
   await expect(query({ limit: 1 })).rejects.toMatchObject({ code: 'index-incomplete' })
