@@ -34,7 +34,7 @@ afterAll(async () => {
 async function generate(script, request = 'monthly revenue by country', source = 'invoices.csv') {
   replies = script
   seen = []
-  const started = await service.call('agents start', { request, source })
+  const started = await service.call('agents start', { request, source, full: false, explore: false })
   const show = () => service.call('agents show', started)
   await expect
     .poll(async () => (await show()).status, { timeout: 200_000, interval: 200 })

@@ -95,9 +95,9 @@ test('completes a transaction that a cut has caught between its commits', async 
 })
 
 test('names what crosses the selection, and leaves the partners of an entity that cannot be reverted', async () => {
-  const service = await openSite().serve()
+  await using service = await serveInProcess({ apps: [app], historyKeepMs: 86_400_000 })
   const { node, call } = service
-  const at = await service.save('before').then(now)
+  const at = await now()
   await transfer(service, 0)
   await node.entity(account, 'a').ask('withdraw', { id: 1, to: node.entity(account, 'c') as any })
   await eventually(async () =>
