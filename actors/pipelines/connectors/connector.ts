@@ -55,7 +55,7 @@ export interface ReadContext extends ConnectorContext {
   readonly isAccumulated?: boolean | undefined
   /** The key of a sink that upserts the rows as they are. */
   readonly upsertKey?: readonly string[] | undefined
-  /** Every sign that a listing is incomplete fails the task. Otherwise some signs only alert. */
+  /** Stored with the pipeline, because it decides the types of files' columns and which copies of files are skipped. */
   readonly isStrict?: boolean | undefined
   /** The task's policy for changed columns. */
   readonly drift?: string | undefined

@@ -150,7 +150,7 @@ function memoryOf(
   known: readonly Column[],
 ): { history?: FieldHistory; fieldNames?: FieldNames } {
   if (isAccumulated !== true || !hasOptionalFields(resolved)) return {}
-  const fieldNames = new FieldNames(checkpoint?.fields ?? [], known)
+  const fieldNames = new FieldNames(checkpoint?.fields, known)
   // Entities are read again when a field changes its type.
   return resolved.connector.name === 'entities'
     ? { fieldNames }

@@ -182,6 +182,17 @@ test('fields that differ only in case keep their columns', async () => {
   ])
 })
 
+test('a checkpoint without fields does not move a field to a new column', async () => {
+  const local = project({ 'in.json': '[{"ID":1}]' })
+  const checkpoint = { ...(await local.read({ path: 'in.json' })).checkpoint, fields: undefined }
+  const read = (text: string) => {
+    local.put('in.json', text)
+    return local.read({ path: 'in.json' }, { checkpoint, isAccumulated: true })
+  }
+  await expect(read('[{"id":2,"ID":3}]')).rejects.toMatchObject({ code: 'schema-drifted' })
+  expect((await read('[{"ID":2,"a":3,"A":4}]')).rows).toEqual([{ ID: 2, a: 3, A_2: 4 }])
+})
+
 test('reads the DuckDB types that Parquet lacks, and names a file that it cannot open', async () => {
   const local = project({ 'bad.duckdb': 'text' })
   const instance = await DuckDBInstance.create(local.path('in.duckdb'))

@@ -34,7 +34,7 @@ const childReadings = 3
 
 export const http: Driver<HttpOptions> = {
   async read(options, context) {
-    const { workspace, typing, loadId, isStrict } = context
+    const { workspace, typing, loadId } = context
     await using saved = loadId === undefined ? undefined : new SavedPages(context)
     await saved?.load()
     async function waitForQuota(delayMs: number): Promise<void> {
@@ -50,7 +50,7 @@ export const http: Driver<HttpOptions> = {
       send: (url: URL) => saved?.through(url, () => request(url)) ?? request(url),
       excerpt: client.excerpt.bind(client),
     }
-    const list: List = () => new Listing(pages, { ...options, isStrict }, workspace)
+    const list: List = () => new Listing(pages, options, workspace)
     const writer = new RecordWriter(workspace)
     if (context.parents === undefined)
       return { ...(await readListing(list(), writer, options, context)), startedMs: saved?.startedMs }
@@ -83,13 +83,11 @@ async function readListing(
     name.includes('.'),
   )
   // Only a source with a cursor can deliver a deferred record in its next run.
-  const defersEqual =
-    options.cursor !== undefined && (context.isStrict === true || options.cursorKey !== undefined)
+  const defersEqual = options.cursor !== undefined
   const earlier = context.position as Repeats | undefined
   const detector = new ShiftDetector(earlier, {
     key: options.cursorKey,
-    fallbackKey: context.isStrict === true ? context.upsertKey : undefined,
-    distrustsGrowth: context.isStrict === true,
+    fallbackKey: context.upsertKey,
     defersEqual,
   })
   let filledPages = 0
@@ -143,11 +141,11 @@ async function addChildren(
 async function readChildren(
   list: List,
   url: URL,
-  { workspace, limit = Infinity, isStrict }: ReadContext,
+  { workspace, limit = Infinity }: ReadContext,
 ): Promise<unknown[]> {
   let repeats: Repeats | undefined
   for (let reading = 1; ; reading++) {
-    const detector = new ShiftDetector(repeats, { distrustsGrowth: isStrict === true })
+    const detector = new ShiftDetector(repeats)
     const children = []
     for await (const page of list().read(url)) {
       for (const record of detector.add(page)) children.push(record)

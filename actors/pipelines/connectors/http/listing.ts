@@ -22,12 +22,10 @@ export interface PagingOptions {
   readonly offsetParam?: string
   readonly paging?: 'auto' | 'none'
   readonly checkTotal?: boolean
-  /** See `ReadContext`. */
-  readonly isStrict?: boolean | undefined
 }
 
 interface Page extends Signals {
-  /** Consulted where the other signals end the listing. They fail only a strict pipeline. */
+  /** Consulted where the other signals end the listing. */
   readonly adjacent: Signals
   /** Includes the signals of other lists. Consulted if this list has none. */
   readonly shared: Signals
@@ -94,10 +92,7 @@ export class Listing {
     let repeats: URL[] | undefined = []
     while (url !== undefined) {
       const reply = await this.#client.send(url)
-      if (last !== undefined && this.#isGap(last) && isRefusal(reply)) {
-        this.#reportMissing(gapInvalid(last))
-        break
-      }
+      if (last !== undefined && this.#isGap(last) && isRefusal(reply)) throw gapInvalid(last)
       if (counter !== undefined && this.#isPastEnd(reply, last ?? zero)) break
       const page = this.#parse(requireSuccess(reply))
       const { records } = page
@@ -137,7 +132,7 @@ export class Listing {
       if (url === undefined) this.#checkEnd(page, last)
       last = page
     }
-    if (repeats !== undefined && repeats.length > 0) this.#reportFixedList()
+    if (repeats !== undefined && repeats.length > 0) throw fixedList(this.#path)
     if (last === undefined && zero !== undefined) yield this.#accept(zero)
     const end = last ?? zero
     if (checkTotal && isWhole && end !== undefined) this.#checkTotal(first, end)
@@ -156,34 +151,31 @@ export class Listing {
     const { url, document, lacksList, isLast, adjacent } = page
     const flag = previous?.adjacent.flag ?? previous?.flag
     if (flag !== undefined && lacksList && !isLast && !adjacent.isLast)
-      this.#reportMissing(pagingInvalid(`${flag} announced another page, but that page has no list`))
+      throw pagingInvalid(`${flag} announced another page, but that page has no list`)
     // Some APIs leave out an empty list, so a link alone does not prove that records are missing.
-    else if (previous?.next !== undefined && lacksList && !this.#saysEnd(page) && !adjacent.isLast)
+    if (previous?.next !== undefined && lacksList && !this.#saysEnd(page) && !adjacent.isLast)
       this.#workspace.warn(
         `${url.pathname} linked to another page, but that page has no list; records may be missing`,
       )
     const isCounted = (this.#options.pageParam ?? this.#options.offsetParam) !== undefined
     if (isCounted && flag !== undefined && (adjacent.flag ?? page.flag) !== undefined && !this.#saysEnd(page))
-      this.#reportMissing(pagingInvalid(`${flag} announces more records, but the page is empty`))
+      throw pagingInvalid(`${flag} announces more records, but the page is empty`)
     if (this.#path !== undefined && valueAt(document, 'truncated') === true)
-      this.#reportMissing(pagingInvalid(`The last page of ${url.pathname} says that it is truncated`))
+      throw pagingInvalid(`The last page of ${url.pathname} says that it is truncated`)
     if (isLast || adjacent.isLast) return
-    if (this.#isGap(page)) this.#reportMissing(gapInvalid(page))
+    if (this.#isGap(page)) throw gapInvalid(page)
     const sign =
       this.#path === undefined ? undefined : restSignOf(url, { envelope: document, listPath: this.#path })
-    if (sign !== undefined) this.#reportMissing(unknownPaging(sign))
-    if (page.isPartial && previous === undefined && page.records.length > 0)
-      this.#reportMissing(unknownPaging('Status 206'))
+    if (sign !== undefined) throw unknownPaging(sign)
+    if (page.isPartial && previous === undefined && page.records.length > 0) throw unknownPaging('Status 206')
     const graphSign = this.#path === undefined ? graphSignOf(document) : undefined
     if (graphSign !== undefined)
-      this.#reportMissing(
-        new Fault(
-          'paging-invalid',
-          `${graphSign} announces another page, but the response is read as one row`,
-          {
-            hint: 'Set records to the list, and tokenParam to follow its endCursor. "paging: none" reads one page.',
-          },
-        ),
+      throw new Fault(
+        'paging-invalid',
+        `${graphSign} announces another page, but the response is read as one row`,
+        {
+          hint: 'Set records to the list, and tokenParam to follow its endCursor. "paging: none" reads one page.',
+        },
       )
   }
 
@@ -219,28 +211,7 @@ export class Listing {
   #checkTotal({ pathname }: URL, { total = 0, adjacent }: Page): void {
     const highest = Math.max(total, adjacent.total ?? this.#total ?? 0)
     if (this.#rows >= highest) return
-    const fault = pagingInvalid(
-      `${pathname} reports ${highest} records, but its pages ended after ${this.#rows}`,
-    )
-    if (this.#rows < total) throw fault
-    this.#reportMissing(fault)
-  }
-
-  /** Only the user knows whether that is one fixed list, or equal records on each page. */
-  #reportFixedList(): void {
-    const message = `"${this.#path}" is the same on every page of another list`
-    const hint = 'Set "paging: none" to read it once, or next to read it from every page.'
-    if (this.#options.isStrict === true) throw new Fault('paging-invalid', message, { hint })
-    this.#workspace.warn(`${message}, so it is read once. ${hint}`)
-  }
-
-  /** The message may quote data, so it is a warning beside the alert. */
-  #reportMissing(fault: Fault, kind: string = fault.message): void {
-    if (this.#options.isStrict === true) throw fault
-    this.#workspace.alertOfLoss(
-      'The API says that its response is incomplete, so records or values are missing',
-    )
-    this.#warnOnce(kind, `${fault.message}. ${fault.hint}`)
+    throw pagingInvalid(`${pathname} reports ${highest} records, but its pages ended after ${this.#rows}`)
   }
 
   #warnOnce(kind: string, message: string): void {
@@ -270,10 +241,9 @@ export class Listing {
     const flag = this.#path === undefined ? undefined : partialFlagOf(document, this.#path)
     if (own.length === 0 && flag === undefined) return
     const sign = own.length > 0 ? `errors: ${quote(own)}` : `"${flag}"`
-    const fault = new Fault('connector-failed', `${url.pathname} returned partial data with ${sign}`, {
+    throw new Fault('connector-failed', `${url.pathname} returned partial data with ${sign}`, {
       hint: 'Run it again, request smaller pages, or leave out the fields that fail.',
     })
-    this.#reportMissing(fault, 'partial data')
   }
 
   /** Returns undefined if the API counts its pages from 1. */
@@ -362,7 +332,7 @@ export class Listing {
       const next = withParam(url, tokenParam, adjacent.token)
       if (next.href !== url.href) return next
     }
-    this.#reportMissing(unknownPaging(more))
+    throw unknownPaging(more)
     return undefined
   }
 
@@ -422,4 +392,11 @@ function isError(document: unknown): boolean {
   if (!isRecord(document)) return false
   const error = document['error'] ?? document['errors']
   return document['ok'] === false || (Array.isArray(error) ? error.length > 0 : Boolean(error))
+}
+
+/** Only the user knows whether that is one fixed list, or equal records on each page. */
+function fixedList(path: string | undefined): Fault {
+  return new Fault('paging-invalid', `"${path}" is the same on every page of another list`, {
+    hint: 'Set "paging: none" to read it once, or next to read it from every page.',
+  })
 }

@@ -27,8 +27,6 @@ interface DetectorOptions {
    * out until the next reading finds it again.
    */
   readonly defersEqual?: boolean
-  /** New records can hide a deletion. Finding that out takes a second reading of a listing that only grows. */
-  readonly distrustsGrowth?: boolean
 }
 
 const digestOf = (value: unknown): string => hash('sha1', JSON.stringify(value), 'base64')
@@ -52,7 +50,6 @@ export class ShiftDetector {
   readonly outdatedRows: number[] = []
   readonly #key: readonly string[] | undefined
   readonly #fallbackKey: readonly string[] | undefined
-  readonly #distrustsGrowth: boolean
   readonly #earlierPair: string | undefined
   readonly #seen = new SeenRecords()
   #defersEqual: boolean
@@ -68,8 +65,7 @@ export class ShiftDetector {
   #last: { readonly total: number; readonly size: number } | undefined
 
   constructor(earlier: Repeats = {}, options: DetectorOptions = {}) {
-    const { key, fallbackKey, defersEqual = false, distrustsGrowth = false } = options
-    this.#distrustsGrowth = distrustsGrowth
+    const { key, fallbackKey, defersEqual = false } = options
     this.#fallbackKey = fallbackKey
     this.#defersEqual = defersEqual
     this.#key = key
@@ -164,7 +160,8 @@ export class ShiftDetector {
     // Some APIs count the records of the page, or the records that remain.
     this.#last = total === undefined || total <= size ? undefined : { total, size }
     if (last === undefined || !total || total === last.total - last.size) return
-    this.#hasGrown ||= this.#distrustsGrowth && total > last.total
+    // New records can hide a deletion. Finding that out takes a second reading of a listing that only grows.
+    this.#hasGrown ||= total > last.total
     this.#hasShrunk ||= total < last.total
   }
 

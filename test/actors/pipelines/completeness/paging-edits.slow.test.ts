@@ -49,7 +49,7 @@ test('status 204 does not stand for an announced page', async () => {
   const url = await api(({ url: { search } }, response) =>
     search ? void response.writeHead(204) : { data: [1], has_more: true, next: '?page=2' },
   )
-  await expect(project().read({ connector: 'http', url }, { isStrict: true })).rejects.toThrow('has no list')
+  await expect(project().read({ connector: 'http', url })).rejects.toThrow('has no list')
 })
 
 test.for([1, -1])(
@@ -79,7 +79,6 @@ test.for([1, -1])(
         await read(source, {
           loadId: `run${runs.length}`,
           checkpoint: runs.at(-1)?.checkpoint,
-          isStrict: true,
         }),
       )
     const ids = runs.flatMap(({ rows }) => rows.map(({ id }) => id)).filter((id) => id > 0)
@@ -123,22 +122,8 @@ test('the key of an upsert reveals a skipped record', async () => {
   })
   const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
   const { read } = project()
-  const { checkpoint } = await read(source, { upsertKey: ['sku'], isStrict: true })
+  const { checkpoint } = await read(source, { upsertKey: ['sku'] })
   expect((await read(source, { checkpoint })).rows.map(({ sku }) => sku)).toEqual([3])
-})
-
-test('a source that is not strict does not read a growing listing twice', async () => {
-  const records = Array.from({ length: 20 }, (_, id) => ({ id, updated: id }))
-  let requests = 0
-  const url = await api(({ url: { searchParams } }) => {
-    if (++requests < 5) records.push({ id: records.length, updated: records.length })
-    const all = records.filter(({ updated }) => updated >= Number(searchParams.get('since')))
-    const skip = Number(searchParams.get('skip'))
-    return { items: all.slice(skip, skip + 2), total: all.length }
-  })
-  const source = { connector: 'http', url, offsetParam: 'skip', cursor: 'updated', cursorParam: 'since' }
-  const { checkpoint, rows } = await project().read(source)
-  expect([rows.length, checkpoint.cursor]).toEqual([24, expect.anything()])
 })
 
 test('the table of seen records answers as a Map does', () => {
@@ -160,7 +145,7 @@ test.for([
   [{ code: 0, message: 'Internal error' }, false],
 ])('the error %j beside the records is none: %s', async ([error, isNone]) => {
   const url = await api(() => ({ data: [{ id: 1 }], error }))
-  const reading = project().read({ connector: 'http', url, records: 'data' }, { isStrict: true })
+  const reading = project().read({ connector: 'http', url, records: 'data' })
   expect(
     await reading.then(
       ({ rows }) => rows.length,

@@ -1,4 +1,4 @@
-// What an API says about missing records fails a strict source and warns in any other. Last pages raise no alarm.
+// What an API says about missing records fails its source. Last pages raise no alarm.
 import { expect, test } from 'vitest'
 import { api, project } from '../fixtures.ts'
 
@@ -35,8 +35,7 @@ test.for([
   ],
 ])('"%s" is a sign of missing records', async ([text, page, options]) => {
   const source = await sourceOf(page, options)
-  await expect(project().read(source, { isStrict: true })).rejects.toThrow(text)
-  expect((await project().read(source)).logs.join()).toContain(text)
+  await expect(project().read(source)).rejects.toThrow(text)
 })
 
 test.for([
@@ -66,7 +65,7 @@ test.for([
   [{ data, error: 'OK', author: { more: 1 }, links: { continue: 'https://shop.example/cart' } }],
   [{ job: { success: false, error: 'exit 1', errors: 3, data } }, { records: 'job.data' }],
 ])('%j is a complete listing', async ([page, options]) => {
-  expect((await project().read(await sourceOf(page, options), { isStrict: true })).logs).toEqual([])
+  expect((await project().read(await sourceOf(page, options))).logs).toEqual([])
 })
 
 test.for([{}, { pageParam: 'page' }])('reads past an empty page with %j', async (options) => {
@@ -74,7 +73,7 @@ test.for([{}, { pageParam: 'page' }])('reads past an empty page with %j', async 
     const page = Number(searchParams.get('page') ?? 1)
     return { items: page === 1 || page === 3 ? [{ id: page }] : [], page, total_pages: 3 }
   })
-  const { rows } = await project().read({ connector: 'http', url, ...options }, { isStrict: true })
+  const { rows } = await project().read({ connector: 'http', url, ...options })
   expect(rows).toEqual([{ id: 1 }, { id: 3 }])
 })
 
@@ -83,16 +82,15 @@ test('asks for the page after an empty one by the name that the API uses', async
     const pageNumber = Number(searchParams.get('pageNumber') ?? 1)
     return { items: pageNumber === 1 ? [] : data, pageNumber, totalPages: 2 }
   })
-  expect((await project().read({ connector: 'http', url }, { isStrict: true })).rows).toEqual(data)
+  expect((await project().read({ connector: 'http', url })).rows).toEqual(data)
 })
 
-test('a strict source does not guess whether a list that never changes counts once', async () => {
+test('a source does not guess whether a list that never changes counts once', async () => {
   const url = await api(({ url: { search } }) => ({
     payments: data,
     posts: { data: [{ id: search }], next: search ? null : '?page=2' },
   }))
-  const read = (options) =>
-    project().read({ connector: 'http', url, records: 'payments', ...options }, { isStrict: true })
+  const read = (options) => project().read({ connector: 'http', url, records: 'payments', ...options })
   await expect(read({})).rejects.toThrow('the same on every page')
   expect((await read({ paging: 'none' })).rows).toEqual(data)
   expect((await read({ next: 'posts.next' })).rows).toEqual([...data, ...data])
