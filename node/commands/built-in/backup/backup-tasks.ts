@@ -5,6 +5,7 @@ import { addressesOf, keyOptions, systemTrustContext } from '../../framework/tru
 import { backUpCluster } from '../../../stores/backup/cluster-backup.ts'
 import { backUpNode } from '../../../stores/backup/write-backup.ts'
 import { checkIdentityKey } from '../../../stores/backup/identity-key-check.ts'
+import { readManifest } from '../../../stores/backup/manifest.ts'
 import { missingText } from '../../../stores/backup/missing-data.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { file, flag, option, text } from '../../framework/parameters.ts'
@@ -23,7 +24,7 @@ import { timeOf } from '../../framework/date-text.ts'
 import type { ByteProgress } from '../../../stores/backup/durable-copy.ts'
 import type { Download } from '../../../stores/backup/continuous/download.ts'
 import type { BackupSource } from '../../../stores/backup/write-backup.ts'
-import type { BackupSummary } from '../../../stores/backup/manifest.ts'
+import type { BackupSummary, Contents } from '../../../stores/backup/manifest.ts'
 import type { ClusterBackupSummary } from '../../../stores/backup/cluster-backup.ts'
 import type { Command } from '../../framework/define.ts'
 import type { NodeFolders } from '../../../stores/backup/file-snapshot.ts'
@@ -115,6 +116,7 @@ export const backupTask: Command = defineCommand<BackupInput, ClusterBackupSumma
 interface RestoreInput extends CommonInput {
   readonly node: string | undefined
   readonly check: boolean
+  readonly allowPartial: boolean
   readonly at: string | undefined
 }
 
@@ -144,6 +146,7 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     passphraseFile: option(
       file('passphrase of the identity key or the continuous backup; default TROUPE_PASSPHRASE_FILE'),
     ),
+    allowPartial: flag('restore a backup although it lacks some roots or shards'),
     check: flag('only verify the checksums of all files and records'),
   },
   examples: [
@@ -166,6 +169,7 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
         action: 'verified',
         lacksIdentityKey: false,
       }
+    if (!input.allowPartial) requireWhole(cut ?? (await readManifest(backup)))
     const keyFile = input.identityKey ?? (cut?.identityKey === undefined ? undefined : keyFileBeside(input))
     const identityKey =
       keyFile === undefined ? undefined : { file: keyFile, passphrase: await passphraseOf(context, input) }
@@ -189,6 +193,16 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     },
   },
 })
+
+/** @throws {Fault} `backup-incomplete` */
+function requireWhole({ at, missing: gaps = [], wholeAt }: Contents): void {
+  if (gaps.length === 0) return
+  const whole = wholeAt === undefined ? 'an earlier backup' : `the last whole cut with --at ${wholeAt}`
+  throw new Fault('backup-incomplete', `Cannot restore the backup of ${at}: it lacks ${missingText(gaps)}`, {
+    hint: `Restore the rest with --allow-partial, or restore ${whole}.`,
+    details: { missing: gaps, wholeAt },
+  })
+}
 
 /** Undefined for a backup that is not continuous. */
 export async function downloadCut(

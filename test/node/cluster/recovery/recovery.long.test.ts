@@ -115,7 +115,9 @@ test('a backup refuses while a dead node alone has records, and a partial one sa
   await expect(cluster.cli(backup)).rejects.toThrow(lacking)
   expect(existsSync(cluster.at('saved'))).toBe(false)
   expect(await cluster.cli(`${backup} --allow-partial`)).toMatch(lacking)
-  expect(await cluster.cli('restore saved --whole-cluster --journal new')).toMatch(lacking)
+  const restore = 'restore saved --whole-cluster --journal new'
+  await expect(cluster.cli(restore)).rejects.toThrow(lacking)
+  expect(await cluster.cli(`${restore} --allow-partial`)).toMatch(lacking)
 })
 
 test('a survivor names the missing voters, and recovers the cluster without them', async () => {

@@ -1,4 +1,5 @@
 // The cuts that a continuous backup takes while some roots are unavailable, and what a restore makes of them.
+import { existsSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
 import { restoreTask } from '../../../../node/commands/built-in/backup/backup-tasks.ts'
 import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
@@ -33,7 +34,14 @@ test('the last whole cut outlasts the retention, until there is a newer one', as
   await saveFor('partial')
   expect(await check()).toMatchObject({ missing, wholeAt })
   expect((await site.store.list('cuts/')).size).toBeLessThan(15)
-  expect(await site.restoredNotes()).toMatchObject({ ada: 'partial 15' })
+  const journal = site.newPath()
+  await expect(site.restore({ journal })).rejects.toMatchObject({
+    code: 'backup-incomplete',
+    message: expect.stringContaining('starts/c'),
+    hint: expect.stringMatching(`--allow-partial.*--at ${wholeAt}`),
+  })
+  expect(existsSync(journal)).toBe(false)
+  expect(await site.restoredNotes(undefined, { allowPartial: true })).toMatchObject({ ada: 'partial 15' })
   expect(await site.restoredNotes(wholeAt)).toMatchObject({ ada: 'whole' })
   expect(await check({ node: 'c' })).toMatchObject({ at: wholeAt, missing: [] })
   await expect(check({ node: 'c', wholeCluster: true })).rejects.toMatchObject({ code: 'node-unknown' })

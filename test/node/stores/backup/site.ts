@@ -91,8 +91,8 @@ export function openSite(location?: string) {
     serve,
     restore,
     open,
-    async restoredNotes(at?: string) {
-      await using node = await open((await restore({ at })).data)
+    async restoredNotes(at?: string, options: object = {}) {
+      await using node = await open((await restore({ at, ...options })).data)
       const [ada, bob] = await Promise.all(['ada', 'bob'].map((key) => node.entity(account, key).ask('get')))
       return { ada: ada!.note, bob: bob!.note }
     },
