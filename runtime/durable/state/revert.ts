@@ -4,6 +4,7 @@ import { formatLevels, requireFormatLevel } from '../../format-level.ts'
 import { revertedEvent } from '../system-messages.ts'
 import { copyData } from './copy-data.ts'
 import { currentState } from './replay.ts'
+import { restoreSharedObjects } from './shared-objects.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit } from '../../contracts/commit.ts'
 import type { Envelope } from '../../messaging/envelope.ts'
@@ -25,6 +26,7 @@ export async function revert(
   try {
     requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.revert, `revert "${id}"`)
     const { state, to } = copyData(payload) as RevertRequest
+    restoreSharedObjects(state.data, state.shared)
     const earlier = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, state)
     await durable.settle(false)
     if (cell.extras.durable !== durable) return () => 'taken'

@@ -1,5 +1,7 @@
 // One run of `revert`. It works out the state of every entity before it changes any.
 import { revertName } from '../../../../runtime/durable/system-messages.ts'
+import { findSharedObjects } from '../../../../runtime/durable/state/shared-objects.ts'
+import { removedFields, shapeOf } from '../../../../runtime/durable/state/state-fields.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { lookupRef } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
@@ -150,7 +152,14 @@ export class Reversion {
     const differences = differencesOf('state', await states.current(actor), data)
       .take(differencesListed)
       .toArray()
-    const request = { state: { version: actor.definition.version, data }, to: { seq } }
+    // A message alone would split shared objects, and the entity would take a deleted field for a new one.
+    const state = {
+      version: actor.definition.version,
+      data,
+      shared: findSharedObjects(data),
+      removed: removedFields(data, shapeOf(actor.fresh())),
+    }
+    const request = { state, to: { seq } }
     if (differences.length === 0) this.changes.delete(path)
     else this.changes.set(path, { request, differences })
   }
