@@ -1,4 +1,5 @@
 // Restores the original value from a tag and its encoded value.
+import { unusedKey } from '../../runtime/messaging/ref-keys.ts'
 import { isRecordedKind } from '../../runtime/faults/fault-source.ts'
 import { isTextMark } from '../../runtime/faults/text-mark.ts'
 import type { Thrown } from '../../runtime/faults/thrown.ts'
@@ -59,7 +60,7 @@ function decodeText(tag: number, value: unknown, context: DecodeContext): unknow
 function decodeMap(row: readonly unknown[]): Map<unknown, unknown> {
   if (row.length % 2 !== 0) throw new Error('a map has a key without a value')
   const map = new Map<unknown, unknown>()
-  for (let index = 0; index < row.length; index += 2) map.set(row[index], row[index + 1])
+  for (let index = 0; index < row.length; index += 2) map.set(unusedKey(map, row[index]), row[index + 1])
   return map
 }
 

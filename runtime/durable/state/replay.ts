@@ -375,9 +375,29 @@ export function upToDate(
     )
   }
   try {
-    const current = spec.upcast({ name, payload: payloadForReader(event), version })
+    const current = upcastOnce(spec, event)
     return current === undefined ? undefined : [current.name, current.payload]
   } catch (error) {
     throw Fault.wrap(error, 'event-failed', `Cannot upcast event "${name}" of record ${seq} of "${id}"`)
+  }
+}
+
+/**
+ * An `upcast` that edits in place would convert a repeated object once for each occurrence. So the result keeps the
+ * event's shared objects only if it equals the result for a copy without them.
+ */
+function upcastOnce(
+  spec: ActorDefinition['spec'],
+  event: JournalEvent,
+): { readonly name: string; readonly payload?: unknown } | undefined {
+  const [name, payload, version, shared] = event
+  const unshared = spec.upcast?.({ name, payload: payloadForReader(event), version })
+  if (shared === undefined) return unshared
+  try {
+    const result = spec.upcast?.({ name, payload, version })
+    return process.getBuiltinModule('node:util').isDeepStrictEqual(result, unshared) ? result : unshared
+  } catch {
+    // It has met an object that it had already converted.
+    return unshared
   }
 }

@@ -1,5 +1,6 @@
 // Preserves what serialization would lose of a state: that an object occurs twice, or that it has no prototype.
 import { payloadDepthMax } from '../../messaging/payload.ts'
+import { unusedKey } from '../../messaging/ref-keys.ts'
 import { copyData } from './copy-data.ts'
 import type { SharedObjects, JournalEvent } from '../../contracts/commit.ts'
 
@@ -73,12 +74,9 @@ export function replaceObjects(root: unknown, replace: (value: object) => unknow
   return visit(root)
 }
 
-/** Decoded events whose shared objects are only for their entity's own replay. */
-export const eventsToUnshare: WeakSet<JournalEvent> = new WeakSet()
-
-/** An event's payload for `upcast` or for a reader, which may change each of its objects in place. */
+/** An event's payload for a reader, which may change each of its objects in place. */
 export function payloadForReader(event: JournalEvent): unknown {
-  return eventsToUnshare.has(event) ? unshared(event[1]) : event[1]
+  return event[3] === undefined ? event[1] : unshared(event[1])
 }
 
 function unshared(value: unknown): unknown {
@@ -89,7 +87,8 @@ function unshared(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(unshared)
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype !== null && prototype !== Object.prototype) return copyData(value)
-  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, unshared(member)]))
+  const copy = Object.fromEntries(Object.entries(value).map(([key, member]) => [key, unshared(member)]))
+  return prototype === null ? Object.setPrototypeOf(copy, null) : copy
 }
 
 type Replace = (member: unknown) => unknown
@@ -119,7 +118,7 @@ function replaceInMap(map: Map<unknown, unknown>, replace: Replace): void {
   const entries = Array.from(map, ([key, value]) => [replace(key), replace(value)] as const)
   if (entries.every(([key, value]) => map.has(key) && Object.is(map.get(key), value))) return
   map.clear()
-  for (const [key, value] of entries) map.set(key, value)
+  for (const [key, value] of entries) map.set(unusedKey(map, key), value)
 }
 
 function replaceInSet(set: Set<unknown>, replace: Replace): void {
