@@ -32,6 +32,7 @@ interface PositionData {
   readonly oldest: number
   readonly reads: readonly (readonly [number, number])[]
   readonly unrecorded: readonly (readonly [number, KeptResult])[]
+  readonly unstored?: readonly (readonly [number, KeptResult])[]
 }
 
 export type CarriedPositions = (readonly [client: string, position: PositionData])[]
@@ -44,7 +45,7 @@ export class ClientPosition {
    * "set the title to what it is" would run again after that change, and undo it.
    */
   readonly unrecorded: Map<number, KeptResult> = new Map()
-  /** The replies of such asks that a change has followed, if they may not be stored. Their retries get them from here. */
+  /** The text and objects with which such asks were answered. A record says only that they were handled. */
   readonly unstored: Map<number, KeptResult> = new Map()
   /** Asks that have started, and have then failed so that their client repeats them. */
   readonly #interrupted = new Map<number, true>()
@@ -79,14 +80,16 @@ export class ClientPosition {
       oldest: this.#oldest,
       reads: [...this.#reads],
       unrecorded: [...this.unrecorded],
+      unstored: [...this.unstored],
     }
   }
 
-  restore({ started, oldest, reads, unrecorded }: PositionData): void {
+  restore({ started, oldest, reads, unrecorded, unstored = [] }: PositionData): void {
     this.#started = started
     this.#oldest = oldest
     for (const [number, after] of reads) this.#reads.set(number, after)
     for (const [number, kept] of unrecorded) this.unrecorded.set(number, kept)
+    for (const [number, kept] of unstored) this.unstored.set(number, kept)
   }
 
   isAbandoned({ number }: AskOrder): boolean {
@@ -183,10 +186,13 @@ export function capturePositions(cell: Cell): CarriedPositions {
     const isRecent = !cell.mailbox.isEmpty || host.clock.now() - position.usedMs < recentMs
     if (!position.holdsFor(cell) || !isRecent) continue
     const data = position.capture()
-    const bytes = data.unrecorded.reduce((sum, [, [, result]]) => sum + resultBytes(durable, result), 0)
+    const bytesOf = (results: PositionData['unstored'] = []): number =>
+      results.reduce((sum, [, [, result]]) => sum + resultBytes(durable, result), 0)
+    const [bytes, unstoredBytes] = [bytesOf(data.unrecorded), bytesOf(data.unstored)]
     if (bytes > bytesLeft) continue
-    bytesLeft -= bytes
-    carried.push([client, data])
+    const fits = bytes + unstoredBytes <= bytesLeft
+    bytesLeft -= fits ? bytes + unstoredBytes : bytes
+    carried.push([client, fits ? data : { ...data, unstored: [] }])
   }
   return carried
 }

@@ -81,7 +81,7 @@ export function receiveIdempotentAsk(
       origin.settle(entries.some((entry) => !('fault' in entry)))
       return 'taken'
     }
-    if (!answerIfKnown(cell, request, entries.length > 0 ? entries : unstoredReply(cell, request)))
+    if (!answerIfKnown(cell, request, [...unstoredReply(cell, request), ...entries]))
       return new Envelope(
         cell,
         once.name,
@@ -122,6 +122,7 @@ function lookUpResults(
   return Array.isArray(found) ? withOwn(found) : found.then(withOwn)
 }
 
+/** The stored entry of such an ask says only that it was handled. */
 function unstoredReply(cell: Cell, { order, id }: Request): KeyEntry[] {
   const [key, result] = (order && positionOf(cell, order).unstored.get(order.number)) ?? []
   return key?.id === id && result !== undefined
@@ -236,43 +237,53 @@ class IdempotentAsk implements Origin, Receipt {
   }
 
   stageReply(reply: unknown): void {
-    this.#durable.stage().replies = archivingRows(this.#durable)
-    const unrecorded = this.#position?.unrecorded
-    if (unrecorded !== undefined && unrecorded.size > 0) {
-      // The result of a later ask dates from before this change, so that ask must run again.
-      this.#carried = [...unrecorded].filter(([number]) => number < (this.#request.order?.number ?? 0))
-      for (const [number] of this.#carried) unrecorded.delete(number)
-      let bytesLeft = carriedBytesMost
-      for (const [number, kept] of this.#carried) {
-        const bytes = resultBytes(this.#durable, kept[1])
-        if (bytes > bytesLeft) continue
-        bytesLeft -= bytes
-        if ('fault' in kept[1] || this.#mayStore(kept[1].reply)) stageResult(this.#cell, this.#durable, kept)
-        else this.#position?.unstored.set(number, kept)
-      }
-    }
+    this.#stageCarried()
     stageResult(this.#cell, this.#durable, [this.#key, { reply }])
   }
 
   hadNoEffect(reply: unknown, entityHasData: boolean): void {
     const { order } = this.#request
     if (order === undefined) return
+    const kept: KeptResult = [this.#key, { reply }]
     // The other attempt may arrive after the client's next change, and after a failover.
-    const needsKey = order.isInDoubt === true && entityHasData && !isDiskFull(this.#durable.durability)
-    if (needsKey && this.#mayStore(reply) && resultBytes(this.#durable, { reply }) <= replyBytesMax)
-      this.stageReply(reply)
-    else this.#position?.unrecorded.set(order.number, [this.#key, { reply }])
+    if (order.isInDoubt === true && entityHasData && !isDiskFull(this.#durable.durability)) {
+      this.#stageCarried()
+      this.#stageWithoutEffect(order.number, kept)
+    } else this.#position?.unrecorded.set(order.number, kept)
   }
 
-  /** The reply of an ask without effect may have what the state deliberately lacks, such as a decrypted key. */
-  #mayStore(reply: unknown): boolean {
-    return !mayHaveText(reply)
+  /** Begins the record's keys, with the results of the client's earlier asks that stored none. */
+  #stageCarried(): void {
+    this.#durable.stage().replies = archivingRows(this.#durable)
+    const unrecorded = this.#position?.unrecorded
+    if (unrecorded === undefined || unrecorded.size === 0) return
+    // The result of a later ask dates from before this change, so that ask must run again.
+    this.#carried = [...unrecorded].filter(([number]) => number < (this.#request.order?.number ?? 0))
+    let bytesLeft = carriedBytesMost
+    for (const [number, kept] of this.#carried) {
+      unrecorded.delete(number)
+      const bytes = resultBytes(this.#durable, withoutText(kept[1]))
+      if (bytes > bytesLeft) continue
+      bytesLeft -= bytes
+      this.#stageWithoutEffect(number, kept)
+    }
+  }
+
+  #stageWithoutEffect(number: number, kept: KeptResult): void {
+    const [key, result] = kept
+    const stored = withoutText(result)
+    if (stored !== result) this.#position?.unstored.set(number, kept)
+    stageResult(this.#cell, this.#durable, [key, stored])
   }
 
   #keepPlaceAfter(error: unknown): void {
     const { order } = this.#request
     if (order === undefined) return
-    for (const [number, kept] of this.#carried ?? []) this.#position?.unrecorded.set(number, kept)
+    this.#position?.unstored.delete(order.number)
+    for (const [number, kept] of this.#carried ?? []) {
+      this.#position?.unstored.delete(number)
+      this.#position?.unrecorded.set(number, kept)
+    }
     const fault = this.#faultOf(error)
     if (hasTrait(fault, 'journal')) return this.#position?.undoStart(order)
     if (isOutage(fault)) return
@@ -378,6 +389,11 @@ class IdempotentAsk implements Origin, Receipt {
   #faultOf(error: unknown): Fault {
     return handlerFault(afterStoredWrites(this.#cell, error), this.#request.name, this.#cell.path)
   }
+}
+
+/** The reply of an ask without effect may have what the state deliberately lacks, such as a decrypted key. */
+function withoutText(result: CachedResult): CachedResult {
+  return 'fault' in result || !mayHaveText(result.reply) ? result : { fault: lostReply }
 }
 
 function volatile(cell: Cell, name: string): Fault {

@@ -50,7 +50,7 @@ export function isKeyStream(id: string): boolean {
 }
 
 export const lostReply: Fault = new Fault('reply-lost', 'The ask was handled, but its reply was not stored', {
-  hint: 'Some or all of its writes took effect. Query the actor; do not retry with another key. With defineEntity this cannot happen.',
+  hint: 'With defineEntity, the ask changed nothing, so make it again. Otherwise some or all of its writes took effect: query the actor, and do not retry with another key.',
 })
 
 export class KeyArchive {
