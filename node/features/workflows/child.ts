@@ -94,14 +94,17 @@ async function startChild(
   let details = await start(child)
   if (isOfEarlierRun(details, key, facts)) details = await start((child = own()))
   const { parent: first = { path, step: step.key } } = details
-  if (first.path === path && first.step !== step.key)
-    throw childConflict(child.path, `another call of "${first.path}" has started it`)
-  // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
-  if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
-    throw childConflict(
-      child.path,
-      `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
-    )
+  if (!facts.behaviour.sharesRepeatedChild) {
+    if (first.path === path && first.step !== step.key)
+      throw childConflict(child.path, `another call of "${first.path}" has started it`, { repeatedBy: path })
+    // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
+    if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
+      throw childConflict(
+        child.path,
+        `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
+        { repeatedBy: path },
+      )
+  }
   const isStarter = details.parent?.path === path && first.step === step.key
   const hasInput = (one: unknown): boolean => payloadDigest(details.input) === payloadDigest(one)
   const hasLaterInput = (): boolean => history.copiesInputs !== true && (isStarter || hasInput(given))
@@ -162,8 +165,9 @@ function idOf(path: string): string {
   return decodeKey(path.slice(path.indexOf('/') + 1)) ?? path
 }
 
-function childConflict(path: string, problem: string): Fault {
+function childConflict(path: string, problem: string, details?: { repeatedBy: string }): Fault {
   return new Fault('child-conflict', `Cannot start the child "${path}": ${problem}`, {
     hint: 'Give each child its own key.',
+    details,
   })
 }

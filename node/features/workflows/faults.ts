@@ -90,6 +90,13 @@ export function receiverBroken(path: string, subject: string, fault: Fault): Fau
   })
 }
 
+export function childRepeated(path: string, conflict: Fault): Fault {
+  return new Fault('workflow-broken', `Cannot continue "${path}". ${conflict.message}`, {
+    hint: 'Send "resume" with that child\'s result as { result }, or cancel the run. Give each child its own key.',
+    details: { failure: conflict.code, hasNoEffect: true },
+  })
+}
+
 export function stepUnrecorded(name: string, cause: Fault): Fault {
   return new Fault(
     'step-unrecorded',

@@ -5,7 +5,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
-import { receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { childRepeated, isBugInRun, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
 import { setTextMark, textMarkOf } from '../../../../runtime/faults/text-mark.ts'
 import type { FaultCode } from '../../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
@@ -28,6 +28,9 @@ interface RunFacts {
   readonly nowMs: number
   readonly codeId: string
   readonly isAborted: boolean
+  /** The run may have begun when two calls could share a child. */
+  readonly mayRepeatChild: boolean
+  readonly behaviour: Behaviour
 }
 
 /** These faults of an ask say that it has taken effect. */
@@ -57,6 +60,11 @@ export function afterFailure(
     fault: { ...fault.toJSON(), ...(isInDoubt && { outcome: 'unknown' as const }) },
   } as const
   if (step.kind !== 'compensation' && run.isAborted) return failed
+  // The code was right when the run began, so its earlier steps must not be undone.
+  if (run.mayRepeatChild && isRepeatedChild(fault, request, run.path)) {
+    const paused = childRepeated(run.path, fault).toJSON()
+    return { ...step, status: 'waiting', fault: paused, blocked: { codeId: run.codeId } }
+  }
   const { attempts, attemptsBefore = 0, outages = 0 } = step
   // Without a key, each repetition of an unanswered ask could take effect again.
   if (request.isChild !== true && isClusterOutage(fault) && (isKeyed === true || fault.outcome === 'known')) {
@@ -78,6 +86,10 @@ export function afterFailure(
     blocked: { codeId: run.codeId },
     ...(isUndelivered && { undelivered: (step.undelivered ?? 0) + 1 }),
   }
+}
+
+function isRepeatedChild({ code, details }: Fault, { isChild }: StepRequest, path: string): boolean {
+  return isChild === true && code === 'child-conflict' && details?.['repeatedBy'] === path
 }
 
 function bugBehind(

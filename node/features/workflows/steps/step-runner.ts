@@ -174,6 +174,9 @@ export class StepRunner {
         nowMs: this.#self.now(),
         codeId: this.#codeId,
         isAborted: this.#log.history.abort !== undefined,
+        mayRepeatChild:
+          this.#log.history.countsByEntity !== true || this.#log.history.mayRefuseDelays === true,
+        behaviour: this.#self.node.behaviour,
       }
       const fault = result === undefined ? stepTimeout(request) : result.fault
       if (result === undefined) attempt.report?.(fault)
