@@ -65,6 +65,7 @@ export const formatLevels = {
   recordedAsks: 6,
   sharedObjectsInEvents: 7,
   seatClosures: 7,
+  roomAttributeRequests: 10,
   pipelineRecipients: 6,
 
   // Workflows and queries

@@ -39,6 +39,8 @@ export async function recoverActor(cell: Cell): Promise<void> {
     durable.deliveryState.timers.values().some(({ catchUp }) => catchUp === 'skip')
   if (durable.participant !== undefined && hasWrites() && durable.participant.relock() !== undefined)
     await awaitVerdict(cell)
+  const fetching = cell.incarnation === incarnation ? durable.room?.fetchAttributes() : undefined
+  if (fetching !== undefined) await fetching
   if (cell.incarnation !== incarnation) return
   if (durable.deliveryState.timers.size > 0) durable.reminders.skipMissed()
   durable.start()

@@ -30,8 +30,6 @@ export interface CarriedTransient {
 export interface RoomContext extends Omit<RoomSelf, 'connection'> {
   /** Its resources may hold the sessions of open sockets, so it must not passivate. */
   readonly holdsSessions: boolean
-  /** Its callers have attributes that are only in this thread's memory. Only a running room takes them along. */
-  readonly holdsAttributes: boolean
   /** Its views are computed in this thread. */
   readonly isWatched: boolean
   /** @throws {Fault} `access-denied` */
@@ -42,6 +40,8 @@ export interface RoomContext extends Omit<RoomSelf, 'connection'> {
   serveUrgent(): void
   /** A handler has met a bug. Returns what to do about it. */
   failed(envelope: Envelope, fault: Fault): 'log' | 'ignore' | 'restart'
+  /** After a recovery and before `start`: gets its callers' attributes, if they have any. Never rejects. */
+  fetchAttributes(): Promise<void> | undefined
   /** The entity begins to run here: after a recovery, a move, or a move that was given up. */
   start(): void
   /** It no longer runs here. Calling this again does nothing. */

@@ -29,6 +29,11 @@ export function channelTo(host: Host, link: LinkId): EdgeChannel {
   return channel
 }
 
+/** @param id of an edge, or of one of its links */
+export function edgeRef(host: Host, id: string): Ref {
+  return lookupRef(host, id.slice(0, id.indexOf(' ')))
+}
+
 /** Asks a room through a move or a failover, without keeping the process alive. */
 export function askRoom(host: Host, path: string, request: RoomRequest): Promise<unknown> {
   const clock = new AppClock(host.clock)
@@ -66,7 +71,7 @@ export class EdgeChannel {
     this.#host = host
     this.#clock = new AppClock(host.clock)
     this.#edge = edge
-    this.#ref = lookupRef(host, edge.slice(0, edge.indexOf(' ')))
+    this.#ref = edgeRef(host, edge)
     this.#id = randomId(host.random)
     this.#onClosed = onClosed
     outOfContext(() => this.#clock.after(beatMs, () => this.#beat()))

@@ -23,6 +23,8 @@ export interface Member extends Applicant {
   readonly link: LinkId
   readonly socket: number
   readonly status: 'online' | Disconnection['reason']
+  /** Its caller has attributes, which are not stored. A record without this field may have the attributes themselves. */
+  readonly hasAttributes?: true
 }
 
 export interface Closure {

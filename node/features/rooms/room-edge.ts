@@ -12,7 +12,7 @@ import type { NodeAccess } from '../../../runtime/actor.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Watch } from '../live-views/live-hub.ts'
 import type { Watcher } from '../live-views/shared-value.ts'
-import type { Batch, EdgeId, LinkId } from './room-protocol.ts'
+import type { AttributesBySocket, AttributesRequest, Batch, EdgeId, LinkId } from './room-protocol.ts'
 
 /** A channel that is silent for this long may have lost its thread or node. */
 const silenceMs = 2 * beatMs
@@ -36,7 +36,10 @@ async function openEdge(node: EdgeNode): Promise<RoomEdge> {
   const definition = defineActor('room-edge', {
     moves: false,
     internal: true,
-    on: { batch: (_, batch: Batch) => edge?.receive(batch) },
+    on: {
+      batch: (_, batch: Batch) => edge?.receive(batch),
+      attributes: (_, request: AttributesRequest) => edge?.attributesOf(request),
+    },
   })
   try {
     const ref = await node.spawn(definition, { place: 'main', restart: 'temporary' })
@@ -94,6 +97,11 @@ export class RoomEdge {
     // What the sockets do in response must not count as a part of this actor's message.
     withoutMessageContext(this.#host, () => this.#deliver(batch))
     return this.#id
+  }
+
+  attributesOf({ path, link: id }: AttributesRequest): AttributesBySocket {
+    const link = this.#links.get(path)
+    return link?.id === id ? link.attributes() : new Map()
   }
 
   close(): void {

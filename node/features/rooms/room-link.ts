@@ -12,7 +12,7 @@ import type { Watch } from '../live-views/live-hub.ts'
 import type { Ref } from '../../../runtime/actor.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Watcher } from '../live-views/shared-value.ts'
-import type { Applicant, LinkId, LinkRequest, RoomOutput } from './room-protocol.ts'
+import type { Applicant, AttributesBySocket, LinkId, LinkRequest, RoomOutput } from './room-protocol.ts'
 
 /** How long an output may take after the room has answered the request that caused it. */
 const outputMs = 5_000
@@ -34,6 +34,7 @@ export interface Peer {
 
 interface Place {
   readonly id: string
+  readonly attributes: Applicant['attributes']
   readonly peer: Peer
   /** Settles when the request to join is no longer repeated. */
   readonly joining: Promise<void>
@@ -90,8 +91,18 @@ export class RoomLink {
         this.#clock.after(outputMs, () => fail(this.#lossFault()))
     }
     const joining = this.#request({ ...applicant, type: 'join', socket }).then(expectJoined, fail)
-    this.#places.set(socket, { id: applicant.id, peer, joining, isOpen: false })
+    this.#places.set(socket, {
+      id: applicant.id,
+      attributes: applicant.attributes,
+      peer,
+      joining,
+      isOpen: false,
+    })
     return socket
+  }
+
+  attributes(): AttributesBySocket {
+    return new Map(Array.from(this.#places, ([socket, { attributes }]) => [socket, attributes]))
   }
 
   /** Never rejects. */

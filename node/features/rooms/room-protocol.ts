@@ -97,3 +97,11 @@ export interface Batch {
   readonly number: number
   readonly parcels: readonly Parcel[]
 }
+
+/** A recovering room asks an edge for the attributes of a link's callers. */
+export interface AttributesRequest {
+  readonly path: string
+  readonly link: LinkId
+}
+
+export type AttributesBySocket = ReadonlyMap<number, Applicant['attributes']>

@@ -61,8 +61,8 @@ class Room implements RoomContext, ConnectionOwner {
   /** The client whose `connected` is running. */
   #joining: Member | undefined
   readonly #transient: TransientState
-  /** Sockets whose sessions have ended with the previous resources. They are being closed. */
-  #orphans: ReadonlySet<string> | undefined
+  /** Sockets whose sessions have ended with the previous resources, or whose attributes are lost. They are being closed. */
+  #orphans: Set<string> | undefined
   /** The cell's count of accepted messages at the last search for urgent requests. */
   #scanned = 0
   #isPassivating = false
@@ -113,18 +113,22 @@ class Room implements RoomContext, ConnectionOwner {
     return this.#socketsWithSessions().length > 0
   }
 
-  get holdsAttributes(): boolean {
-    return this.#members.all().some(({ id }) => this.#logins.all.has(id))
+  fetchAttributes(): Promise<void> | undefined {
+    const members = this.#members.online().filter(({ hasAttributes }) => hasAttributes === true)
+    return members.length === 0 ? undefined : this.#logins.fetch(members)
   }
 
   start(): void {
     this.#transient.start()
     if (this.#session !== undefined) return
     this.#session = new RoomSession(this.#cell, this.#startSeq, this.#members.online())
-    const orphans = this.#socketsWithSessions()
+    const lackAttributes = this.#members
+      .online()
+      .filter(({ id, hasAttributes }) => hasAttributes === true && !this.#logins.all.has(id))
+    const orphans = [...new Set([...this.#socketsWithSessions(), ...lackAttributes])]
     if (orphans.length === 0) return
     this.#orphans = new Set(orphans.map(({ id }) => id))
-    const fault = liveUnavailable(this.#cell.path, 'its resources have been opened again')
+    const fault = liveUnavailable(this.#cell.path, 'it has started again without the session of this socket')
     for (const { link, socket } of orphans) this.#emit(link, { type: 'refused', socket, fault })
   }
 
@@ -394,6 +398,7 @@ class Room implements RoomContext, ConnectionOwner {
         throw new Fault('presence-too-large', `${attempt}: it has ${connectionsMax} connections`, {
           hint: 'Spread the clients over several entities.',
         })
+      this.#orphans?.delete(member.id)
       this.#stage(this.#toStore(member))
       this.#joining = { ...member, secret }
       return this.#messageFrom(member, envelope, { name: 'connected', payload: this.#handleOf(member) })
@@ -401,6 +406,7 @@ class Room implements RoomContext, ConnectionOwner {
     const stored = this.#toStore(member)
     // A repeated request gets no second `joined`, because that would hide the loss of what followed the first.
     if (known.link === member.link && known.socket === member.socket) return undefined
+    this.#orphans?.delete(member.id)
     this.#store([stored])
     this.#handleOf(member).data = copyData(member.data)
     if (known.status === 'online') this.#emit(known.link, { type: 'replaced', socket: known.socket })
@@ -408,10 +414,10 @@ class Room implements RoomContext, ConnectionOwner {
     return undefined
   }
 
-  #toStore(member: Member): Member {
-    const { attributes = {}, ...rest } = member
+  /** Attributes may have tokens and personal data, so they stay in memory. */
+  #toStore({ attributes = {}, ...member }: Member): Member {
     this.#logins.set(member.id, attributes)
-    return rest
+    return this.#logins.all.has(member.id) ? { ...member, hasAttributes: true } : member
   }
 
   /** A seat's message has no reply. If this release lacks its handler, the seat ends, so that its client learns of the loss. */

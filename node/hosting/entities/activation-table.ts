@@ -253,9 +253,6 @@ export class ActivationTable implements ActiveEntities {
   }
 
   #blocker({ cell }: Activation, isLongIdle: boolean): PassivationBlocker | undefined {
-    // Such a room stays active for its next move, but yields to an eviction, or it would keep other entities out.
-    if (isLongIdle && this.#host.isInCluster && cell.extrasIfAny?.durable?.room?.holdsAttributes === true)
-      return 'watched'
     return passivationBlocker(
       passivationInputOf(cell, (of) => this.#hooks.isQuiet(of)),
       isLongIdle,
