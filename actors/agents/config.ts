@@ -5,6 +5,7 @@ import type { EmbedderConfig } from 'troupe/search'
 export interface AgentsConfig {
   readonly model?: string | undefined
   readonly mode: 'loop' | 'team'
+  readonly explore: boolean
   readonly rounds: number
   readonly spendUsd: number
   readonly outputTokens: number
@@ -18,6 +19,7 @@ export const config = {
     param.choice('one loop on checked facts, or a discussion with a vote', ['loop', 'team']),
     'loop',
   ),
+  explore: param.flag('send masked values of the sources to the provider, unless a request says otherwise'),
   rounds: param.optionOr(param.count('drafts per request', { min: 1, max: 10 }), 3),
   spendUsd: param.optionOr(param.number('dollars per request', { min: 0, max: 100 }), 2),
   outputTokens: param.optionOr(param.count('output tokens per model call', { min: 16, max: 200_000 }), 4_096),

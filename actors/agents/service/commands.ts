@@ -29,8 +29,10 @@ const requestParameters = {
   full: param.optional(
     param.flag("let the request choose the mode, cursor and schedule; default with '0.5'"),
   ),
-  explore: param.optional(param.flag("show the model masked values of the sources; default with '0.5'")),
-  strict: param.flag('has no effect: every new pipeline is strict'),
+  explore: param.optional(
+    param.flag("send masked values of the sources to the model's provider; default agents.explore"),
+  ),
+  strict: param.flag('create the pipeline as the compatibility 0.7 does'),
   timeZone: param.option(param.text('the time zone of a new pipeline or schedule; default UTC')),
   revise: param.option(param.text('the saved pipeline to change')),
   repair: param.option(

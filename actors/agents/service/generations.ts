@@ -114,7 +114,7 @@ export class Generations {
     const sources = [...(earlier.sources ?? []), ...(namesFiles ? added.map(withFileColumn) : added)]
     const isDefault = node.formatLevel >= formatLevels.agentFullDefinitions
     const isFull = base !== undefined || (input.full ?? isDefault)
-    const explores = input.explore ?? earlier.explores ?? isDefault
+    const explores = input.explore ?? earlier.explores ?? app.config.explore
     const isDefinition = isFull || explores || sources.length > 1 || input.sources !== undefined
     if (isDefinition)
       requireFormatLevel(node, formatLevels.agentFullDefinitions, 'generate a whole definition')

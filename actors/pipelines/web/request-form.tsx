@@ -77,13 +77,14 @@ export function SourcePicker({
   )
 }
 
-export function ExploreField({ isChecked = true }: { isChecked?: boolean | undefined }): ReactNode {
+export function ExploreField({ isChecked = false }: { isChecked?: boolean | undefined }): ReactNode {
   return (
     <Field
       type="checkbox"
       name="explore"
       defaultChecked={isChecked}
-      label="Let the model look at the data, with hidden columns and detected personal data masked"
+      label="Send values from my tables to the model's provider"
+      hint="Sample rows, up to 25 values per column, and the results of the model's queries. Hidden columns and detected personal data are masked, but detection misses many names."
     />
   )
 }
