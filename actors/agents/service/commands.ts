@@ -32,7 +32,7 @@ const requestParameters = {
   explore: param.optional(
     param.flag("send masked values of the sources to the model's provider; default agents.explore"),
   ),
-  strict: param.flag('create the pipeline as the compatibility 0.7 does'),
+  strict: param.flag('has no effect: every new pipeline is strict'),
   timeZone: param.option(param.text('the time zone of a new pipeline or schedule; default UTC')),
   revise: param.option(param.text('the saved pipeline to change')),
   repair: param.option(

@@ -94,17 +94,15 @@ async function startChild(
   let details = await start(child)
   if (isOfEarlierRun(details, key, facts)) details = await start((child = own()))
   const { parent: first = { path, step: step.key } } = details
-  if (!facts.behaviour.sharesRepeatedChild) {
-    if (first.path === path && first.step !== step.key)
-      throw childConflict(child.path, `another call of "${first.path}" has started it`, { repeatedBy: path })
-    // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
-    if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
-      throw childConflict(
-        child.path,
-        `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
-        { repeatedBy: path },
-      )
-  }
+  if (first.path === path && first.step !== step.key)
+    throw childConflict(child.path, `another call of "${first.path}" has started it`, { repeatedBy: path })
+  // Several parents may share a child on purpose, but not under a key that each has made from its `flow.id`.
+  if (first.path !== path && key.includes(history.id) && key.includes(idOf(first.path)))
+    throw childConflict(
+      child.path,
+      `"${first.path}" has started it, and its key has the ids of that run and of "${path}"`,
+      { repeatedBy: path },
+    )
   const isStarter = details.parent?.path === path && first.step === step.key
   const hasInput = (one: unknown): boolean => payloadDigest(details.input) === payloadDigest(one)
   const hasLaterInput = (): boolean => history.copiesInputs !== true && (isStarter || hasInput(given))

@@ -5,7 +5,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
-import { childRepeated, isBugInRun, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { childRepeated, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
 import { setTextMark, textMarkOf } from '../../../../runtime/faults/text-mark.ts'
 import type { FaultCode } from '../../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
@@ -30,7 +30,6 @@ interface RunFacts {
   readonly isAborted: boolean
   /** The run may have begun when two calls could share a child. */
   readonly mayRepeatChild: boolean
-  readonly behaviour: Behaviour
 }
 
 /** These faults of an ask say that it has taken effect. */

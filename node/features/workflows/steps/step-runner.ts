@@ -176,7 +176,6 @@ export class StepRunner {
         isAborted: this.#log.history.abort !== undefined,
         mayRepeatChild:
           this.#log.history.countsByEntity !== true || this.#log.history.mayRefuseDelays === true,
-        behaviour: this.#self.node.behaviour,
       }
       const fault = result === undefined ? stepTimeout(request) : result.fault
       if (result === undefined) attempt.report?.(fault)
