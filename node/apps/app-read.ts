@@ -122,11 +122,9 @@ function readContext(
       if ((query.staleMs ?? 0) > 0 || query.allowIncomplete === true)
         throw queryInvalid('a read is always current, so it takes no staleMs or allowIncomplete')
       node.entities(definition)
-      // Its caller cannot see `isComplete`, so a result that lacks an entity would pass for a whole one.
-      const exact = Object.assign({}, query, { allowIncomplete: false })
       const result = await (watched?.dependencies.query(type, planQuery(type, query), (dependsOn) =>
-        node.queries.query(type, exact, { dependsOn }),
-      ) ?? node.queries.query(type, exact))
+        node.queries.query(type, query, { dependsOn }),
+      ) ?? node.queries.query(type, query))
       count(0, result.rows.length + (result.groups?.length ?? 0))
       return result as never
     },

@@ -61,8 +61,8 @@ export interface Query<F = IndexFields> {
   /** How long to wait for an index that is being built; default 5,000. PostgreSQL's statements get 2 s more. */
   readonly timeoutMs?: number | undefined
   /**
-   * True answers from an incomplete index after `timeoutMs`, with `isComplete: false`, instead of failing. False also
-   * fails if an entity cannot be indexed, which by default is left out.
+   * Answers with `isComplete: false` instead of failing with `index-incomplete`: without the entities that cannot be
+   * indexed, and from an index that is still being built after `timeoutMs`.
    */
   readonly allowIncomplete?: boolean | undefined
 }
@@ -89,7 +89,7 @@ export interface QueryResult<F = IndexFields> {
   readonly groups?: readonly QueryGroup[]
   /** Present if the query has `sum` and no `groupBy`. */
   readonly sum?: number
-  /** False if entities are missing: they cannot be recovered or indexed, or the query has `allowIncomplete`. */
+  /** False if entities may be missing, which only a query with `allowIncomplete` accepts. */
   readonly isComplete: boolean
   /** If the index is incomplete, how many entities are known to be waiting. */
   readonly waiting?: number

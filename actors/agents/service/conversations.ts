@@ -23,10 +23,13 @@ const list = defineCommand({
       orderBy: 'startedAtMs',
       descending: true,
       limit,
+      allowIncomplete: true,
     } as const
     const lists = await Promise.all(
       agents.map(async (agent) => {
-        const { rows } = await node.query(agent, query)
+        const { rows, isComplete } = await node.query(agent, query)
+        if (!isComplete)
+          app.log.warn(`The list lacks some conversations. "troupe query ${agent.name}" names them.`)
         // An index that customers may query has no costs or errors, so the entity supplies them.
         const summaryOf = (key: string) =>
           (node.entity(agent, key) as unknown as Ref<{ summary(): AgentSummary }>).ask('summary', undefined, {

@@ -52,6 +52,8 @@ export interface QueryAccess {
   readonly paths?: readonly string[]
   /** Gets the matching entities that the result depends on, unless it counts more than it has read. */
   readonly dependsOn?: (paths: ReadonlySet<string>) => void
+  /** With this, the query leaves out the entities that cannot be indexed instead of failing. It gets their first paths. */
+  readonly skipped?: ((paths: readonly string[]) => void) | undefined
 }
 
 /**
@@ -61,7 +63,7 @@ export async function runQuery(
   source: QuerySource,
   type: string,
   query: Query,
-  { scope, hidden = [], mayShow, paths, dependsOn }: QueryAccess = {},
+  { scope, hidden = [], mayShow, paths, dependsOn, skipped }: QueryAccess = {},
 ): Promise<QueryResult> {
   const plan = { ...planQuery(type, query, scope), ...(paths && { paths }) }
   if (mayShow !== undefined && isAggregate(plan))
@@ -84,8 +86,9 @@ export async function runQuery(
   )
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
-  const mayBeIncomplete = query.allowIncomplete ?? (isCurrent && !isUnusable(parts))
+  const mayBeIncomplete = plan.allowIncomplete || (skipped !== undefined && isCurrent && !isUnusable(parts))
   if (!isComplete && (!mayBeIncomplete || isAggregate(plan))) throw incomplete(type, parts)
+  if (!isComplete) skipped?.(parts.flatMap(({ backlog }) => backlog?.failedPaths ?? []))
   if (isCurrent) checkFields(type, plan, parts)
   checkTypes(plan, parts)
   let found = parts.flatMap(({ rows }) => rows)
@@ -126,7 +129,7 @@ function without(hidden: readonly string[], fields: IndexFields): IndexFields {
   return fields
 }
 
-/** A result may leave out some odd entities, but a release that cannot index its type must not look like an empty list. */
+/** An operator's list may leave out some odd entities, but a release that cannot index its type must not look like an empty list. */
 function isUnusable(parts: readonly Matches[]): boolean {
   return (
     parts.some(({ backlog }) => backlog?.isUnusable === true) ||

@@ -3,6 +3,8 @@ import { count, duration, flag, json, option, optional, optionOr, text } from '.
 import { defineCommand } from '../../framework/define.ts'
 import { fromExactJson, toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { queryInvalid, queryRowsMax, queryTimeoutMsDefault } from '../../../features/queries/query-plan.ts'
+import { Unindexed } from './unindexed.ts'
+import type { WithUnindexed } from './unindexed.ts'
 import type { Command } from '../../framework/define.ts'
 import type { QueryResult, Where } from '../../../../runtime/contracts/query.ts'
 
@@ -20,7 +22,7 @@ export interface QueryInput {
   readonly timeout: number
 }
 
-export interface QueryOutput extends QueryResult<Record<string, unknown>> {
+export interface QueryOutput extends QueryResult<Record<string, unknown>>, WithUnindexed {
   /** The progress of a build that the query did not have to wait for. */
   readonly building?: string
 }
@@ -54,17 +56,15 @@ export const query: Command<QueryInput, QueryOutput> = defineCommand({
   ],
   view: async () => (await import('./query.view.ts')).query,
   async run({ type, where = {}, timeout: timeoutMs, ...options }, { node }) {
-    // An absent flag is not an explicit `false`.
-    const allowIncomplete = options.allowIncomplete ? true : undefined
-    const result = await node.queries.query(type, {
-      ...options,
-      allowIncomplete,
-      where: parseWhere(where),
-      timeoutMs,
-    })
+    const unindexed = new Unindexed()
+    const result = await node.queries.query(
+      type,
+      { ...options, where: parseWhere(where), timeoutMs },
+      unindexed,
+    )
     const rows = result.rows.map(({ key, fields }) => ({ key, fields: shownFields(fields) }))
     const building = result.isComplete ? (await node.queries.builds()).get(type) : undefined
-    return { ...result, rows, ...(building !== undefined && { building }) }
+    return { ...result, ...unindexed.report, rows, ...(building !== undefined && { building }) }
   },
 })
 

@@ -1,6 +1,7 @@
 // Console output for `query`.
 import { fieldText } from '../../framework/format/field-text.ts'
 import { tableLines } from '../../framework/format/columns.ts'
+import { withUnindexed } from './unindexed.view.ts'
 import type { query as command } from './query.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { QueryRow } from '../../../../runtime/contracts/query.ts'
@@ -9,7 +10,7 @@ import type { ViewOf } from '../../framework/define.ts'
 type Row = QueryRow<Record<string, unknown>>
 
 export const query: ViewOf<typeof command> = {
-  print({ rows, next, total, waiting, building }, style) {
+  print({ rows, next, total, waiting, building, ...missing }, style) {
     const names = new Set(rows.flatMap(({ fields }) => Object.keys(fields)))
     const columns = Array.from(names, (name): Column<Row> => ({
       title: style.safe(name.toUpperCase(), 40),
@@ -24,6 +25,6 @@ export const query: ViewOf<typeof command> = {
     if (waiting !== undefined)
       lines.push(style.paint('warning', `The index is incomplete. Entities waiting: ${waiting}`))
     if (building !== undefined) lines.push(style.paint('faint', building))
-    return lines.join('\n')
+    return withUnindexed(lines.join('\n'), missing, style)
   },
 }

@@ -11,6 +11,8 @@ import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
 import { readStored } from '../../framework/dispatch/stored-entity.ts'
 import { runDetails, runFields } from '../../../features/workflows/summary.ts'
 import { workflowUnknown } from '../../../features/workflows/faults.ts'
+import { Unindexed } from '../entities/unindexed.ts'
+import type { WithUnindexed } from '../entities/unindexed.ts'
 import type { History } from '../../../features/workflows/history.ts'
 import type { Command } from '../../framework/define.ts'
 import type { CommandNode, MainContext } from '../../framework/context.ts'
@@ -27,7 +29,7 @@ interface Selection extends RunFilter {
   readonly dryRun: boolean
 }
 
-export interface Acted {
+export interface Acted extends WithUnindexed {
   readonly action: string
   readonly isDryRun: boolean
   readonly matched: number
@@ -160,8 +162,10 @@ async function act(
   const { status, step, failing } = selection
   const selected =
     message === 'delete' ? { status: { in: ['completed', 'failed', 'cancelled'] }, ...where } : where
-  const total = await countRuns(node, name, selected, step)
-  if (dryRun) return { action: message, isDryRun: true, matched: total }
+  const unindexed = new Unindexed()
+  const search = { where: selected, step, access: unindexed }
+  const total = await countRuns(node, name, search)
+  if (dryRun) return { action: message, isDryRun: true, matched: total, ...unindexed.report }
   const failures: string[] = []
   let [matched, failed] = [0, 0]
   const actOn = async (one: string): Promise<void> => {
@@ -172,12 +176,12 @@ async function act(
       if (++failed <= failuresListed) failures.push((error as Error).message)
     }
   }
-  for await (const keys of matchingKeys(node, name, selected, step, runsAtOnce)) {
+  for await (const keys of matchingKeys(node, name, search, runsAtOnce)) {
     signal.throwIfAborted()
     await Promise.all(keys.map((key) => actOn(entityPath({ name }, key))))
     progress?.(matched + failed, Math.max(total, matched + failed))
   }
-  if (failed === 0) return { action: message, isDryRun: false, matched }
+  if (failed === 0) return { action: message, isDryRun: false, matched, ...unindexed.report }
   throw new Fault(
     'runs-conflict',
     `Cannot ${message} ${failed} of ${matched + failed} runs. ${failures[0]}`,

@@ -85,7 +85,7 @@ async function runsByAncestor(
     }
   }
   for (const name of workflowTypes(node, undefined))
-    for await (const keys of matchingKeys(node, name, {}, undefined, runsAtOnce))
+    for await (const keys of matchingKeys(node, name, { where: {} }, runsAtOnce))
       await Promise.all(keys.map((key) => add(entityPath({ name }, key))))
   return runs
 }

@@ -14,6 +14,8 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { isCron } from '../../../features/patterns/cron.ts'
 import { cursorAfter, queryRowsMax } from '../../../features/queries/query-plan.ts'
 import { sortKey } from '../../../features/queries/sort-key.ts'
+import { Unindexed } from '../entities/unindexed.ts'
+import type { WithUnindexed } from '../entities/unindexed.ts'
 import type { Command } from '../../framework/define.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { Query } from '../../../../runtime/contracts/query.ts'
@@ -39,7 +41,7 @@ export type ScheduleLine = Line<{
   lastError: string | null
 }>
 
-export interface Listing<L> {
+export interface Listing<L> extends WithUnindexed {
   readonly lines: readonly L[]
   readonly total: number
   /** For `after`; null on the last page. */
@@ -51,6 +53,10 @@ export interface Listing<L> {
 export type RunCounts = { readonly type: string; readonly failing: number } & Readonly<
   Record<RunFields['status'], number>
 >
+
+export interface WorkflowCounts extends WithUnindexed {
+  readonly types: readonly RunCounts[]
+}
 
 interface Paging {
   readonly limit: number
@@ -78,6 +84,7 @@ export const workflowLs: Command<RunFilter & Paging, Listing<RunLine>> = defineC
     const query = { where, orderBy: 'startedAt', descending: true }
     if (step === undefined || types.length === 0) return await listAcross<RunLine>(node, types, query, input)
     const lines: RunLine[] = []
+    const unindexed = new Unindexed()
     let next: string | null | undefined = after
     while (next !== null && lines.length < limit) {
       const page: Listing<RunLine> = await listAcross(node, types, query, {
@@ -87,8 +94,15 @@ export const workflowLs: Command<RunFilter & Paging, Listing<RunLine>> = defineC
       lines.push(...page.lines.filter((line) => (line.steps ?? [step]).includes(step)))
       next = page.next
     }
-    const totals = await Promise.all(types.map((type) => countRuns(node, type, where, step)))
-    return { lines, total: totals.reduce((sum, total) => sum + total, 0), next: next ?? null }
+    const totals = await Promise.all(
+      types.map((type) => countRuns(node, type, { where, step, access: unindexed })),
+    )
+    return {
+      lines,
+      total: totals.reduce((sum, total) => sum + total, 0),
+      next: next ?? null,
+      ...unindexed.report,
+    }
   },
 })
 
@@ -101,23 +115,26 @@ export const scheduleLs: Command<Paging, Listing<ScheduleLine>> = defineCommand(
   run: (input, { node }) => listAcross(node, entityTypes(node, isCron), { orderBy: 'nextAt' }, input),
 })
 
-export const workflowCounts: Command<object, { readonly types: readonly RunCounts[] }> = defineCommand({
+export const workflowCounts: Command<object, WorkflowCounts> = defineCommand({
   name: 'workflow counts',
   summary: 'Count the runs of each workflow by status.',
   role: 'view',
   view: async () => (await import('./list.view.ts')).workflowCounts,
   async run(_input, { node }) {
     const types: RunCounts[] = []
+    const unindexed = new Unindexed()
     for (const type of workflowTypes(node, undefined)) {
       const counts: Record<string, unknown> = { type }
       for (const name of ['failing', ...runStatuses] as const) {
         const where = whereOf(name === 'failing' ? { failing: true } : { status: name }, 0)
         const staleMs = name === 'failing' ? 0 : 1_000
-        counts[name] = (await node.queries.query(type, { where, count: true, limit: 0, staleMs })).total
+        counts[name] = (
+          await node.queries.query(type, { where, count: true, limit: 0, staleMs }, unindexed)
+        ).total
       }
       types.push(counts as RunCounts)
     }
-    return { types }
+    return { types, ...unindexed.report }
   },
 })
 
@@ -130,8 +147,9 @@ async function listAcross<L>(
 ): Promise<Listing<L>> {
   const cursors = parseCursors(after)
   if (types.length === 0) return { lines: [], total: 0, next: null, hasNoDefinitions: true }
+  const unindexed = new Unindexed()
   const read = (type: string, rows: number) =>
-    node.queries.query(type, { ...query, count: true, limit: rows, after: cursors.get(type) })
+    node.queries.query(type, { ...query, count: true, limit: rows, after: cursors.get(type) }, unindexed)
   const pages = await Promise.all(
     types.map(async (type) => ({ type, ...(await read(type, cursors.get(type) === null ? 0 : limit)) })),
   )
@@ -158,6 +176,7 @@ async function listAcross<L>(
     ),
     total: pages.reduce((sum, { total = 0 }) => sum + total, 0),
     next: hasMore ? Buffer.from(JSON.stringify([...cursors])).toString('base64url') : null,
+    ...unindexed.report,
   }
 }
 

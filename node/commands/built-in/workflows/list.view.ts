@@ -1,19 +1,20 @@
 // Console output for `workflow ls`, `workflow counts` and `schedule ls`.
 import { runStatuses } from './run-filter.ts'
 import { tableLines } from '../../framework/format/columns.ts'
+import { withUnindexed } from '../entities/unindexed.view.ts'
 import type { Column } from '../../framework/format/columns.ts'
-import type { Listing, RunCounts, RunLine, ScheduleLine } from './list.ts'
+import type { Listing, RunCounts, RunLine, ScheduleLine, WorkflowCounts } from './list.ts'
 import type { View } from '../../framework/format/view.ts'
 
 function listing<L>(columns: readonly Column<L>[], kind: string, nothing: string): View<Listing<L>> {
   return {
-    print({ lines, total, next, hasNoDefinitions }, style) {
+    print({ lines, total, next, hasNoDefinitions, ...missing }, style) {
       if (hasNoDefinitions)
         return `No ${kind} is registered. If your app has one, load it with --app or --config.`
-      if (lines.length === 0) return style.paint('faint', nothing)
+      if (lines.length === 0) return withUnindexed(style.paint('faint', nothing), missing, style)
       const more =
         next === null ? [] : [style.paint('faint', `${total} in all; continue with --after ${next}`)]
-      return [...tableLines(lines, columns, style), ...more].join('\n')
+      return withUnindexed([...tableLines(lines, columns, style), ...more].join('\n'), missing, style)
     },
   }
 }
@@ -58,9 +59,9 @@ const countColumns: readonly Column<RunCounts>[] = [
   })),
 ]
 
-export const workflowCounts: View<{ readonly types: readonly RunCounts[] }> = {
-  print: ({ types }, style) =>
+export const workflowCounts: View<WorkflowCounts> = {
+  print: ({ types, ...missing }, style) =>
     types.length === 0
       ? style.paint('faint', 'No workflow is registered.')
-      : tableLines(types, countColumns, style).join('\n'),
+      : withUnindexed(tableLines(types, countColumns, style).join('\n'), missing, style),
 }

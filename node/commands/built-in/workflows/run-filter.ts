@@ -6,6 +6,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { queryRowsMax } from '../../../features/queries/query-plan.ts'
 import { meets, severalSteps } from '../../../features/workflows/summary.ts'
 import { timeOf } from '../../framework/date-text.ts'
+import type { QueryAccess } from '../../../features/queries/queries.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { Parameters } from '../../framework/parameters.ts'
@@ -60,16 +61,21 @@ export function whereOf({ status, step, failing, since, until }: Partial<RunFilt
   }
 }
 
+interface RunSearch {
+  readonly where: Where
+  readonly step?: string | undefined
+  readonly access?: QueryAccess | undefined
+}
+
 /** The keys of the matching runs, page by page in the order of paths, which no action changes. */
 export async function* matchingKeys(
   node: CommandNode,
   type: string,
-  where: Where,
-  step: string | undefined,
+  { where, step, access }: RunSearch,
   limit: number,
 ): AsyncGenerator<string[]> {
   for (let after: string | null | undefined; after !== null;) {
-    const { rows, next } = await node.queries.query(type, { where, after, limit })
+    const { rows, next } = await node.queries.query(type, { where, after, limit }, access)
     yield rows.filter(({ fields }) => meets(fields as unknown as RunFields, { step })).map(({ key }) => key)
     after = next
   }
@@ -78,13 +84,17 @@ export async function* matchingKeys(
 export async function countRuns(
   node: CommandNode,
   type: string,
-  where: Where,
-  step: string | undefined,
+  { where, step, access }: RunSearch,
 ): Promise<number> {
   const plain = step === undefined ? where : { ...where, step }
-  let { total = 0 } = await node.queries.query(type, { where: plain, limit: 0, count: true })
+  let { total = 0 } = await node.queries.query(type, { where: plain, limit: 0, count: true }, access)
   if (step === undefined) return total
-  for await (const keys of matchingKeys(node, type, { ...where, step: severalSteps }, step, queryRowsMax))
+  for await (const keys of matchingKeys(
+    node,
+    type,
+    { where: { ...where, step: severalSteps }, step, access },
+    queryRowsMax,
+  ))
     total += keys.length
   return total
 }

@@ -1,6 +1,7 @@
 // Console output for `workflow show` and the actions on runs.
 import { dateText } from '../../framework/date-text.ts'
 import { tableLines } from '../../framework/format/columns.ts'
+import { withUnindexed } from '../entities/unindexed.view.ts'
 import type { Acted } from './actions.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { RunDetails, StepDetails } from '../../../features/workflows/types.ts'
@@ -50,9 +51,9 @@ export const workflowShow: View<RunDetails & { readonly path: string }> = {
 }
 
 export const acted: View<Acted> = {
-  print({ action, isDryRun, matched, status }) {
+  print({ action, isDryRun, matched, status, ...missing }, style) {
     const runs = `${matched} ${matched === 1 ? 'run' : 'runs'}`
-    if (isDryRun) return `Would ${action} ${runs}.`
-    return `Sent "${action}" to ${runs}.${status === undefined ? '' : ` It is ${status}.`}`
+    const sent = `Sent "${action}" to ${runs}.${status === undefined ? '' : ` It is ${status}.`}`
+    return withUnindexed(isDryRun ? `Would ${action} ${runs}.` : sent, missing, style)
   },
 }

@@ -58,6 +58,8 @@ export interface Backlog {
   readonly waiting: number
   /** How many of them cannot be indexed. A node of version 0.2.0 leaves this out. */
   readonly failed?: number
+  /** The first of those. */
+  readonly failedPaths?: readonly string[]
   /** The stored entities have not all been counted. */
   readonly isListing: boolean
   /** Why one of them cannot be indexed. */

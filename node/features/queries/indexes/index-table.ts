@@ -36,9 +36,13 @@ export interface StoredRow extends DirtyRow, Pick<IndexRow, 'seq' | 'data'> {
   readonly dirty: number
 }
 
+/** Entities that cannot be indexed and that one node names. */
+const failedPathsMost = 20
+
 interface Lag {
   readonly waiting: number
   readonly failed: number
+  readonly failedPaths?: readonly string[]
   readonly problem: string | null
   readonly isUnusable?: boolean
 }
@@ -345,7 +349,12 @@ export class IndexTable implements TableLayout {
     const [row] = await this.#database.all<Lag & { least: number | null }>(sql, [position, ...(paths ?? [])])
     if (row === undefined || row.waiting === 0) return { waiting: 0, failed: 0, problem: null }
     const { least, ...lag } = row
-    return { ...lag, isUnusable: (least ?? 0) < failed }
+    if (lag.failed === 0) return { ...lag, isUnusable: false }
+    const named = await this.#database.all<{ id: string }>(
+      `select id from ${this.table} where ${inShards(shards)} and dirty < $1 ${ofPaths} order by id limit ${failedPathsMost}`,
+      [0, ...(paths ?? [])],
+    )
+    return { ...lag, failedPaths: named.map(({ id }) => id), isUnusable: (least ?? 0) < failed }
   }
 
   /** By shard. */

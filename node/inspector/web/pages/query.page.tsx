@@ -21,6 +21,7 @@ import { Pager, useCursors } from './pager.tsx'
 import { plural } from '../data/format.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { useThrottled } from '../data/throttle.ts'
+import { UnindexedNotice } from './unindexed-notice.tsx'
 import type { EntityList } from '../../entities.ts'
 import type { QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { ReactNode } from 'react'
@@ -120,11 +121,9 @@ function Results({ type }: { type: string }): ReactNode {
   const cursors = useCursors(filter)
   // Counting all entities would take time in proportion to their number.
   const input = { ...filter, after: cursors.after, count: where !== '{}', allowIncomplete: true }
-  const query = useCommand<QueryResult<Record<string, unknown>> & { readonly building?: string }>(
-    'query',
-    input,
-    { refreshMs: 5_000 },
-  )
+  const query = useCommand<
+    QueryResult<Record<string, unknown>> & { readonly building?: string; readonly unindexed?: string[] }
+  >('query', input, { refreshMs: 5_000 })
   const fields = [...new Set(query.data?.rows.flatMap((row) => Object.keys(row.fields)))]
   const orders = fields.flatMap((name) => [
     { value: `+${name}`, label: name },
@@ -153,11 +152,12 @@ function Results({ type }: { type: string }): ReactNode {
         />
       </Form>
       <Loaded query={query}>
-        {({ rows, next, total, waiting, building }) => (
+        {({ rows, next, total, waiting, building, unindexed }) => (
           <>
             {waiting !== undefined && (
               <Notice tone="warn">The index is incomplete. Entities waiting: {waiting}</Notice>
             )}
+            <UnindexedNotice paths={unindexed} />
             {building !== undefined && <Notice>{building}</Notice>}
             <Card flush title={total === undefined ? undefined : plural(total, 'result')}>
               <Table

@@ -16,6 +16,7 @@ import { plural } from '../data/format.ts'
 import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { useThrottled } from '../data/throttle.ts'
+import { UnindexedNotice } from './unindexed-notice.tsx'
 import type { EntityList } from '../../entities.ts'
 import type { Listing, RunCounts, RunLine } from '../../../commands/built-in/workflows/list.ts'
 import type { ReactNode } from 'react'
@@ -102,6 +103,7 @@ export default function Runs(): ReactNode {
             ))}
         </Card>
       )}
+      <UnindexedNotice paths={query.data?.unindexed} />
       <Card flush>
         <Loaded query={query}>
           {({ lines, next }) => (

@@ -191,16 +191,16 @@ export class LiveGateway {
     }
     const { type, query, scope, hidden, mayShow, redact, text } = await accept(channel.caller)
     const plan = planQuery(type, query, scope)
-    if (plan.staleMs > 0 || plan.allowIncomplete)
-      throw queryInvalid(
-        'a live query is always current and complete, so it takes no staleMs or allowIncomplete',
-      )
+    if (plan.staleMs > 0) throw queryInvalid('a live query is always current, so it takes no staleMs')
+    // No write announces the end of a build, so only entities that cannot be indexed may be missing.
+    const current = { ...query, allowIncomplete: false }
+    const skipped = plan.allowIncomplete ? () => undefined : undefined
     const { queries } = this.#node
     const watched: Computed = {
       name: `${type} ${text}`,
       compute: (dependencies) =>
         dependencies.query(type, plan, (dependsOn) =>
-          queries.query(type, query, { scope, hidden, mayShow, dependsOn }).then(redact),
+          queries.query(type, current, { scope, hidden, mayShow, dependsOn, skipped }).then(redact),
         ),
     }
     await this.#watch(channel, (watcher) => {

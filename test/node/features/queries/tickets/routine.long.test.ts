@@ -79,7 +79,11 @@ describe.skipIf(postgresBin() === undefined)('queries on PostgreSQL', () => {
   test('stay complete if an added field throws for one entity, unless they compare it', async () => {
     const { model, client } = await filled()
     const next = { ...(await start(throwing)), index: keptFieldsOf }
-    expect(await next.query(byScore)).toMatchObject({ total: 29, isComplete: false })
+    await expect(next.query(byScore)).rejects.toMatchObject({ code: 'index-incomplete' })
+    expect(await next.query({ ...byScore, allowIncomplete: true })).toMatchObject({
+      total: 29,
+      isComplete: false,
+    })
     await model.race([client, next], 3)
     for (const one of [client, next]) await model.check(one)
     expect(await next.query({ keys: ['t20'] })).toMatchObject({ rows: [{ key: 't20' }], isComplete: true })
