@@ -162,10 +162,7 @@ export async function startDevice(
     roster,
     signal: closing.signal,
     import: async (path, author, given = {}) =>
-      (await import('./files/import.ts')).importPath(graph, log, path, author, {
-        ...given,
-        rules: '0.5',
-      }),
+      (await import('./files/import.ts')).importPath(graph, log, path, author, given),
     export: async (path) => new (await import('./files/export.ts')).Exporter(graph, log).run(path),
     close,
     [Symbol.asyncDispose]: close,

@@ -1,6 +1,5 @@
 // Applies a table's row to its edge. The edge's source records a digest of the row that each table last gave, and an
 // import applies only the rows that have changed since. The record outlives the edge, so a removed edge stays removed.
-// With the rules of 0.4.0, every row applies.
 import { hash } from 'node:crypto'
 import { edgeRecordField } from '../store/node-state.ts'
 import type { Edge, EdgeOperation, Properties } from '../model.ts'
@@ -37,12 +36,12 @@ export class EdgeRows {
     this.#index = index
   }
 
-  /** `kept` and `restored` mean that the edge differed from its row, which has not changed. */
+  /** `kept` means that the edge differed from its row, which has not changed. */
   apply(
     transaction: Transaction,
     table: string,
     edge: EdgeOperation,
-  ): 'unchanged' | 'kept' | 'restored' | 'added' | 'replaced' {
+  ): 'unchanged' | 'kept' | 'added' | 'replaced' {
     const { from, type, to, properties = {} } = edge
     if (this.#source?.id !== from) this.#source = { id: from, fields: this.#fieldsOf(from) }
     const field = edgeRecordField(type, to)
@@ -55,15 +54,13 @@ export class EdgeRows {
       table in digests
         ? digests[table] === digest && storedDigest !== digest
         : known.includes(digest) && !known.includes(storedDigest ?? '')
-    const isKept = isEdited && !this.#restores(table, edge)
-    if (!isKept) transaction.changeEdge(edge)
+    if (!isEdited) transaction.changeEdge(edge)
     if (digests[table] !== digest) {
-      const record = this.#files.recordText({ ...digests, [table]: digest })
+      const record = JSON.stringify({ ...digests, [table]: digest })
       transaction.setEdgeRecord(from, field, record)
       this.#source.fields.set(field, record)
     }
-    if (isKept) return 'kept'
-    if (isEdited) return 'restored'
+    if (isEdited) return 'kept'
     if (stored === JSON.stringify(properties)) return 'unchanged'
     return stored === undefined || stored === '{}' || storedDigest === digest ? 'added' : 'replaced'
   }
@@ -86,18 +83,12 @@ export class EdgeRows {
       } = JSON.parse(this.#source?.fields.get(field) ?? '{}') as Record<string, string>
       if (digest === undefined || digest !== shortDigestOf(properties)) continue
       if (Object.keys(others).length === 0) transaction.changeEdge({ op: 'unlink', from, type, to })
-      const record = this.#files.recordText(others)
+      const record = JSON.stringify(others)
       transaction.setEdgeRecord(from, field, record)
       this.#source?.fields.set(field, record)
       isRetyped = true
     }
     return isRetyped
-  }
-
-  /** Release 0.4.0 needed both ends, and created no vertices. */
-  #restores(table: string, { from, to }: Ends): boolean {
-    const isPlainNode = (id: string): boolean => (this.#index.typeOf(id) ?? vertexType) !== vertexType
-    return this.#files.refreshes(table) && isPlainNode(from) && isPlainNode(to)
   }
 
   /** Edges are imported after their nodes, so a node with one version has no records and need not be read. */

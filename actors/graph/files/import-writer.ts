@@ -38,10 +38,6 @@ const summaries = {
     `edges replace those that the same rows gave under another type (${cases}); "graph diff" shows the earlier edges`,
   kept: (cases: string) =>
     `edges that were changed or removed in the graph stay so, because their rows have not changed (${cases})`,
-  restored: (cases: string) =>
-    `rows restore edges that were changed or removed in the graph (${cases}); with the compatibility "0.5", such edits stay`,
-  refreshed: (cases: string) =>
-    `rows replace or remove values that earlier tables gave (${cases}); with the compatibility "0.5", a table removes only its own values`,
   overridden: (cases: string) =>
     `rows replace values that other tables gave (${cases}); "graph diff" shows the earlier values`,
   shared: (cases: string) =>

@@ -20,9 +20,7 @@ import { TableFiles, tableKeyOf } from './table-files.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import { checkedDeclarations, typeForFile } from '../tables/declarations.ts'
 import { vertexType } from './edge-rows.ts'
-import { storedRulesOf } from './import-rules.ts'
-import type { TableDeclarations, TableReading } from '../tables/declarations.ts'
-import type { ImportRules } from './import-rules.ts'
+import type { TableDeclarations } from '../tables/declarations.ts'
 import type { EdgeOperation, PutOperation } from '../model.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
@@ -46,26 +44,22 @@ export interface ImportOptions extends TableDeclarations {
   readonly signal?: AbortSignal | undefined
 }
 
-type Settings = ImportOptions & { readonly reading: TableReading }
+type Settings = ImportOptions & { readonly reading: TableDeclarations }
 
-/** Without `rules`, the graph's earlier imports decide. */
 export async function importPath(
   graph: Graph,
   log: FeedLog,
   path: string,
   author: string | undefined,
-  options: ImportOptions & {
-    readonly rules: ImportRules | undefined
-  },
+  options: ImportOptions,
 ): Promise<ImportReport> {
-  const declared = checkedDeclarations(options)
+  const reading = checkedDeclarations(options)
   const info = await stat(path).catch((error: unknown) => {
     throw new Fault('import-invalid', `Cannot import ${path}: ${messageOf(error)}`, {
       hint: 'Give a Markdown folder, or a Markdown, CSV or JSON file.',
     })
   })
   const [folder, only] = info.isDirectory() ? [path] : [dirname(path), basename(path)]
-  const reading = { ...declared, rules: options.rules ?? (await storedRulesOf(graph, log)) }
   return new Importer(graph, log, await realpath(folder), author, { ...options, reading }).run(only)
 }
 
@@ -101,7 +95,7 @@ class Importer {
     this.#root = root
     this.#author = author
     this.#options = options
-    this.#tableFiles = new TableFiles(log, options.reading.rules)
+    this.#tableFiles = new TableFiles(log)
     this.#writer = new ImportWriter(graph, this.#reimport, this.#tableFiles, root, author)
     this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
@@ -173,7 +167,6 @@ class Importer {
       if (type !== undefined) this.#tableFiles.declareType(key, type, edgeTypes)
       if (type !== undefined && this.#options.type === undefined)
         notes.push(`rows without a type get "${type}", as in the last import; to change that, pass --type`)
-      if (edgesAsNodes || header?.isDeclared) this.#tableFiles.ofLaterKind.add(key)
       for (const name of header?.names ?? []) this.#unusedColumns.delete(name)
       if (nodes > 0 || edgesAsNodes) this.#tableFiles.remember(path)
       this.#mayHaveNodes ||= nodes > 0

@@ -3,7 +3,7 @@
 import { mergeStates } from '../store/conflicts.ts'
 import { copyState, emptyState, getField, replaceContent, setField } from '../store/node-state.ts'
 import { vertexType } from './edge-rows.ts'
-import { refreshOf } from './refreshed-row.ts'
+import { successorOf, withoutEmptied } from './emptied-cells.ts'
 import { cellsOf, cellsOfRow, hasColumnFor, rowRecordOf, rowRecordsOf } from './row-cells.ts'
 import { rowRecordPrefix, stateOf } from './source-file.ts'
 import type { PutOperation } from '../model.ts'
@@ -16,7 +16,7 @@ import type { TableFiles } from './table-files.ts'
 interface Baseline {
   readonly record: RowRecord
   readonly last: Cells
-  /** Whether `last` comes from a record of this table, or of one that it refreshes. */
+  /** Whether `last` comes from a record of this table. */
   readonly isRecorded: boolean
   /** The rows of the other tables that still apply. */
   readonly others: Map<string, Cells>
@@ -24,7 +24,7 @@ interface Baseline {
 
 /** A field whose value came from another table, and was replaced or emptied. */
 interface Replacement {
-  readonly kind: 'overridden' | 'refreshed'
+  readonly kind: 'overridden'
   readonly label: string
 }
 
@@ -46,13 +46,14 @@ export class NodeRows {
     this.#tables.add(table.key)
     const field = rowRecordPrefix + table.key
     if (this.#files.types.has(table.key) && !state.fields.has(field)) this.#checkType(state, row)
-    const refresh = this.#files.refreshes(table.key) ? this.#refreshBaseline(state, table, row) : undefined
-    const json = this.#files.recordText(refresh?.record ?? row)
+    const own = rowRecordOf(state, table.key)
+    const isEmptied = own?.rules !== undefined && this.#lastCells(state, own).size < cellsOfRow(own).size
+    const json = JSON.stringify(successorOf(state, own, row, isEmptied))
     if (state.fields.get(field) === json) return undefined
     const isImported = state.fields.keys().some((key) => /^(import:|source$)/.test(key))
     let replaced: Replacement | undefined
     if (state.exists || isImported)
-      replaced = this.#applyChanges(state, table, refresh ?? this.#baseline(state, table, row))
+      replaced = this.#applyChanges(state, table, this.#baseline(state, table, row))
     else replaceContent(state, { ...stateOf(row), id: state.id })
     state.fields.set(field, json)
     return replaced
@@ -80,27 +81,22 @@ export class NodeRows {
     const own = rowRecordOf(state, table.key)
     return {
       record,
-      last: own === undefined ? this.#assumedRow(state, table) : cellsOfRow(own),
+      last:
+        own === undefined
+          ? withoutEmptied(state, this.#assumedRow(state, table))
+          : this.#lastCells(state, own),
       isRecorded: own !== undefined,
-      others: cellsByTable(rowRecordsOf(state).filter(([key]) => key !== table.key)),
+      others: new Map(
+        rowRecordsOf(state)
+          .filter(([key]) => key !== table.key)
+          .map(([key, other]) => [key, withoutEmptied(state, cellsOfRow(other), other)]),
+      ),
     }
   }
 
-  /** The tables of the same import and of other devices stand beside the row. It succeeds all others. */
-  #refreshBaseline(state: NodeState, table: Table, row: RowRecord): Baseline {
-    const files = this.#files
-    const { beside = [], before = [] } = Object.groupBy(rowRecordsOf(state), ([key]) =>
-      key !== table.key && (files.together.has(key) || files.presenceOf(key) === 'unknown')
-        ? 'beside'
-        : 'before',
-    )
-    const base = this.#reimport.folderBase(state) ?? this.#reimport.latestRow(state)
-    const refresh = refreshOf(table, row, {
-      rows: before.map(([, record]) => record),
-      own: rowRecordOf(state, table.key),
-      base: new Map(base && cellsOf(base)),
-    })
-    return { ...refresh, isRecorded: before.length > 0, others: cellsByTable(beside) }
+  /** The tables of one import stand beside each other, so none of them counts as later. */
+  #lastCells(state: NodeState, own: RowRecord): Cells {
+    return withoutEmptied(state, cellsOfRow(own), own, this.#files.together)
   }
 
   #applyChanges(
@@ -110,7 +106,10 @@ export class NodeRows {
   ): Replacement | undefined {
     const [given, current, own] = [cellsOfRow(row), cellsOf(state), rowRecordOf(state, table.key)]
     const ownCells = own && cellsOfRow(own)
-    const earlier = [...others.values(), ...this.#reimport.importedStates(state).map(cellsOf)]
+    const earlier = [
+      ...others.values(),
+      ...this.#reimport.importedStates(state).map((one) => withoutEmptied(state, cellsOf(one))),
+    ]
     const [base, changed] = [emptyState(state.id), emptyState(state.id)]
     let replaced: Replacement | undefined
     let isChanged = own !== undefined && JSON.stringify(own.ends) !== JSON.stringify(row.ends)
@@ -133,8 +132,7 @@ export class NodeRows {
         if (others.entries().some(([other, cells]) => this.#tables.has(other) && cells.get(key) === stored))
           throw this.#dispute(state, key)
         replaced = { kind: 'overridden', label: labelOf(key) }
-      } else if (isRecorded && isNews && before !== undefined && before !== ownCells?.get(key))
-        replaced = { kind: 'refreshed', label: labelOf(key) }
+      }
       setCell(base, key, isEdited ? (before ?? imported[0]) : stored)
       setCell(changed, key, value)
     }
@@ -157,10 +155,6 @@ export class NodeRows {
     const base = this.#reimport.folderBase(state)
     return new Map(base && [...cellsOf(base)].filter(([key]) => hasColumnFor(table, key)))
   }
-}
-
-function cellsByTable(records: readonly [string, RowRecord][]): Map<string, Cells> {
-  return new Map(records.map(([table, record]) => [table, cellsOfRow(record)]))
 }
 
 /** A row without a text, title, type or attachments does not remove the node's. */

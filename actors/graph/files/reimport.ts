@@ -119,14 +119,6 @@ export class Reimport {
     return exported.exists ? contentState(exported) : undefined
   }
 
-  /** The row that this device last gave the node before release 0.5, from any folder. */
-  latestRow(state: NodeState): NodeState | undefined {
-    const field = getField(state, latestSourceField)
-    const source =
-      typeof field === 'string' && field.startsWith(this.#device) ? this.#sourceIn(state, field) : undefined
-    return source === undefined || source.file !== undefined ? undefined : stateOf(source)
-  }
-
   /** What files gave the node, and what rows gave it before release 0.5. */
   importedStates(state: NodeState): NodeState[] {
     const states = this.#importsOf(state).map(({ base }) => base)

@@ -14,7 +14,8 @@ export interface RowRecord {
   readonly put: PutOperation
   /** Set if the node stands for an edge. */
   readonly ends?: Omit<Edge, 'properties'> | undefined
-  /** With the rules of 0.4.0: the row's place among the node's rows, and the columns that it leaves empty. */
+  /** See `emptied-cells.ts`. Such a record has the row's place among the node's rows, and the columns that it has emptied. */
+  readonly rules?: '0.4' | undefined
   readonly order?: number | undefined
   readonly empty?: readonly string[] | undefined
 }

@@ -2,36 +2,20 @@
 // Nodes hold only a hash of the path. The path itself is a record of the device, which the journal restores.
 import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { earlierRulesMark } from './import-rules.ts'
-import type { ImportRules } from './import-rules.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 
 export const tableKeyOf = (realPath: string): string => hash('sha256', realPath).slice(0, 10)
 
 export class TableFiles {
-  readonly rules: ImportRules
   /** The keys of all tables of this import. */
   readonly together: Set<string> = new Set()
-  /** The tables that release 0.4.0 could not have read, so that none of its rules applies to them. */
-  readonly ofLaterKind: Set<string> = new Set()
   /** By table, its declared type, and the types that its edges may have had before and have no longer. */
   readonly types: Map<string, { readonly current: string; readonly former: readonly string[] }> = new Map()
   readonly #log: FeedLog
   readonly #presences = new Map<string, 'present' | 'gone' | 'unknown'>()
 
-  constructor(log: FeedLog, rules: ImportRules) {
+  constructor(log: FeedLog) {
     this.#log = log
-    this.rules = rules
-  }
-
-  /** Whether the table's rows apply as in 0.4.0, also if they have not changed since it was last imported. */
-  refreshes(table: string): boolean {
-    return this.rules === '0.4' && !this.ofLaterKind.has(table)
-  }
-
-  /** The JSON to store for the record of a row or an edge. */
-  recordText(record: object): string {
-    return JSON.stringify(this.rules === '0.4' ? { ...record, ...earlierRulesMark } : record)
   }
 
   remember(realPath: string): void {

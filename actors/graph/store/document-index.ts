@@ -130,20 +130,6 @@ export class DocumentIndex {
     )
   }
 
-  /**
-   * In batches, the documents that have changed after a version, and have an update with one of two texts but without a
-   * third. Updates hold their fields uncompressed, so none is decoded. @internal
-   */
-  *mentioning(texts: readonly [string, string], without: string, afterVersion: number): Generator<string[]> {
-    const batchKeys = 1_000
-    const sql = `SELECT name FROM documents WHERE key BETWEEN ?1 AND ?1 + ${batchKeys - 1} AND version > ?2 AND EXISTS (
-      SELECT 1 FROM deltas WHERE document = documents.key AND (instr(bytes, ?3) OR instr(bytes, ?4)) AND NOT instr(bytes, ?5))`
-    const bytes = [...texts, without].map((text) => Buffer.from(text))
-    const lastKey = this.#database.value<number>('SELECT max(key) FROM documents') ?? 0
-    for (let key = 1; key <= lastKey; key += batchKeys)
-      yield this.#database.column<string>(sql, key, afterVersion, ...bytes)
-  }
-
   /** The Loro updates that make up a document at a version. */
   updates(name: string, at: number = latest): Uint8Array[] {
     const key = this.get(name)?.key

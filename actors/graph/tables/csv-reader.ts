@@ -5,7 +5,7 @@ import { InferredColumns } from './inferred-columns.ts'
 import { ColumnSums, isSubtotal, mayBeTotal } from './totals.ts'
 import { forEachRow, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, repeatsHeader } from '../../shared/text/layout.ts'
-import type { TableReading } from './declarations.ts'
+import type { TableDeclarations } from './declarations.ts'
 import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 import type { CsvRow } from '../../shared/text/csv.ts'
@@ -15,8 +15,6 @@ const sampleRows = 5_000
 
 export interface CsvHeader {
   readonly names: readonly string[]
-  /** Whether it is a header of Neo4j or Gremlin. */
-  readonly isDeclared: boolean
 }
 
 interface Table {
@@ -30,7 +28,7 @@ export function readCsv(
   text: string,
   add: (row: Row | Error, record: number, kind?: RowKind) => void,
   note: (message: string) => void,
-  reading: TableReading,
+  reading: TableDeclarations,
 ): CsvHeader {
   if (!/\S/.test(text)) throw new Error('it is empty')
   const { start, delimiter } = findHeader(text, note, reading)
@@ -43,7 +41,7 @@ export function readCsv(
   const lastData = sample
     .slice(0, footerStart)
     .findLast((row) => !problems.has(row) && !mayBeTotal(row.cells))
-  const sums = new ColumnSums(columns instanceof DeclaredColumns ? '0.5' : reading.rules)
+  const sums = new ColumnSums()
   const guessesTotals = !columns.isExact && reading.totals === undefined
   // A row of totals with few cells may have been taken for the start of the footer.
   const lastRow =
@@ -81,10 +79,10 @@ export function readCsv(
     }
   })
   for (const message of columns.notes?.() ?? []) note(message)
-  return { names: columns.names, isDeclared: columns instanceof DeclaredColumns }
+  return { names: columns.names }
 }
 
-function examine(scan: (visit: (row: CsvRow) => void) => void, reading: TableReading): Table {
+function examine(scan: (visit: (row: CsvRow) => void) => void, reading: TableDeclarations): Table {
   let table: Table | undefined
   scan((row) => {
     const { cells } = row

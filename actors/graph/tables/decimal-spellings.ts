@@ -1,6 +1,5 @@
 // Finds the columns in which a final zero matters: 3.10 is the price 3.1, but it is not the version 3.1.
 import { columnsOption } from './declarations.ts'
-import type { ImportRules } from '../files/import-rules.ts'
 
 const versionName = /(^|[^a-z])(version|ver|release|revision|section|chapter|clause)s?($|[^a-z])/i
 /** Unlike `cross_section` or `release_price`, such a name leaves no doubt. */
@@ -10,7 +9,6 @@ const spellingsMax = 10_000
 
 export class DecimalSpellings {
   readonly #name: string
-  readonly #rules: ImportRules
   /** The cells with one decimal, and those with more that end in 0. */
   readonly #short = new Set<string>()
   readonly #padded = new Set<string>()
@@ -22,8 +20,7 @@ export class DecimalSpellings {
   #hasPaddedInteger = false
   #version: { cell: string | undefined } | undefined
 
-  constructor(name: string, rules: ImportRules) {
-    this.#rules = rules
+  constructor(name: string) {
     this.#name = name
   }
 
@@ -38,16 +35,13 @@ export class DecimalSpellings {
 
   /** A cell that shows the column to hold versions, which then stays text. */
   get version(): string | undefined {
-    return (this.#version ??= { cell: this.#findVersion(this.#rules) }).cell
+    return (this.#version ??= { cell: this.#findVersion() }).cell
   }
 
   note(): string | undefined {
     if (this.version !== undefined)
       return `the column "${this.#name}" stays text, because ${this.version} may be a version and not ${Number(this.version)}; if it holds numbers, pass ${columnsOption(this.#name, 'number')}`
     const asText = columnsOption(this.#name, 'text')
-    const doubtful = this.#findVersion('0.5')
-    if (doubtful !== undefined)
-      return `${doubtful} in the column "${this.#name}" is read as the number ${Number(doubtful)}; if it is a version, pass ${asText}`
     const twin = this.#padded.values().find((cell) => this.#short.has(String(Number(cell))))
     return (
       twin &&
@@ -56,11 +50,11 @@ export class DecimalSpellings {
   }
 
   /** A spreadsheet gives all numbers of a column as many decimals, or drops every final zero. So 3.10 beside 3.9 is a version. */
-  #findVersion(rules: ImportRules): string | undefined {
+  #findVersion(): string | undefined {
     const words = this.#name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
-    const isNamed = plainVersionName.test(words) || (rules === '0.5' && versionName.test(words))
+    const isNamed = plainVersionName.test(words) || versionName.test(words)
     if (this.#hasThreeParts || (isNamed && !this.#hasPaddedInteger)) return this.#padded.values().next().value
-    if (this.#hasQuantity || rules === '0.4') return undefined
+    if (this.#hasQuantity) return undefined
     const majors = new Set(this.#short.values().map((cell) => cell.slice(0, -2)))
     return this.#padded.values().find((cell) => cell.endsWith('.10') && majors.has(cell.slice(0, -3)))
   }

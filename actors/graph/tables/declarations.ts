@@ -2,7 +2,6 @@
 import { basename, extname } from 'node:path'
 import { Fault } from 'troupe'
 import { isRecord } from '../validation.ts'
-import type { ImportRules } from '../files/import-rules.ts'
 
 /** They apply to every table of the import. */
 export interface TableDeclarations {
@@ -14,10 +13,6 @@ export interface TableDeclarations {
   readonly headerLine?: number | undefined
   /** The type of the nodes and edges whose rows have none. `{file}` stands for the file's name without its extension. */
   readonly type?: string | undefined
-}
-
-export interface TableReading extends TableDeclarations {
-  readonly rules: ImportRules
 }
 
 /** The same types as a header of Neo4j spells them. */

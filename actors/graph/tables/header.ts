@@ -1,8 +1,7 @@
 // Finds a table's header below its title rows: the first line that names a key column.
 import { isDeclaredKey } from './declared-columns.ts'
 import { columnName, keyColumns } from './inferred-columns.ts'
-import type { ImportRules } from '../files/import-rules.ts'
-import type { TableReading } from './declarations.ts'
+import type { TableDeclarations } from './declarations.ts'
 
 const searchedLines = 20
 const noHeader =
@@ -15,7 +14,7 @@ const isKey = (cell: string): boolean =>
 export function findHeader(
   text: string,
   note: (message: string) => void,
-  { headerLine, rules }: TableReading,
+  { headerLine }: TableDeclarations,
 ): { start: number; delimiter: string } {
   if (headerLine !== undefined) return headerAt(text, headerLine)
   for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g).take(searchedLines)) {
@@ -28,7 +27,7 @@ export function findHeader(
     const rows = above.map((each) => cellsOf(each, delimiter))
     const cells = cellsOf(line, delimiter)
     const next = cellsOf(/[^\r\n]+/.exec(text.slice(start + line.length))?.[0] ?? '', delimiter)
-    if (continuesRows(cells, rows) && !differsFromRows(cells, [rows.at(-1) ?? [], next], rules))
+    if (continuesRows(cells, rows) && !differsFromRows(cells, [rows.at(-1) ?? [], next]))
       throw new Error(
         `${noHeader}. Line ${above.length + 1} has such a word, but it continues the rows above it; if it is the header, pass --header-line ${above.length + 1}`,
       )
@@ -76,18 +75,14 @@ function continuesRows(line: readonly string[], above: readonly (readonly string
 
 const isNumber = (cell: string = ''): boolean => /^-?\d[\d.,]*$/.test(cell)
 
-/** Release 0.4.0 took any such line for the header, so its rules refuse only one that names no nodes, or a code among codes. */
+/** A header names its nodes, is no code among codes, and has text above a column of numbers. */
 function differsFromRows(
   line: readonly string[],
   [previous, next]: readonly [readonly string[], readonly string[]],
-  rules: ImportRules,
 ): boolean {
   const key = line.findIndex(isKey)
   const isCode = (cells: readonly string[]): boolean => /^[A-Z]{2}$/.test(cells[key] ?? '')
   if (!/^(id|title|name|label)$/i.test(line[key] ?? '') || (isCode(line) && [previous, next].some(isCode)))
     return false
-  return (
-    rules === '0.4' ||
-    line.some((cell, at) => isNumber(next[at]) && !isNumber(cell) && !isNumber(previous[at]))
-  )
+  return line.some((cell, at) => isNumber(next[at]) && !isNumber(cell) && !isNumber(previous[at]))
 }

@@ -5,7 +5,7 @@ import { DecimalSpellings } from './decimal-spellings.ts'
 import { RowKinds } from './row-kinds.ts'
 import { columnsOption, declaredTypeOf } from './declarations.ts'
 import { declaredValueOf } from './declared-columns.ts'
-import type { TableReading } from './declarations.ts'
+import type { TableDeclarations } from './declarations.ts'
 import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 
@@ -31,7 +31,7 @@ export class InferredColumns implements Columns {
   readonly #columns: Column[]
   readonly #kinds: RowKinds
 
-  constructor(header: readonly string[], reading: TableReading) {
+  constructor(header: readonly string[], reading: TableDeclarations) {
     const names = header.map((name) => (knownColumns.has(columnName(name)) ? columnName(name) : name))
     const repeated = names.find((name, index) => name !== '' && names.indexOf(name) < index)
     if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
@@ -81,13 +81,13 @@ class Column {
   #lastFormatted: string | undefined
   #lastLong: string | undefined
 
-  constructor(name: string, reading: TableReading) {
+  constructor(name: string, reading: TableDeclarations) {
     const type = declaredTypeOf(reading, name)
     if (knownColumns.has(name) && (type ?? 'string') !== 'string')
       throw new Error(`the column "${name}" can only be declared as text; rename it`)
     this.#declaredType = knownColumns.has(name) ? undefined : type
     this.name = name
-    this.#decimals = new DecimalSpellings(name, reading.rules)
+    this.#decimals = new DecimalSpellings(name)
   }
 
   observe(cell: string): void {

@@ -10,7 +10,7 @@ import { isRecord, messageOf } from '../validation.ts'
 import { readCsv } from './csv-reader.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import type { CsvHeader } from './csv-reader.ts'
-import type { TableReading } from './declarations.ts'
+import type { TableDeclarations } from './declarations.ts'
 import type { Imported, RowKind } from '../files/record.ts'
 import type { EdgeOperation } from '../model.ts'
 
@@ -30,7 +30,7 @@ export interface TableFile {
   readonly key: string
   readonly encoding: string | undefined
   readonly edgesAsNodes: boolean
-  readonly reading: TableReading
+  readonly reading: TableDeclarations
   /** It may then be any other table, which its first row shows. */
   readonly isBesideNotes: boolean
 }

@@ -1,10 +1,8 @@
 // Tells a row of totals from a record with a name such as "Total".
 import { totalLabel } from '../../shared/text/layout.ts'
-import type { ImportRules } from '../files/import-rules.ts'
 
 /** Totals may be computed from more digits than the cells show. */
 const roundingShare = 0.001
-const averageRoundingShare = 0.02
 const roundedPercentMost = 3
 
 const subtotalLabel = /^(sub-?\s?totals?|grand\s+total|zwischensumme|sous-total)\b/i
@@ -35,18 +33,12 @@ function readingsOf(cell: string): [point: number, comma: number] {
 interface Amounts {
   count: number
   sum: number
-  largest: number
 }
 
-const noAmounts = (): Amounts => ({ count: 0, sum: 0, largest: 0 })
+const noAmounts = (): Amounts => ({ count: 0, sum: 0 })
 
 export class ColumnSums {
-  readonly #rules: ImportRules
   readonly #columns: [point: Amounts, comma: Amounts][] = []
-
-  constructor(rules: ImportRules) {
-    this.#rules = rules
-  }
 
   add(cells: readonly string[]): void {
     for (const [index, cell] of cells.entries()) {
@@ -56,26 +48,18 @@ export class ColumnSums {
         const value = values[reading] ?? 0
         amounts.count++
         amounts.sum += value
-        amounts.largest = Math.max(amounts.largest, Math.abs(value))
       }
     }
   }
 
-  /**
-   * A label that could be a name also needs a formula, or an amount that is the sum of its column. Release 0.4.0 left
-   * out every such row, so its rules import only one whose amounts are like those of the other rows.
-   */
+  /** A label that could be a name also needs a formula, or an amount that is the sum of its column. */
   confirmTotal(cells: readonly string[]): boolean {
     if (/[:(]/.test(labelOf(cells) ?? '') || cells.some((cell) => cell.startsWith('='))) return true
-    const hasAmount = (matches: (value: number, column: Amounts) => boolean): boolean =>
-      cells.some((cell, index) =>
-        readingsOf(cell).some(
-          (value, reading) => value !== 0 && matches(value, this.#columns[index]?.[reading] ?? noAmounts()),
-        ),
-      )
-    if (hasAmount(isSum)) return true
-    const lacksAmounts = this.#columns.length > 1 && !hasAmount(() => true)
-    return this.#rules === '0.4' && (lacksAmounts || hasAmount(isOtherSummary))
+    return cells.some((cell, index) =>
+      readingsOf(cell).some(
+        (value, reading) => value !== 0 && isSum(value, this.#columns[index]?.[reading] ?? noAmounts()),
+      ),
+    )
   }
 }
 
@@ -85,9 +69,4 @@ function isSum(value: number, { sum, count }: Amounts): boolean {
     Math.abs(value - sum) <=
     (value === 100 ? Math.min(count / 2, roundedPercentMost) : Math.abs(sum) * roundingShare)
   )
-}
-
-/** A count, an average, or the sum of more rows than the table shows. */
-function isOtherSummary(value: number, { sum, count, largest }: Amounts): boolean {
-  return Math.abs(value) > largest || Math.abs(value * count - sum) <= Math.abs(sum) * averageRoundingShare
 }

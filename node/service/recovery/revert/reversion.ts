@@ -156,7 +156,7 @@ export class Reversion {
     const state = {
       version: actor.definition.version,
       data,
-      shared: findSharedObjects(data),
+      shared: findSharedObjects(data) ?? [],
       removed: removedFields(data, shapeOf(actor.fresh())),
     }
     const request = { state, to: { seq } }
