@@ -40,7 +40,7 @@ export async function startModel(refusalOf?, status = 400) {
     seen,
     config: {
       gateway: { providers: { p: { url: provider.url, models: ['m'] } } },
-      agents: { model: 'm', adversarialCases: 1 },
+      agents: { model: 'm', adversarialCases: 1, explore: true },
     },
     answers(...next) {
       replies = next

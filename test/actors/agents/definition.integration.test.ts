@@ -42,6 +42,20 @@ test('without explore, shows no values or tools, and warns of a guessed value', 
   expect(JSON.stringify(model.seen)).not.toMatch(/АННУЛИРОВАН|run_query/)
 })
 
+test('sends no value unless the request or an operator asks for that', async () => {
+  const { explore: _, ...agents } = model.config.agents
+  await using own = await serveInProcess({ apps: ['agents'], config: { ...model.config, agents } })
+  for (const [name, text] of Object.entries(files))
+    await own.call('pipeline upload', { file: { name, text } })
+  for (const explore of [undefined, true]) {
+    model.answers(report)
+    const input = { request, with: Object.keys(files), explore }
+    expect((await finished(own, await own.call('agents start', input))).status).toBe('ready')
+    // The first request precedes the model's own draft, which has this value.
+    expect(JSON.stringify(model.seen[0]).includes('АННУЛИРОВАН')).toBe(explore === true)
+  }
+})
+
 test('lets the model correct a doubtful draft', async () => {
   const { check } = await generate(
     { timeZone: 'Europe/Moscow' },

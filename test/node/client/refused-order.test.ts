@@ -1,4 +1,4 @@
-// One client's messages keep their order behind a refusal or a restart, and a read's reply is stored only on request.
+// One client's messages keep their order behind a refusal or a restart, and a read's reply is never stored.
 import { expect, onTestFinished, test } from 'vitest'
 import { Fault } from 'troupe'
 import { Venue } from '../features/rooms/venue.ts'
@@ -48,9 +48,31 @@ test('no plain ask overtakes a retried ask after a restart that has lost no writ
   expect(host.cellAt('gate/main').incarnation).toBeGreaterThan(incarnation)
 })
 
-test('a change stores the text of an earlier read', async () => {
-  const { venue, entity, node } = await openGate()
-  await venue.through(Promise.all([entity.ask('relabel', '', retry), entity.ask('count', undefined, retry)]))
-  const records = await venue.through(node.runtime.host.durability.journal.read('gate/main', 1, 10))
-  expect(records.some(({ body }) => Buffer.from(body).includes('The label is'))).toBe(true)
-})
+test.for([
+  ['a lost socket', 'The label is ""'],
+  ['a move', 'The label is ""'],
+  ['a failover', 'reply-lost'],
+])(
+  'after %s, the retry of an ask without effect gets %s, and does not run again',
+  async ([event, expected]) => {
+    await using venue = await Venue.open(['a', 'b', 'c'], { app })
+    const [owner, edge] = venue.around('gate/main')
+    const { client, troubles, sockets } = venue.user('ada', [edge])
+    const entity = client.entity('gate', 'main')
+    await venue.through(entity.ask('count'))
+    troubles.push('client-stalled')
+    const replies = ['', 'new'].map((label) => entity.ask('relabel', label, retry).catch(({ code }) => code))
+    await venue.advance(300)
+    const { journal } = venue.node(owner).node.runtime.host.durability
+    const records = await venue.through(journal.read('gate/main', 1, 10))
+    const has = (text: string) => records.some(({ body }) => Buffer.from(body).includes(text))
+    expect([has('The label is "new"'), has('The label is ""')]).toEqual([true, false])
+
+    if (event === 'a failover') venue.kill(owner)
+    if (event === 'a move') await venue.through(venue.stop(owner))
+    sockets.at(-1).reset()
+    troubles.pop()
+    expect(await venue.through(Promise.all(replies))).toEqual([expected, 'The label is "new"'])
+    expect((await venue.ask('read', undefined, 'gate/main')).label).toBe('new')
+  },
+)

@@ -7,13 +7,10 @@ import { api, eventually } from '../fixtures.ts'
 import { spentQuota, styles, ticketApi } from './ticket-api.ts'
 
 const service = await serveInProcess({ apps: ['pipelines'] })
-/** Before the row `createsStrictPipelines`, a pipeline is strict only on request. */
-const earlier = await serveInProcess({ apps: ['pipelines'] })
-afterAll(() => Promise.all([service.stop(), earlier.stop()]))
+afterAll(() => service.stop())
 let pipelines = 0
 
-async function sync(url, read, { mode = 'upsert', strict, timeoutMs = 600_000 }: any = {}) {
-  const host = strict === false ? earlier : service
+async function sync(url, read, { mode = 'upsert', timeoutMs = 600_000 }: any = {}) {
   const name = `sync${pipelines++}`
   const target = { path: `${name}.sqlite`, table: 't' }
   const tasks = {
@@ -21,21 +18,21 @@ async function sync(url, read, { mode = 'upsert', strict, timeoutMs = 600_000 }:
     load: { inputs: ['a'], write: { ...target, mode, ...(mode === 'upsert' && { key: ['id'] }) } },
   }
   const save = (description, options) =>
-    host.call('pipeline save', {
+    service.call('pipeline save', {
       definition: JSON.stringify({ name, description, retry: { attemptsMax: 1 }, tasks }),
       ...options,
     })
-  await host.call('connector save', { name, connector: 'http', options: { url } })
-  await save('first', { strict })
+  await service.call('connector save', { name, connector: 'http', options: { url } })
+  await save('first', {})
   return {
     name,
     save,
     async run() {
-      const { number } = await host.call('pipeline run', { name })
-      return host.call('pipeline status', { name, run: number, wait: true })
+      const { number } = await service.call('pipeline run', { name })
+      return service.call('pipeline status', { name, run: number, wait: true })
     },
     async rows() {
-      const { rows } = await host.call('connector preview', { source: target, limit: 1000 })
+      const { rows } = await service.call('connector preview', { source: target, limit: 1000 })
       return rows.map(({ id, edits }) => ({ id, edits })).toSorted((a, b) => a.id - b.id || a.edits - b.edits)
     },
   }
@@ -134,17 +131,9 @@ test.for([
   ['reports 7 records', graph({ total: { value: 7, relation: 'eq' } })],
   ['truncated', graph({}, { truncated: true })],
   ['incomplete_results', graph({}, { incomplete_results: true })],
-])('"%s" fails a pipeline that was created strict, and warns in any other', async ([text, page]) => {
-  const url = await api(() => page)
-  const [strict, other] = [
-    await sync(url, { records }, { strict: true }),
-    await sync(url, { records }, { strict: false }),
-  ]
-  await strict.save('again', {})
-  await other.save('again', { strict: true })
-  expect((await strict.run()).fault.message).toContain(text)
-  const { status, warnings, anomalies } = await other.run()
-  expect([status, warnings.join(), anomalies.length]).toEqual(['succeeded', expect.stringContaining(text), 1])
+])('"%s" fails a pipeline', async ([text, page]) => {
+  const { run } = await sync(await api(() => page), { records })
+  expect((await run()).fault.message).toContain(text)
 })
 
 test.for([
@@ -153,8 +142,8 @@ test.for([
   ['another list', { data: { ...graph({}).data, labels: { nodes: [], totalCount: 9, ...more } } }, {}, /^$/],
   ['an amount', graph({ nodes: [{ id: 1, total: 99, items: [1] }] }), {}, /^$/],
   ['a list in a record', graph({ nodes: [{ id: 1, labels: { nodes: [], ...more } }] }), {}, /"labels.nodes"/],
-])('a strict pipeline succeeds with %s', async ([, page, options, expected]) => {
-  const { run } = await sync(await api(() => page), { records, ...options }, { strict: true })
+])('a pipeline succeeds with %s', async ([, page, options, expected]) => {
+  const { run } = await sync(await api(() => page), { records, ...options })
   const { status, warnings } = await run()
   expect([status, warnings.join()]).toEqual(['succeeded', expect.stringMatching(expected)])
 })
@@ -165,7 +154,7 @@ test.for([[[]], [[{ id: 1 }]]])('errors count on a page that repeats the list %j
     posts: { data: [{ id: search }], next: search ? null : '?page=2' },
     ...(search && { errors: [{ message: 'timeout', path: ['payments'] }] }),
   }))
-  const { run } = await sync(url, { records: 'payments' }, { strict: true, mode: 'replace' })
+  const { run } = await sync(url, { records: 'payments' }, { mode: 'replace' })
   expect((await run()).fault.message).toContain('partial data')
 })
 
@@ -197,11 +186,9 @@ test('ids that repeat in every run are no sign of an edit', async () => {
 })
 
 test.for([
-  { strict: false, mode: 'replace', written: [6, 6, 6] },
-  { strict: true, mode: 'replace', written: [6, 6, 6] },
-  { strict: false, mode: 'append', written: [6, 0, 0] },
-  { strict: true, mode: 'append', written: [5, 1, 0] },
-])('equal records on two pages all arrive: $mode, strict $strict', async ({ written, ...options }) => {
+  { mode: 'replace', written: [6, 6, 6] },
+  { mode: 'append', written: [5, 1, 0] },
+])('equal records on two pages all arrive: $mode', async ({ written, ...options }) => {
   for (const ids of [
     [1, 2, 2, 3, 4, 5],
     [1, 2, 2, 3, 4, 4],
@@ -222,23 +209,22 @@ test.for([
   }
 })
 
-test.for([
-  { strict: true, read: {} },
-  { strict: false, read: {} },
-  { strict: false, read: { cursorKey: ['id'] } },
-])('a record that an edit pushes to the next page is appended once: %o', async ({ strict, read }) => {
-  const edits = []
-  const server = await ticketApi(
-    'link',
-    (_, start) => start === 5 && edits.length > 0 && server.edit(edits.pop()),
-    -1,
-  )
-  const { run, rows } = await sync(server.url, { ...styles.link, ...read }, { mode: 'append', strict })
-  edits.push(0)
-  await run()
-  await run()
-  expect(await rows()).toEqual(server.rows())
-})
+test.for([{ read: {} }, { read: { cursorKey: ['id'] } }])(
+  'a record that an edit pushes to the next page is appended once: %o',
+  async ({ read }) => {
+    const edits = []
+    const server = await ticketApi(
+      'link',
+      (_, start) => start === 5 && edits.length > 0 && server.edit(edits.pop()),
+      -1,
+    )
+    const { run, rows } = await sync(server.url, { ...styles.link, ...read }, { mode: 'append' })
+    edits.push(0)
+    await run()
+    await run()
+    expect(await rows()).toEqual(server.rows())
+  },
+)
 
 test.for([
   ['has no list', graph(more), graph({ nodes: null }), { tokenParam: 'after' }],
@@ -251,7 +237,7 @@ test.for([
   ],
 ])('a listing that ends early fails with "%s"', async ([text, first, second, paging]) => {
   const url = await api(({ url: { search } }) => (search ? second : first))
-  const { run } = await sync(url, { records, ...paging }, { strict: true })
+  const { run } = await sync(url, { records, ...paging })
   expect((await run()).fault.message).toContain(text)
 })
 

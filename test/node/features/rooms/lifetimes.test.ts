@@ -1,5 +1,6 @@
 // How long a room's seats, sockets, transient state and resources live, on simulated clusters of both kinds.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { RoomEdge } from '../../../../node/features/rooms/room-edge.ts'
 import { tickets, waits } from './club-app.ts'
 import { Venue } from './venue.ts'
 
@@ -123,12 +124,41 @@ test.for(['embedded', 'database'])(
   },
 )
 
-test("a room stores a caller's attributes", async () => {
+test("a room does not store a caller's attributes", async () => {
   await using venue = await Venue.open(['a'], { app: 'lobby-app.ts' })
   await venue.join({ id: 'ada', attributes: { team: 'night shift' } }, ['a'], 'lobby')
   const { journal } = venue.running[0].node.runtime.host.durability
   const records = await venue.through(journal.read('lobby/main', 1, 10))
-  expect(records.some(({ body }) => Buffer.from(body).includes('night shift'))).toBe(true)
+  const has = (text: string) => records.some(({ body }) => Buffer.from(body).includes(text))
+  expect([has('ada'), has('night shift')]).toEqual([true, false])
+})
+
+test.for(['embedded', 'database'])(
+  'the first message after a failover sees the attributes (%s)',
+  async (store) => {
+    await using venue = await Venue.open(['a', 'b', 'c'], { store, app: 'lobby-app.ts' })
+    const [owner, edge] = venue.around('lobby/main')
+    await venue.join({ id: 'ada', attributes: { team: 7 } }, [edge], 'lobby')
+    await venue.advance(3_000)
+    venue.kill(owner)
+    expect(await venue.ask('attributes', undefined, 'lobby/main')).toEqual([{ team: 7 }])
+  },
+)
+
+test('a room that cannot get the attributes has their client join again', async () => {
+  await using venue = await Venue.open(['a', 'b', 'c'], { app: 'lobby-app.ts' })
+  const [owner, edge] = venue.around('lobby/main')
+  const { seat } = await venue.join({ id: 'ada', attributes: { team: 7 } }, [edge], 'lobby')
+  using refusal = vi.spyOn(RoomEdge.prototype, 'attributesOf').mockReturnValue(new Map())
+  await venue.advance(3_000)
+  await venue.through(venue.stop(owner))
+  await venue.ask('attributes', undefined, 'lobby/main')
+  await venue.advance(5_000)
+  expect(refusal).toHaveBeenCalled()
+  expect([seat.isConnected, await venue.ask('attributes', undefined, 'lobby/main')]).toEqual([
+    true,
+    [{ team: 7 }],
+  ])
 })
 
 test('rooms with attributes make way for others, and keep those attributes', async () => {
