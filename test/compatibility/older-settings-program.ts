@@ -13,7 +13,7 @@ export const register = defineEntity('register', {
 
 export const wallet = defineEntity('wallet', {
   state: () => ({ cents: 100 }),
-  on: { add: ({ state }, by) => (state.cents += by) },
+  on: { add: ({ state }, by: number) => (state.cents += by) },
 })
 
 export const quote = defineWorkflow('quote', (flow) => flow.step('ask', () => 7))

@@ -333,7 +333,6 @@ export class Listing {
       if (next.href !== url.href) return next
     }
     throw unknownPaging(more)
-    return undefined
   }
 
   /** A list without signals, such as the authors beside a page of posts, may be paged together with another one. */

@@ -4,6 +4,7 @@ import { connect } from 'troupe/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { folderWith } from '../../../actors/graph/support.ts'
 import { postgresBin, startPostgres } from '../../../support/postgres.ts'
+import { eventually } from '../../../support/readiness.ts'
 
 async function release(storage: object, index) {
   const order = defineEntity('order', {
@@ -61,13 +62,13 @@ test.for(['disk', 'postgres'])(
     const [exact, lenient] = [query, { ...query, allowIncomplete: true }].map((one) =>
       client.watchQuery('order', one),
     )
-    const soon = (read) => expect.poll(read, { timeout: 30_000 })
-    await soon(() => lenient.state).toMatchObject({ status: 'live', value: { total: 1, isComplete: false } })
-    expect(exact.state.value).toBeUndefined()
+    const soon = (watch, state) => eventually(() => expect(watch.state).toMatchObject(state))
+    await soon(lenient, { status: 'live', value: { total: 1, isComplete: false } })
+    await soon(exact, { value: undefined, error: incomplete })
 
     for (const key of ['o1', 'o2'])
       await node.entity(order, key).ask('place', { customer: 'ada', address: { city: 'Oslo' } })
     for (const watch of [exact, lenient])
-      await soon(() => watch.state).toMatchObject({ status: 'live', value: { total: 3, isComplete: true } })
+      await soon(watch, { status: 'live', value: { total: 3, isComplete: true } })
   },
 )
