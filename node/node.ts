@@ -153,7 +153,6 @@ export class Node implements AsyncDisposable {
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
       cluster: () => this.#cluster,
-      formatLevel: () => this.formatLevel,
       hasOtherJournals: () => this.#cluster?.mirrors !== undefined,
       warn: (message) => this.#warn(message),
     })
@@ -532,16 +531,6 @@ export class Node implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop()
-  }
-
-  /** @deprecated Use `coordinator`. @internal */
-  get fleet(): ThreadCoordinator | undefined {
-    return this.coordinator
-  }
-
-  /** @deprecated Use `entityManager`. @internal */
-  get entityKeeper(): EntityManager {
-    return this.entityManager
   }
 }
 

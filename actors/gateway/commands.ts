@@ -1,5 +1,5 @@
 // Commands for keys, status, the cache and trying a model.
-import { Fault, defineCommand, formatLevels, param, requireFormatLevel } from 'troupe'
+import { Fault, defineCommand, param } from 'troupe'
 import { complete } from './chat.ts'
 import { internalKey } from './keys/key-store.ts'
 import { gatewayStatus, renderStatus } from './status.ts'
@@ -44,8 +44,6 @@ const createKey = defineCommand({
     { name, tenant = name, model, cache, redact, budget, userBudget, period, rpm },
     { app }: Context,
   ) {
-    if (userBudget !== undefined)
-      requireFormatLevel(app.node, formatLevels.gatewayUserBudgets, 'set a budget per user')
     if (![name, tenant].every((text) => /^[\p{L}\p{N}_.@-]{1,64}$/u.test(text)))
       throw new Fault('gateway-key-invalid', 'Cannot create a key: its name or tenant is invalid', {
         hint: 'Use 1 to 64 letters, digits and _ . @ -',
@@ -73,8 +71,6 @@ const updateKey = defineCommand({
   role: 'operate',
   parameters: keyParameters,
   async run({ name, budget, userBudget, period, rpm }, { app }: Context) {
-    if (userBudget !== undefined)
-      requireFormatLevel(app.node, formatLevels.gatewayUserBudgets, 'set a budget per user')
     await app.state.keys.update(name, {
       budgetUsd: budget,
       userBudgetUsd: userBudget,

@@ -6,7 +6,6 @@ import { registryPath } from './message-policy.ts'
 import { advance, requestVotes, retryDelayMs, scheduleAdvance } from './proposal-progress.ts'
 import { events, initialState, termsOf, viewOf } from './proposal-state.ts'
 import { registry } from './registry.ts'
-import { bodyOf } from './requests.ts'
 import { createTerms } from './terms.ts'
 import { checkBallot, eligibleVoter, parseBallot, refusal } from './voting/ballot.ts'
 import { decide } from './voting/outcome.ts'
@@ -25,7 +24,7 @@ export const proposal = defineActor('governance-proposal', {
   internal: ['open', 'withdraw', 'claim', 'report'],
   on: {
     async open(self, request: NewProposal): Promise<Proposal> {
-      const given = bodyOf(request)
+      const given = request
       if (self.state.terms !== undefined) return viewOf(self.state)
       const settings = await self.lookup(registry, registryPath).ask('admit', given.proposer ?? 'system')
       const terms = await createTerms(given, {
@@ -55,7 +54,7 @@ export const proposal = defineActor('governance-proposal', {
     },
 
     async withdraw(self, request: string): Promise<Proposal> {
-      const reason = bodyOf(request)
+      const reason = request
       if (isOpen(self)) {
         scheduleAdvance(self, retryDelayMs)
         await self.persist('counted', { ...self.state.outcome, status: 'withdrawn', reason })
@@ -66,7 +65,7 @@ export const proposal = defineActor('governance-proposal', {
 
     /** Returns the command to the first node that asks. The same token renews the lease. */
     async claim(self, request: { token: string; node: string }): Promise<CommandData | undefined> {
-      const { token, node } = bodyOf(request)
+      const { token, node } = request
       const { execution, lease } = self.state
       const isFirst = execution?.status === 'pending'
       if (!isFirst && (execution?.status !== 'running' || lease?.token !== token)) return undefined
@@ -83,7 +82,7 @@ export const proposal = defineActor('governance-proposal', {
 
     /** A late report replaces `interrupted`. */
     async report(self, request: { token: string; error: string | undefined }) {
-      const { token, error } = bodyOf(request)
+      const { token, error } = request
       const { execution, lease } = self.state
       if (lease?.token !== token || execution?.status === 'done' || execution?.status === 'failed') return
       scheduleAdvance(self)

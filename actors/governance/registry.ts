@@ -3,7 +3,6 @@ import { hash } from 'node:crypto'
 import { Fault, defineActor } from 'troupe'
 import { applyChange, initialSettings } from './changes.ts'
 import { configOf } from './config.ts'
-import { bodyOf } from './requests.ts'
 import { refusal } from './voting/ballot.ts'
 import type { Self } from 'troupe'
 import type { Change, GovernanceSettings } from './changes.ts'
@@ -90,7 +89,7 @@ export const registry = defineActor('governance-registry', {
     },
 
     async change(self, request: { id: string; change: Change }) {
-      const { id, change } = bodyOf(request)
+      const { id, change } = request
       if (!self.state.changeIds.has(id))
         await self.persist('changed', { id, settings: applyChange(settingsOf(self), change) })
     },
@@ -99,7 +98,7 @@ export const registry = defineActor('governance-registry', {
 
     /** Replaces an earlier charge for the same ballot, which a crash may have left behind. */
     async charge(self, request: Charge) {
-      const charge = bodyOf(request)
+      const charge = request
       const left = creditsLeft(self, charge.voter, charge.proposal)
       if (charge.cost > left) {
         throw new Fault(
@@ -121,7 +120,7 @@ export const registry = defineActor('governance-registry', {
     },
 
     async index(self, request: IndexUpdate) {
-      const update = bodyOf(request)
+      const update = request
       if (update.revision > (self.state.index.get(update.summary.id)?.revision ?? 0))
         await self.persist('indexed', update)
     },

@@ -1,6 +1,5 @@
 // Prepares and reads the requests to the governance actors.
 import { Fault } from 'troupe'
-import { unsigned } from 'troupe/identity'
 import type { Node, Self } from 'troupe'
 
 export type Host = Node | Pick<Self, 'ref' | 'lookup' | 'entity'>
@@ -14,11 +13,6 @@ export function asJson<T>(request: T): T {
       hint: 'Pass JSON values only.',
     })
   }
-}
-
-/** Also reads the request of a node older than version 0.2.0. */
-export function bodyOf<T>(request: T): T {
-  return unsigned(request, (text) => (JSON.parse(text) as { body: T }).body)
 }
 
 /** Whether governance refused the request, in which case a retry would get the same answer. */

@@ -3,7 +3,7 @@ import { Fault, defineActor } from 'troupe'
 import { clusterKey } from 'troupe/identity'
 import { registryPath } from './message-policy.ts'
 import { registry } from './registry.ts'
-import { bodyOf, isRefusal } from './requests.ts'
+import { isRefusal } from './requests.ts'
 import { signBallot } from './voting/ballot.ts'
 import { shorten } from './voting/input.ts'
 import { hostedKey } from './voting/keys.ts'
@@ -33,7 +33,7 @@ export const voter = defineActor('governance-voter', {
     activate() {},
 
     async consider(self, request: VoteRequest) {
-      const body = bodyOf(request)
+      const body = request
       try {
         await voteOrAbstain(self, body)
       } catch (error) {

@@ -1,7 +1,7 @@
 // Opens the parts of one device from its folder: graph, sync and chat.
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { Fault, formatLevels } from 'troupe'
+import { Fault } from 'troupe'
 import { openSearchIndex } from 'troupe/search'
 import { ChunkStore } from './attachments/chunk-store.ts'
 import { BackgroundTask } from './background-task.ts'
@@ -66,7 +66,6 @@ export interface Device extends AsyncDisposable {
 
 /** Supplies a device with stored data before anything reads it. */
 export interface DeviceSource {
-  formatLevel(): number
   fillLog(log: FeedLog): Promise<void>
   fillRoster(roster: Roster): void
 }
@@ -111,7 +110,6 @@ export async function startDevice(
   const graph = new Graph(log, roster, new GraphIndex(database, search, prefixes), {
     warn,
     chunks: new ChunkStore(join(folder, 'chunks-1')),
-    formatLevel: () => source?.formatLevel() ?? formatLevels.graphPropertyMerge,
     stamps,
     queries: engine,
   })

@@ -169,7 +169,6 @@ export class GraphService {
       master,
       options,
       catalog && {
-        formatLevel: () => node.formatLevel,
         fillRoster: (roster) => journal?.mergeRosters(roster),
         fillLog: async (feedLog) => {
           journal = await GraphJournal.open(feedLog, {

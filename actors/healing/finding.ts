@@ -158,7 +158,7 @@ export interface NodeHealth {
   readonly taskFreeRoots?: readonly string[]
   readonly pools: readonly PoolReading[]
   readonly traffic: readonly DefinitionTraffic[]
-  /** Absent from untrusted nodes and those of an earlier release. */
+  /** Absent from untrusted nodes. */
   readonly latencies?: NodeLatencies['definitions'] | undefined
   readonly operations?: readonly OperationReading[] | undefined
   /** By subject: the new value of each metric that has a rule, and 1 for each check that passes. */

@@ -122,7 +122,6 @@ export function beginAttempt(
   )
 }
 
-/** A node of an earlier release ignores the candidates, and puts the first to a vote. */
 export function beginChoice(incident: Incident, candidates: readonly Option[], atMs: number): Incident {
   const text = `Voters choose among: ${candidates.map(({ title }) => title).join('; ')}`
   const begun = beginAttempt(incident, candidates[0] as Option, 'vote', { atMs, event: 'proposed', text })

@@ -1,7 +1,6 @@
 // Finds and writes accounts, and links what the OpenID provider says of a person to one.
-// Below format level 4, the provider's users are stored as in version 0.2.0: only as their bans and logins.
 import { isDeepStrictEqual } from 'node:util'
-import { Fault, formatLevels } from 'troupe'
+import { Fault } from 'troupe'
 import { isBanned, oidcPrefix, quote, userKey } from './records.ts'
 import type { Person } from './external/claims.ts'
 import type { Change, Records, TokenRecord, UserRecord } from './records.ts'
@@ -60,18 +59,11 @@ export function attributesOf({ generation = 0, subjects, profile }: UserRecord):
 }
 
 /** The changes that store an account. There are none if it is stored as it is. */
-export function accountChanges(records: Records, user: UserRecord, formatLevel: number): Change[] {
-  const { name, createdAt, ban, membership } = user
-  if (formatLevel >= formatLevels.identityProviderAccounts || records.users.has(userKey(name))) {
-    if (isSameJson(records.users.get(userKey(name)), user)) return []
-    const bans = namesOf(user).filter((one) => records.oidcBans.has(one))
-    return [['users', userKey(name), user], ...bans.map((one): Change => ['oidcBans', one])]
-  }
-  const logins = tokensOf(records, user)
-    .filter((token) => !isSameJson(token.membership, membership))
-    .map((token): Change => ['tokens', token.id, { ...token, membership }])
-  if (isSameJson(records.oidcBans.get(name)?.ban, ban)) return logins
-  return [...logins, ban === undefined ? ['oidcBans', name] : ['oidcBans', name, { name, createdAt, ban }]]
+export function accountChanges(records: Records, user: UserRecord): Change[] {
+  const { name } = user
+  if (isSameJson(records.users.get(userKey(name)), user)) return []
+  const bans = namesOf(user).filter((one) => records.oidcBans.has(one))
+  return [['users', userKey(name), user], ...bans.map((one): Change => ['oidcBans', one])]
 }
 
 /** The accounts under the person's subjects. A login name that has passed to someone else does not count. */
@@ -82,17 +74,10 @@ export function accountsOf(records: Records, { subjects, personId }: Person): Us
 }
 
 /** The person's account, new or brought up to date. */
-export function linkedAccount(
-  records: Records,
-  person: Person,
-  nowMs: number,
-  formatLevel: number,
-): UserRecord {
+export function linkedAccount(records: Records, person: Person, nowMs: number): UserRecord {
   const known = accountsOf(records, person)
   const stored = known.find(({ name }) => records.users.has(name))
   const blank = { name: person.id, roles: [], createdAt: nowMs }
-  if (formatLevel < formatLevels.identityProviderAccounts && stored === undefined)
-    return described(accountOf(records, person.id) ?? blank, person)
   const free = person.subjects.filter(
     (one) => !records.users.has(one) && records.users.having(one).length === 0,
   )

@@ -1,7 +1,6 @@
 // Users, roles, tokens, Cedar policies and the secret vault.
 export { app } from './app.ts'
 export { authorizeProject, hasProjectRole } from './authorization.ts'
-export * from './compatibility.ts'
 export { clusterKey, identity, vault } from './services.ts'
 export type { ClusterKey, Signed } from './cluster-key.ts'
 export type { Profile } from './records.ts'

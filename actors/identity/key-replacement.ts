@@ -1,6 +1,6 @@
 // Replaces the cluster key. Nodes first get a key text that has both keys, and the store then moves its records to the new
 // key with one event. Every state in between works, and the next start of a node completes the change.
-import { Fault, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault } from 'troupe'
 import { ClusterKey, keyChain, localKey, readKeyText, successorOf, writeKeyText } from './cluster-key.ts'
 import { storePath } from './store/store.ts'
 import type { AppContext } from 'troupe'
@@ -24,7 +24,6 @@ export class KeyReplacement {
   /** Generates a key and switches to it. Rejects with `key-invalid` if the key is not kept in a file. */
   async replace(): Promise<{ key: string }> {
     const app = this.#app
-    requireFormatLevel(app.node, formatLevels.identityKeyChange, 'replace the identity key')
     await this.#replica.latest()
     this.#accept(successorOf(readKeyText(app) ?? ''))
     await this.complete()

@@ -21,7 +21,6 @@ export class SecondFactors {
 
   /** Logins need no code until `confirm`. */
   async enroll(name: string): Promise<{ secret: string; url: string }> {
-    await this.#replica.requireUpgraded('add a second factor')
     const { record, secret, url } = newTotp(name)
     await this.#replica.update((records) => {
       const user = findUser(records, name)

@@ -1,6 +1,6 @@
 // Logins and API tokens. Both are JWTs that are valid only while their record exists, so both can be revoked.
 import { randomBytes } from 'node:crypto'
-import { Fault, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault } from 'troupe'
 import { accountChanges, accountOf, attributesOf, findUser, tokensOf } from './accounts.ts'
 import { ClusterKey } from './cluster-key.ts'
 import { currentKey, keysOf, newKey } from './keyring.ts'
@@ -69,12 +69,7 @@ export class Tokens {
     const roles = checkRoles(this.#node, request.roles)
     const isService = request.isService || caller.kind !== 'user'
     if (!isService && caller.id.startsWith(oidcPrefix)) {
-      requireFormatLevel(
-        this.#node,
-        formatLevels.identityProviderAccounts,
-        'create a personal token after single sign-on',
-      )
-      await this.#replica.update((records) => accountChanges(records, findUser(records, caller.id), 4))
+      await this.#replica.update((records) => accountChanges(records, findUser(records, caller.id)))
     }
     const missing = (isService ? ['admin'] : roles).find(
       (role) => !includesRole(this.#node, caller.roles, role),

@@ -1,7 +1,6 @@
 // User accounts: creation, login, roles and bans. The commands that call these methods do the authorization.
-import { Fault, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault } from 'troupe'
 import { accountChanges, accountOf, findUser, impliedAccounts, namesOf, tokensOf } from './accounts.ts'
-import { idOf } from './external/claims.ts'
 import { LoginThrottle, perMinute, sourceOf, takeAttempt } from './login-throttle.ts'
 import { hashPassword, verifyPassword } from './passwords.ts'
 import { bannedFault, isBanned, oidcPrefix, quote, userKey } from './records.ts'
@@ -165,7 +164,6 @@ export class Users {
     name: string,
     roles: readonly string[] | ((held: readonly string[]) => readonly string[]),
   ): Promise<UserInfo> {
-    this.#requireRecord(name, 'change the roles of')
     return this.#edit(name, (user) => ({
       roles: checkRoles(this.#app.node, typeof roles === 'function' ? roles(user.roles) : roles, user.roles),
     }))
@@ -180,12 +178,7 @@ export class Users {
     }
     const until = durationMs === undefined ? undefined : this.#app.clock.wall() + durationMs
     const ban = { reason, until }
-    const isSubject = name.startsWith(oidcPrefix) && idOf(name.slice(oidcPrefix.length)) !== undefined
-    if (!isSubject || this.#app.node.formatLevel >= formatLevels.identityProviderAccounts)
-      return this.#edit(name, () => ({ ban }))
-    // Below level 4, someone who has used only bearer tokens is unknown, and must still be bannable.
-    await this.#replica.requireUpgraded('ban a user of the OpenID provider')
-    return this.#edit(name, () => ({ ban }), { name, roles: [], createdAt: this.#app.clock.wall() })
+    return this.#edit(name, () => ({ ban }))
   }
 
   unban(name: string): Promise<UserInfo> {
@@ -194,7 +187,6 @@ export class Users {
 
   /** A user whom the OpenID provider still admits gets a new, empty account with the next request. */
   async removeUser(name: string): Promise<void> {
-    this.#requireRecord(name, 'remove')
     await this.#replica.update((records) => {
       const user = findUser(records, name)
       return [
@@ -204,15 +196,6 @@ export class Users {
         ...revocations(records, tokensOf(records, user)),
       ]
     })
-  }
-
-  #requireRecord(name: string, verb: string): void {
-    if (name.startsWith(oidcPrefix))
-      requireFormatLevel(
-        this.#app.node,
-        formatLevels.identityProviderAccounts,
-        `${verb} a user of the OpenID provider`,
-      )
   }
 
   async #create(request: NewUser, { mayReuseName }: { mayReuseName: boolean }): Promise<UserRecord> {
@@ -275,16 +258,12 @@ export class Users {
     })
   }
 
-  async #edit(
-    name: string,
-    edit: (user: UserRecord) => Partial<UserRecord>,
-    blank?: UserRecord,
-  ): Promise<UserInfo> {
+  async #edit(name: string, edit: (user: UserRecord) => Partial<UserRecord>): Promise<UserInfo> {
     let edited!: UserRecord
     await this.#replica.update((records) => {
-      const user = accountOf(records, name) ?? blank ?? findUser(records, name)
+      const user = findUser(records, name)
       edited = { ...user, ...edit(user) }
-      return accountChanges(records, edited, this.#app.node.formatLevel)
+      return accountChanges(records, edited)
     })
     return this.#info(edited)
   }

@@ -1,6 +1,6 @@
 // Declares the ledger app, which records the audit events of every trusted node.
 import { hash } from 'node:crypto'
-import { defineApp, formatLevels, param } from 'troupe'
+import { defineApp, param } from 'troupe'
 import { commands } from './commands.ts'
 import { serializeEntry } from './entry.ts'
 import { Ledger } from './ledger.ts'
@@ -39,12 +39,10 @@ export const app: App = defineApp({
   async auditIntent(event, { state }) {
     if (state.isWritable) await state.outbox.record(serializeEvent({ ...event, outcome: 'attempted' }))
   },
-  async audit(event, { state, node }) {
+  async audit(event, { state }) {
     if (!state.isWritable) return
     const json = serializeEvent(event)
-    if (node.formatLevel >= formatLevels.ledgerOutboxEvents) await state.outbox.recordEvent(json, event.at)
-    else if (event.details?.['attempt'] !== undefined) await state.outbox.record(json)
-    else await state.writer.write(json)
+    await state.outbox.recordEvent(json, event.at)
   },
   commands,
   metrics: ({ state: { writer, checkpoints } }) => [

@@ -9,7 +9,6 @@ import { log, logPath } from './log.ts'
 import { tileSize } from './tile.ts'
 import { exportHeader } from './verify/formats.ts'
 import { Writer } from './writer.ts'
-import { sendText } from './older-nodes.ts'
 import type { AppContext, Self } from 'troupe'
 import type { Checkpoint, Entry, InclusionProof, NewEntry } from './verify/formats.ts'
 
@@ -40,9 +39,7 @@ export function ledger(host: Node | ActorHost): Pick<Ledger, 'append'> {
 async function appendFromActor(self: ActorHost, entry: NewEntry): Promise<{ index: number }> {
   const json = serializeEntry({ ...entry, id: entry.id ?? randomUUID() }, self.node.name, self.now())
   const ref = self.lookup(log, logPath)
-  const [index] = await sendText(self, 'append', ['', 0, json].join('\n'), (text) =>
-    ref.ask('append', text, { retry: true }),
-  )
+  const [index] = await ref.ask('append', ['', 0, json].join('\n'), { retry: true })
   return { index: index as number }
 }
 

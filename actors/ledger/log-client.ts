@@ -2,7 +2,6 @@
 import { log, logPath } from './log.ts'
 import { tile } from './tile.ts'
 import { Tree } from './tree.ts'
-import { sendText } from './older-nodes.ts'
 import type { AppContext, AskOptions, Node, RefOf } from 'troupe'
 
 export class LogClient {
@@ -17,7 +16,7 @@ export class LogClient {
   }
 
   append(batch: string): Promise<number[]> {
-    return sendText(this.#node, 'append', batch, (text) => this.#log.ask('append', text, this.#options))
+    return this.#log.ask('append', batch, this.#options)
   }
 
   size(): Promise<number> {

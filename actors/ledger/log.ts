@@ -1,12 +1,10 @@
 // The durable singleton that orders entries. It keeps the newest leaves, one hash for each recent tile, and one for each
 // group of older tiles.
-import { defineActor, formatLevels } from 'troupe'
+import { defineActor } from 'troupe'
 import type { Self } from 'troupe'
-import { unsigned } from 'troupe/identity'
 import { rootOfLeaves, hasher } from './crypto.ts'
 import { idOf, leafOf } from './entry.ts'
 import { tile, tileSize, groupSize } from './tile.ts'
-import { sendText } from './older-nodes.ts'
 import { rootOf } from './verify/merkle.ts'
 
 /** The ledger deduplicates at least this many of the latest entry IDs. */
@@ -53,8 +51,7 @@ export const log = defineActor('ledger-log', {
   snapshots: { deletesEvents: true },
   internal: ['append', 'contents'],
   on: {
-    async append(self, request: string): Promise<number[]> {
-      const batch = unsigned(request, String)
+    async append(self, batch: string): Promise<number[]> {
       const [writer = '', sequence] = batch.split('\n', 2)
       const last = writer === '' ? undefined : self.state.writers.get(writer)
       if (last !== undefined && last.sequence >= Number(sequence)) return last.indexes
@@ -87,10 +84,10 @@ export function sizeOf({ groupRoots = [], tileRoots, tail }: LogContents): numbe
   return groupRoots.length * groupSize + tileRoots.length * tileSize + tail.length
 }
 
-type LogSelf = Pick<Self<LogState>, 'state' | 'node' | 'entity'> & Parameters<typeof sendText>[0]
+type LogSelf = Pick<Self<LogState>, 'state' | 'entity'>
 
-function hasWholeGroup({ state, node }: LogSelf): boolean {
-  return state.tileRoots.length >= tileSize && node.formatLevel >= formatLevels.ledgerTileGroups
+function hasWholeGroup({ state }: LogSelf): boolean {
+  return state.tileRoots.length >= tileSize
 }
 
 /** A ledger of an earlier release has many groups to store. Doing so again after a crash is harmless. */
@@ -108,9 +105,7 @@ async function storeGroups(self: LogSelf): Promise<string[]> {
 }
 
 function storeTile(self: LogSelf, root: string, lines: readonly string[]): Promise<void> {
-  return sendText(self, `store ${root}`, lines.join('\n'), (text) =>
-    self.entity(tile, root).ask('store', text),
-  )
+  return self.entity(tile, root).ask('store', lines.join('\n'))
 }
 
 function addEntry(state: LogState, json: string): number {

@@ -1,7 +1,6 @@
 // An entity that stores one complete subtree: its leaves, or the roots of its tiles.
 // Its key is the subtree's root, so it cannot be overwritten.
 import { defineActor } from 'troupe'
-import { unsigned } from 'troupe/identity'
 
 /** Leaves per tile. It is part of the stored format, and must be a power of two. */
 export const tileSize: number = 512
@@ -18,7 +17,7 @@ export const tile = defineActor('ledger-tile', {
   internal: true,
   on: {
     async store(self, leaves: string): Promise<void> {
-      if (self.state.leaves === '') await self.persist('stored', unsigned(leaves, String))
+      if (self.state.leaves === '') await self.persist('stored', leaves)
     },
     load: (self): string => self.state.leaves,
   },

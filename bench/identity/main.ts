@@ -39,7 +39,7 @@ function loggedIn(records: Records, one: Person): Change[] {
   const { id, session } = one
   const createdAt = Date.now()
   return [
-    ['users', id, linkedAccount(records, one, createdAt, 4)],
+    ['users', id, linkedAccount(records, one, createdAt)],
     [
       'tokens',
       id,

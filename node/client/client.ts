@@ -441,19 +441,11 @@ export class Client {
     }
   }
 
-  /** A node of 0.2.0 refuses `retryKey` before it delivers anything. It has no `defineEntity`, which alone uses it. */
-  async #ask(
+  #ask(
     { input, order }: Pick<MessageOperation, 'input' | 'order'>,
     options?: AttemptOptions,
   ): Promise<unknown> {
-    try {
-      return await this.#request({ type: 'ask', input, codec, order }, options)
-    } catch (error) {
-      const isKeyUnknown =
-        Fault.is(error) && error.code === 'request-invalid' && error.message.endsWith('no field "retryKey"')
-      if (!isKeyUnknown) throw error
-      return await this.#request({ type: 'ask', input: { ...input, retryKey: undefined }, codec }, options)
-    }
+    return this.#request({ type: 'ask', input, codec, order }, options)
   }
 
   #retrying(attempt: () => Promise<unknown>, options: CommandOptions | undefined): Promise<unknown> {

@@ -87,7 +87,7 @@ class NodeShards {
         receive(frame) {
           if (frame.type === 'result') answered(frame.value as OwnedShards | null)
         },
-        // An older release lacks the command, and a policy may deny it.
+        // A policy may deny the command.
         fail: () => answered(null),
       },
     )

@@ -45,6 +45,7 @@ import type { LeaseStatistics } from './membership/lease-pauses.ts'
 import { VoterManager, votersEveryMs } from './consensus/voters.ts'
 import { awaitRelease, rootEndedMethod, rootEndedName } from './roots/name-release.ts'
 import { FloorMonitor } from './consensus/floor-monitor.ts'
+import { advanceUpgrade } from './releases/troupe-upgrade.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
@@ -496,6 +497,7 @@ export class Cluster {
         connection: (member) => this.#links.connection(member),
         monitorDriver: () => this.monitorDriver,
       }),
+      advanceUpgrade: () => advanceUpgrade(this, deps.clock),
       say: (to, bytes) => this.#links.connection(to)?.sendIfConnected('failure', bytes),
       became: (number) => {
         this.#threads.setMember(number)
@@ -554,25 +556,5 @@ export class Cluster {
   /** Emits a node event. @internal */
   note(kind: EventKind, about?: Member, detail?: unknown): void {
     this.#deps.runtime.host.events.emit(kind, { path: about?.name ?? this.#deps.name }, detail)
-  }
-
-  /** @deprecated Use `councilClient`. @internal */
-  get agreement(): CouncilClient {
-    return this.councilClient
-  }
-
-  /** @deprecated Use `peerNetwork`. @internal */
-  get company(): PeerNetwork {
-    return this.peerNetwork
-  }
-
-  /** @deprecated Use `peerRpc`. @internal */
-  get errands(): PeerRpc {
-    return this.peerRpc
-  }
-
-  /** @deprecated Use `monitorDriver`. @internal */
-  get vigil(): MonitorDriver | undefined {
-    return this.monitorDriver
   }
 }

@@ -170,7 +170,7 @@ async function bindBuiltIns(node: CommandNode, access: Access): Promise<BoundCom
     resolveName: (given, signal) =>
       resolvesName(command.name) ? withResolvedName(node, command.name, given, signal) : undefined,
     run: (input, context) =>
-      runOnNode(node, command, withSender(node.runtime.host, command.name, input, context.caller), {
+      runOnNode(node, command, withSender(command.name, input, context.caller), {
         ...context,
         isNameResolved: resolvesName(command.name),
         authorizePath: (actor) =>

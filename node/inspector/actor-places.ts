@@ -25,7 +25,7 @@ export interface MappedThread {
   readonly entities: number
 }
 
-/** By node. One that has not answered, or runs a release before 0.6.0, has no threads. */
+/** By node. One that has not answered has no threads. */
 export type ActorPlaces = Readonly<Record<string, readonly MappedThread[]>>
 
 export async function actorPlaces(node: Node, entityTypes: readonly string[]): Promise<ActorPlaces> {

@@ -115,7 +115,6 @@ export class LatencyMonitor {
   }
 }
 
-/** A node of version 0.2.0 has only its handlers' times. */
 function bySubject(reading: NodeLatencies): NodeLatencies {
   if (reading.operations === undefined) return reading
   const definitions = Array.from(Map.groupBy(reading.operations, rowName), ([definition, rows]) => ({

@@ -2,7 +2,6 @@
 import { Participant, participantOf } from './transaction/participant.ts'
 import { isTransactionTimer, transactionAborted } from './transaction/protocol.ts'
 import { invariant } from '../invariant.ts'
-import { formatLevels } from '../format-level.ts'
 import { noteGate } from './gate-of.ts'
 import { Durable } from './durable.ts'
 import { DeliveryState } from './delivery-state.ts'
@@ -104,18 +103,7 @@ export function journalMissing(path: string): Fault {
 export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
   const deliveryState = new DeliveryState()
   deliveryState.apply(captured.duties)
-  // Version 0.2.0 keeps `hasData` current only for a definition with an index.
-  const isDoubtful =
-    captured.hasData === false && captured.seq > 0 && cell.host.formatLevel() < formatLevels.exactHasData
-  return withTransactions(
-    cell,
-    new Durable(
-      cell,
-      durabilityOf(cell),
-      isDoubtful ? { ...captured, hasData: undefined } : captured,
-      deliveryState,
-    ),
-  )
+  return withTransactions(cell, new Durable(cell, durabilityOf(cell), captured, deliveryState))
 }
 
 /**

@@ -46,7 +46,7 @@ export interface AckMessage {
   readonly upTo: number
   /** The receiver saw an out-of-order message. */
   readonly hasGap: boolean
-  /** The message after `upTo` is stuck. Versions before 0.4.0 ignore this, and repeat the message. */
+  /** The message after `upTo` is stuck. */
   readonly fault?: StuckFault
 }
 

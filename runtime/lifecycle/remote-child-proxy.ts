@@ -9,8 +9,6 @@ import { invariant } from '../invariant.ts'
 import { kill } from './termination.ts'
 import { localRef, refAt, refOf } from '../messaging/ref.ts'
 import { spawnAndWait } from './spawn.ts'
-import { warnOnce } from '../diagnostics/warn-once.ts'
-import { formatLevels } from '../format-level.ts'
 import { childOrderName } from '../contracts/remote-spawner.ts'
 import { timeoutMsMax } from '../messaging/ask-timeout.ts'
 import { continueStarts, markUnready } from './start-order.ts'
@@ -48,7 +46,7 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
     failed(self, { restarts, exit, directive }: ChildFailure) {
       const cell = cellOf(self)
       const progress = progressOf(cell)
-      if (progress === undefined || restarts < self.state.restarts) return
+      if (restarts < self.state.restarts) return
       progress.isHalted = true
       afterActorCode(cell.host, () => fail(cell, exit, directive))
     },
@@ -60,26 +58,21 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
     const { child } = self.state
     if (host.remoteSpawner === undefined) throw notClusteredFault(child.path)
     const progress = progressOf(cell)
-    const result = progress?.isHalted === true ? await order(cell, child, 'start') : undefined
+    const result = progress.isHalted === true ? await order(cell, child, 'start') : undefined
     if (result?.startFault !== undefined) throw Fault.from(result.startFault)
-    if (progress !== undefined) progress.isHalted = false
-    const hasRun = (cell.flags & recovering) !== 0 && host.formatLevel() >= formatLevels.queuedStarts
+    progress.isHalted = false
+    const hasRun = (cell.flags & recovering) !== 0
     const options: typeof child.options = hasRun
       ? { ...child.options, hasRun: (cell.flags & booting) === 0 || 'declared' }
       : child.options
     if (result === undefined) await host.remoteSpawner.start({ ...child, options }, path)
     else self.state.restarts = result.restarts
     self.watch(refAt(host, child.path))
-    if (hasRun && progress !== undefined && result?.isUnready !== false) await checkReadiness(self)
+    if (hasRun && result?.isUnready !== false) await checkReadiness(self)
   },
   down(self, _ref, exit) {
     self.state.isOver = true
     const cell = cellOf(self)
-    if (exit.cause === 'failed' && progressOf(cell) === undefined && cell.spec.restart !== 'temporary')
-      warnOnce(
-        cell,
-        `A failed "${self.state.child.definition}" loses its mailbox, because it was started with a place. With compatibility '0.6', it keeps the mailbox like any child.`,
-      )
     // Termination is deferred until this hook returns.
     if (exit.cause === 'stopped') self.stop()
     else if (exit.cause === 'killed') kill(cell)
@@ -90,7 +83,7 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
     if (isOver) return
     const cell = cellOf(self)
     const progress = progressOf(cell)
-    if (progress !== undefined && !cell.isStopOrdered && cell.spec.restart !== 'temporary') {
+    if (!cell.isStopOrdered && cell.spec.restart !== 'temporary') {
       // If no restart follows, the end of the proxy ends the child.
       progress.isHalted ||= (await order(cell, child, 'halt')) !== undefined
       if (progress.isHalted) return
@@ -121,7 +114,7 @@ async function checkReadiness(self: Self<ProxyState>): Promise<void> {
 /** Whether this is a proxy whose child has no mailbox until it is spawned again. */
 export function awaitsRespawn(cell: Cell): boolean {
   return (
-    (cell.flags & (down | starting)) !== 0 && isRemoteChildProxy(cell) && progressOf(cell)?.isHalted !== true
+    (cell.flags & (down | starting)) !== 0 && isRemoteChildProxy(cell) && progressOf(cell).isHalted !== true
   )
 }
 
@@ -143,7 +136,6 @@ export async function startRemoteChild(
   const path = name ?? `${of}.${host.random.integer(36 ** 8).toString(36)}`
   checkPath(path)
   const own = { ...childOptions, name: proxyNameOf(path) }
-  const restartsInPlace = host.formatLevel() >= formatLevels.remoteRestarts
   const remoteParent = { proxy: `${parent.path}/${own.name}`, definition: parent.definition.name }
   const child: RemoteChild = {
     path,
@@ -158,13 +150,13 @@ export async function startRemoteChild(
       ...(childOptions.shutdownMs === undefined ? {} : { shutdownMs: childOptions.shutdownMs }),
       directives: codeRules([
         ...(parent.definition.spec.supervision?.directives ?? []),
-        ...(restartsInPlace ? (childOptions.directives ?? []) : []),
+        ...(childOptions.directives ?? []),
       ]),
-      ...(restartsInPlace && { remoteParent }),
+      remoteParent,
     },
   }
-  const progress: RestartProgress[] = restartsInPlace ? [{ isHalted: false }] : []
-  await spawnAndWait(parent, { definition: remoteChildProxy, options: own, args: [child, ...progress] })
+  const progress: RestartProgress = { isHalted: false }
+  await spawnAndWait(parent, { definition: remoteChildProxy, options: own, args: [child, progress] })
   return refAt(host, path)
 }
 
@@ -188,8 +180,8 @@ function remotePathOf(cell: Cell): string | undefined {
 }
 
 /** Undefined if each restart spawns a new child. */
-function progressOf({ args }: Cell): RestartProgress | undefined {
-  return args[1] as RestartProgress | undefined
+function progressOf({ args }: Cell): RestartProgress {
+  return args[1] as RestartProgress
 }
 
 /** @returns undefined if the child is gone or cannot follow the order */

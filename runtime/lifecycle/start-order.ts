@@ -8,7 +8,6 @@
 //
 // No hook waits for any of this, so a waiting tree can stop and move like any other.
 import { booting, down, ended, halting, queued, recovering, starting, unready } from '../cell-flags.ts'
-import { formatLevels } from '../format-level.ts'
 import { isBug } from '../faults/app-faults.ts'
 import { hasTrait } from '../faults/declaration.ts'
 import type { Cell } from '../cell.ts'
@@ -38,13 +37,11 @@ export function markUnready(cell: Cell): void {
 
 /** Queues a cell that is down if an earlier sibling is unready. Returns whether it did. */
 export function queueBehindUnready(cell: Cell): boolean {
-  const { parent, host } = cell
+  const { parent } = cell
   if (parent === undefined || (parent.flags & unready) === 0) return false
   // A pool's workers do not depend on each other, unless its strategy says so.
   const { pool, spec } = parent.definition
   if (pool !== undefined && (spec.supervision?.strategy ?? 'one-for-one') === 'one-for-one') return false
-  // The tree could move to a node of an earlier release, which would never start a queued cell.
-  if (host.formatLevel() < formatLevels.queuedStarts) return false
   let earlier = cell.previous
   while (earlier !== undefined && (earlier.flags & unready) === 0) earlier = earlier.previous
   if (earlier === undefined) return false

@@ -2,9 +2,6 @@
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 import { isThenable } from '../thenable.ts'
-import { formatLevels } from '../format-level.ts'
-import type { Envelope } from './envelope.ts'
-import type { Host } from '../cell.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorDefinition } from '../definition.ts'
 
@@ -20,12 +17,6 @@ export interface ExternalMessage {
 const issuesMax = 20
 
 type Valid = StandardSchemaV1.SuccessResult<unknown>
-
-/** Whether the receiver's schema applies. A node of an earlier release does not mark all that comes from outside. */
-export function mustBeParsed(host: Host, { call, isFromPeer }: Envelope): boolean {
-  if (call?.isExternal === true) return true
-  return isFromPeer && !(host.formatLevel() >= formatLevels.externalMarks)
-}
 
 /** For a message from an operator, a client or an untrusted node. @throws {Fault} `message-forbidden` */
 export function checkNotInternal(actor: string, definition: ActorDefinition, message: string): void {

@@ -6,7 +6,6 @@ import { subtree } from './quiesce.ts'
 import { ActorTimer, timersOf } from '../scheduling/actor-timer.ts'
 import { watcherOf } from '../lifecycle/watches.ts'
 import { callName, parseCall } from '../messaging/call-message.ts'
-import { mustBeParsed } from '../messaging/validation.ts'
 import { withSharedObjects } from './captured-objects.ts'
 import type { Message } from '../messaging/call-message.ts'
 import type {
@@ -101,7 +100,7 @@ function countsOf(cell: Cell): CapturedCell['counts'] {
 
 /** The source is not captured, so a message that still needs validation is marked. */
 function markedIfExternal(cell: Cell, envelope: Envelope): Message {
-  if (cell.definition.spec.accepts === undefined || !mustBeParsed(cell.host, envelope)) return envelope
+  if (cell.definition.spec.accepts === undefined || envelope.call?.isExternal !== true) return envelope
   const { name, payload } = envelope
   const message = name === callName ? parseCall(payload) : { name, payload }
   return { name: callName, payload: { ...message, isExternal: true } }

@@ -31,10 +31,9 @@ export interface CapturedCounts {
   readonly accepted: number
   readonly handled: number
   readonly restarts: number
-  /** Older nodes omit these three fields. */
-  readonly faults?: number | undefined
-  readonly goodBelow?: number | undefined
-  readonly failedBelow?: number | undefined
+  readonly faults: number
+  readonly goodBelow: number
+  readonly failedBelow: number
   readonly dead: readonly (readonly [DeadReason, number])[]
   readonly refused: readonly (readonly [DeadReason, number])[]
 }
@@ -91,7 +90,7 @@ export interface CapturedCell {
 export interface Captured {
   readonly path: string
   readonly cells: readonly CapturedCell[]
-  /** Of the actors' states and arguments together. Earlier releases omit and ignore it. */
+  /** Of the actors' states and arguments together. */
   readonly shared?: SharedObjects | undefined
 }
 

@@ -1,16 +1,13 @@
 // Calls a handler through payload validation, interceptors and stream production.
 import { inTrace } from '../diagnostics/active-trace.ts'
 import { noteStarted } from '../durable/keys/ask-order.ts'
-import { isDeepStrictEqual } from 'node:util'
 import { inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { mergeMetadata, noMetadata } from '../messaging/call-message.ts'
-import { checkNotInternal, mustBeParsed, validatePayload } from '../messaging/validation.ts'
+import { checkNotInternal, validatePayload } from '../messaging/validation.ts'
 import { isThenable } from '../thenable.ts'
 import { findCall } from './incoming-call.ts'
 import { answerCheck } from './access-check.ts'
-import { warnOnce } from '../diagnostics/warn-once.ts'
-import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { Interceptor, Self } from '../actor.ts'
 import type { Cell } from '../cell.ts'
 import type { Handler } from '../definition.ts'
@@ -45,11 +42,9 @@ function validateAndRun(invocation: Invocation): unknown {
   if (envelope.call?.needsSeat === true)
     cell.extras.durable?.room?.requireSeat(envelope.call.metadata?.['caller'])
   const chain = [...(cell.host.interceptors ?? []), ...cell.definition.interceptors]
-  if (handler.schema === undefined || !mustBeParsed(cell.host, envelope))
+  if (handler.schema === undefined || envelope.call?.isExternal !== true)
     return intercept(invocation, payload, chain)
-  const schema =
-    envelope.call?.isExternal === true ? handler.schema : withPeerWarning(handler.schema, cell, name)
-  const valid = validatePayload(schema, {
+  const valid = validatePayload(handler.schema, {
     actor: cell.path,
     definition: cell.definition,
     message: name,
@@ -57,28 +52,6 @@ function validateAndRun(invocation: Invocation): unknown {
   })
   if (valid instanceof Promise) return valid.then(({ value }) => intercept(invocation, value, chain))
   return intercept(invocation, valid.value, chain)
-}
-
-/** The same message from this node would not be parsed, so its result depends on placement if parsing has any effect. */
-function withPeerWarning(
-  { '~standard': standard }: StandardSchemaV1,
-  cell: Cell,
-  name: string,
-): StandardSchemaV1 {
-  type Result = StandardSchemaV1.Result<unknown>
-  const validate = (payload: unknown): Result | Promise<Result> => {
-    const check = (result: Result): Result => {
-      if (result.issues !== undefined || !isDeepStrictEqual(result.value, payload))
-        warnOnce(
-          cell,
-          `The schema of "${name}" has changed or refused a payload from a trusted node, which it would not do within one node. With compatibility '0.6', it parses only payloads from outside.`,
-        )
-      return result
-    }
-    const result = standard.validate(payload)
-    return isThenable(result) ? Promise.resolve(result).then(check) : check(result)
-  }
-  return { '~standard': { version: 1, vendor: standard.vendor, validate } }
 }
 
 /** @param activeParent the `traceparent` that is active already. An interceptor may pass on another. */

@@ -1,5 +1,5 @@
 // Commands with which a teacher runs a class.
-import { formatLevels, param, requireFormatLevel } from 'troupe'
+import { param } from 'troupe'
 import { identity } from 'troupe/identity'
 import { fail } from '../text.ts'
 import {
@@ -81,10 +81,10 @@ export const classOperations: readonly Operation[] = [
     role: 'teacher',
     route: 'POST /classes',
     parameters,
-    run: ({ name }, { coordinator, world, user, transact }) =>
+    run: ({ name }, { world, user, transact }) =>
       transact(() => {
         const row = createClass(world, user.id, name)
-        if (coordinator.node.formatLevel >= formatLevels.academyClassCourses) openSupply(world, row)
+        openSupply(world, row)
         return summarize(world, row)
       }),
     render: ({ name, code }) => `The join code of ${name} is ${code}.`,
@@ -163,9 +163,8 @@ export const classOperations: readonly Operation[] = [
     role: 'teacher',
     route: 'PUT /classes/:name/course',
     parameters: { ...parameters, lessons: param.words('lesson IDs in order, or none, or default') },
-    run: ({ name, lessons }, { coordinator, world, user, transact }) =>
+    run: ({ name, lessons }, { world, user, transact }) =>
       transact(() => {
-        requireFormatLevel(coordinator.node, formatLevels.academyClassCourses, 'use class courses')
         const row = ownClass(world, user, name)
         const catalogue = catalogueOf(world, row.teacher)
         const course =

@@ -1,6 +1,5 @@
 // Runs code that belongs to no avatar, on a trusted node and outside the main thread.
 import { defineActor } from 'troupe'
-import { unsigned } from 'troupe/identity'
 import { loadProgram, runHandler } from '../avatar/program.ts'
 import { gradeCode, gradeLesson, verifyLesson } from './grading.ts'
 import { tryCode } from './trial.ts'
@@ -24,26 +23,26 @@ export const grader = defineActor('academy-grader', {
   internal: true,
   on: {
     grade(_, request: Submission & { lessons?: readonly Exercise[] }) {
-      const { code, lessons = [], heapBytes } = unsigned(request)
+      const { code, lessons = [], heapBytes } = request
       return gradeCode(code, lessons, heapBytes)
     },
     submit(_, request: Submission & { lesson: Exercise }) {
-      const { code, lesson, heapBytes } = unsigned(request)
+      const { code, lesson, heapBytes } = request
       return gradeLesson(code, lesson, heapBytes)
     },
     try(_, request: Submission & { input: TrialInput }) {
-      const { code, input, heapBytes } = unsigned(request)
+      const { code, input, heapBytes } = request
       return tryCode(code, input, heapBytes)
     },
     verify(_, request: { lesson: Lesson; file: string }) {
-      const { lesson, file } = unsigned(request)
+      const { lesson, file } = request
       return verifyLesson(lesson, file)
     },
     async runEntity(
       _,
       request: { source: string; event: AvatarEvent; memory: string; environment: Environment },
     ) {
-      const { source, event, memory, environment } = unsigned(request)
+      const { source, event, memory, environment } = request
       const program = await loadProgram({ language: 'javascript', source })
       return runHandler(program, event, { memory, timers: [] }, environment, entityMemoryBytesMax)
     },

@@ -1,5 +1,5 @@
 // Checks lessons and entity scripts in the sandbox before they enter the world.
-import { Fault, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault } from 'troupe'
 import { avatarHeapBytesDefault } from '../avatar/program.ts'
 import { grader, graderOptions, graderPath } from '../course/grader.ts'
 import { parseLesson } from '../course/lesson.ts'
@@ -18,12 +18,6 @@ export async function checkedLesson(
   warnings: string[],
 ): Promise<Lesson> {
   const lesson = parseLesson(nameKey(checkName(name)), bytes, file, (warning) => warnings.push(warning))
-  if (lesson.demo !== undefined || /\.(when|ignoring)\(|^\s*(check|move)\(/m.test(lesson.scene))
-    requireFormatLevel(
-      node,
-      formatLevels.academyLessonExamples,
-      'use demo, when, ignoring, check or move in a lesson',
-    )
   await node.lookup(grader, graderPath).ask('verify', { lesson, file }, graderOptions)
   return lesson
 }

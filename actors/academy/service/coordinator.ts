@@ -1,6 +1,4 @@
 // The one authority over the world. It runs on the trusted node that hosts the store, and is rebuilt after a failover.
-import { formatLevels } from 'troupe'
-import { graderPath } from '../course/grader.ts'
 import { Database } from '../store/database.ts'
 import { store, storePath } from '../store/store.ts'
 import { fail, messageOf } from '../text.ts'
@@ -146,16 +144,6 @@ export class Coordinator implements DriverContext {
     const closures = new NodeClosures(app.cluster, world, this.registry, (id) => this.driver(id))
     app.every(reconcileIntervalMs, "revoke removed users' nodes", () => closures.advance(), this.signal)
     app.every(this.config.billingMs, 'charge rent', () => this.bill(), this.signal)
-    app.every(reconcileIntervalMs, 'fetch the grader', () => this.#fetchGrader(app), this.signal)
-  }
-
-  /** During an upgrade, the grader may be on a node whose release cannot play this one's scenes. */
-  async #fetchGrader({ node, cluster }: AppContext): Promise<void> {
-    if (
-      node.formatLevel < formatLevels.academyRemoteGrader &&
-      (cluster.homeOf(graderPath)?.member?.name ?? node.name) !== node.name
-    )
-      await node.move({ path: graderPath }, { node: node.name })
   }
 
   async #reconcile(): Promise<void> {

@@ -1,6 +1,5 @@
 // The durable singleton that stores the world's rows. Its revision fences out a coordinator that has been replaced.
 import { defineActor } from 'troupe'
-import { unsigned } from 'troupe/identity'
 import { fail } from '../text.ts'
 
 export const storePath = 'academy/store'
@@ -25,7 +24,7 @@ export const store = defineActor('academy-store', {
   on: {
     load: ({ state }) => ({ revision: state.revision, rows: [...state.rows] }),
     async commit(self, request: { revision: number; changes: readonly Change[] }) {
-      const { revision, changes } = unsigned(request)
+      const { revision, changes } = request
       if (revision !== self.state.revision)
         fail(
           'revision-conflict',

@@ -1,6 +1,6 @@
 // Defines durable agents. Each model or tool call runs as a background task, and is persisted before the next starts.
 import { inspect } from 'node:util'
-import { Fault, defineActor, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault, defineActor } from 'troupe'
 import { knownPrompt, pageOf, sizeOf, turnsToArchive } from './archive.ts'
 import { cancelled, childOf } from './child.ts'
 import {
@@ -236,18 +236,12 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       async send(self, message: AgentMessage) {
         const replaces = readReplaces(message)
         const replaced = replaces === undefined ? [] : turnsFrom(self.state, replaces)
-        if (replaces !== undefined)
-          requireFormatLevel(self.node, formatLevels.agentReplacedTurns, 'edit or regenerate a message')
         const { id, text: prompt, files } = readMessage(message, replaced[0]?.task.files)
-        if (files.length > 0) requireFormatLevel(self.node, formatLevels.agentFiles, 'send files to an agent')
         const known = knownPrompt(self.state, id)
         if (known && known !== fingerprint(prompt))
           throw invalid(`the id "${id}" belongs to another message`, 'Give each message a new id.')
         if (known === undefined) {
-          const old =
-            replaced.length > 0 || self.node.formatLevel < formatLevels.agentArchivedTurns
-              ? []
-              : turnsToArchive(self.state, turnsOf(self.state))
+          const old = replaced.length > 0 ? [] : turnsToArchive(self.state, turnsOf(self.state))
           if (old.length > 0) await self.persist('archived', old)
           if (sizeOf(turnsOf(self.state)) > conversationLengthMax)
             throw invalid(
@@ -269,7 +263,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
             atMs: self.now(),
           })
           const stored =
-            files.length > 0 && self.node.formatLevel >= formatLevels.agentUploads
+            files.length > 0
               ? await storeAttachments(self.state, files, async (part) => self.persist('attached', part))
               : undefined
           const task = {
@@ -284,7 +278,6 @@ export function defineAgent<C = undefined, const N extends string = string, Body
         advance(self)
       },
       async attach(self, given: AgentFilePart) {
-        requireFormatLevel(self.node, formatLevels.agentUploads, 'upload a large file to an agent')
         const part = readPart(self.state, given)
         if (part) await self.persist('attached', part)
       },

@@ -1,6 +1,6 @@
 // Performs the next step of a task, which follows from its transcript: a pending tool call, or else a model call.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault } from 'troupe'
 import { chat } from 'troupe/gateway'
 import { childOf, runChild } from './child.ts'
 import { contextLengthDefault, fitContext, lengthOf } from './context.ts'
@@ -54,7 +54,7 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
     call ? callTool(attempt, context, call) : callModel(attempt, context),
   )
   if ('cause' in step) return step
-  const storesFiles = input.task.isTurn && context.self.node.formatLevel >= formatLevels.agentUploads
+  const storesFiles = input.task.isTurn
   return storeOutputs(
     context.idempotencyKey,
     step,
@@ -86,11 +86,8 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
         ? ToolOutput.error(`a person chose not to repeat this interrupted call. ${unknownEffect}`)
         : new ToolOutput(denial, [], 'denied'),
     )
-  const parent =
-    context.self.node.formatLevel < formatLevels.agentChildren
-      ? undefined
-      : { ...input.address, id: task.id, caller: task.caller, mayOutlast: true }
-  const showsValues = task.isTurn && context.self.node.formatLevel >= formatLevels.agentStreamedParts
+  const parent = { ...input.address, id: task.id, caller: task.caller, mayOutlast: true }
+  const showsValues = task.isTurn
   using values = new PreliminaryWriter((preliminary) => input.report({ changes: [], preliminary }))
   const output = await callingTask.run(parent, () =>
     toolbox.call(call, context, {
@@ -103,13 +100,9 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
   )
   if (typeof output === 'object') {
     if (child === undefined || output.details.outcome === 'error') return resultOf(output)
-    requireFormatLevel(context.self.node, formatLevels.agentChildren, 'run an agent as a tool')
     const result = await runChild(child, (JSON.parse(json) as { prompt: string }).prompt, input, context)
     return 'cause' in result ? result : resultOf(result.output, result.costUsd)
   }
-  // After a rollback, 0.2.0 would act on the first approval whatever the second one says.
-  if (output === 'uncertain' && context.self.node.formatLevel < formatLevels.agentRepeatedApprovals)
-    return resultOf(ToolOutput.error(`the call was interrupted. ${unknownEffect}`))
   const [id, problem] =
     output === 'uncertain'
       ? [`${first}.${approvals.length}`, 'may have taken effect, and runs again only if approved again']
@@ -125,9 +118,8 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
 }
 
 /** The options with which a model call stores its draft. */
-function draftOptions(input: StepInput, { self }: ToolContext) {
-  const storesParts = self.node.formatLevel >= formatLevels.agentStreamedParts
-  let hasOldDraft = storesParts && (input.run.draft ?? input.run.draftParts) !== undefined
+function draftOptions(input: StepInput) {
+  let hasOldDraft = (input.run.draft ?? input.run.draftParts) !== undefined
   let offset = 0
   const report = async (progress: Progress) => {
     if (hasOldDraft) await input.report({ changes: [], isRestart: true })
@@ -136,7 +128,7 @@ function draftOptions(input: StepInput, { self }: ToolContext) {
   }
   return {
     keepsReasoning: input.spec.showsReasoning,
-    onParts: (changes: DraftChanges['changes']) => storesParts && report({ changes }),
+    onParts: (changes: DraftChanges['changes']) => report({ changes }),
     async onText(text: string) {
       await Promise.all([report({ offset, text }), sleep(textBatchMs)])
       offset += text.length
@@ -162,14 +154,13 @@ async function callModel(input: StepInput, context: ToolContext): Promise<Step> 
         mode: 'native',
         user: task.caller,
         onCancelled: input.charge,
-        ...(task.isTurn && draftOptions(input, context)),
+        ...(task.isTurn && draftOptions(input)),
       })
       const { digest } = fitted
       const { parts, message } = result
       const calls = task.isTurn ? (message.tool_calls ?? []) : []
       const inputs = await Array.fromAsync(calls, (call) => input.toolbox.shownInput(call))
-      const omitsAnswer =
-        task.isTurn && calls.length === 0 && context.self.node.formatLevel >= formatLevels.agentDerivedAnswers
+      const omitsAnswer = task.isTurn && calls.length === 0
       const details = {
         ...(parts && { parts }),
         ...(settings?.activeTools && { activeTools: [...settings.activeTools] }),

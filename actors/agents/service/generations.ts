@@ -1,7 +1,7 @@
 // Starts, follows, approves and rejects the requests of one project on behalf of a caller.
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault, formatLevels, requireFormatLevel } from 'troupe'
+import { Fault } from 'troupe'
 import { authorizeProject } from 'troupe/identity'
 import { parsePipeline, projectEnvironment } from 'troupe/pipelines'
 import { queryTables } from '../../pipelines/execution/inspect.ts'
@@ -106,23 +106,17 @@ export class Generations {
     const { isNamed = name !== undefined, ...earlier } = await this.#revised(input)
     const chosen = await this.#sources(input, earlier.base !== undefined)
     const base = earlier.base && (await withHiddenColumns(earlier.base, chosen))
-    if (chosen.some((source) => 'hide' in source || 'series' in source))
-      requireFormatLevel(node, formatLevels.pipelineReports, 'hide columns or read a series')
-    const isReport = node.formatLevel >= formatLevels.pipelineReports
-    const namesFiles = node.formatLevel >= formatLevels.pipelineSourceOptions
-    const added = isReport ? chosen.map(asSeries) : chosen
-    const sources = [...(earlier.sources ?? []), ...(namesFiles ? added.map(withFileColumn) : added)]
-    const isDefault = node.formatLevel >= formatLevels.agentFullDefinitions
-    const isFull = base !== undefined || (input.full ?? isDefault)
+    const added = chosen.map(asSeries)
+    const sources = [...(earlier.sources ?? []), ...added.map(withFileColumn)]
+    const isFull = base !== undefined || (input.full ?? true)
     const explores = input.explore ?? earlier.explores ?? app.config.explore
     const isDefinition = isFull || explores || sources.length > 1 || input.sources !== undefined
-    if (isDefinition)
-      requireFormatLevel(node, formatLevels.agentFullDefinitions, 'generate a whole definition')
     const revised = base && (await parsePipeline(base.text))
     const scope = {
       project,
       source: sources[0] ?? {},
-      ...(isReport && { isReport, sharesNoValues: !explores }),
+      isReport: true,
+      sharesNoValues: !explores,
       ...(isDefinition && { sources, explores, reads: revised && readsOf(revised) }),
     }
     const found = await withNameForms(await describeScope(scope, { environment, signal }), {
@@ -140,7 +134,7 @@ export class Generations {
       savedName === undefined ? undefined : await new PipelineClient(node, project, savedName).find()
     // A deployed pipeline keeps its days.
     const existing = revised ?? saved?.pipeline
-    const sqlTimeZone = isReport && !existing && input.timeZone ? timeZone : existing?.timeZone
+    const sqlTimeZone = !existing && input.timeZone ? timeZone : existing?.timeZone
     const takenNames = await askCatalog(node, (ref) => ref.ask('pipelines', project))
     const { mode, rounds, spendUsd, outputTokens, adversarialCases: caseCount } = app.config
     const id = `g${randomBytes(5).toString('hex')}`

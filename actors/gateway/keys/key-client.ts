@@ -88,7 +88,7 @@ export class KeyClient {
     return this.#store.ask('list', undefined, this.#retried)
   }
 
-  /** Whether no other tenant has ever made a request. It needs format level 4. */
+  /** Whether no other tenant has ever made a request. */
   isOnlyTenant(tenant: string): Promise<boolean> {
     return this.#store.ask('isOnlyTenant', tenant, this.#retried)
   }

@@ -1,6 +1,6 @@
 // Keeps the conversations of the Responses API in the cluster, so that any node and any provider can continue them.
 import { hash } from 'node:crypto'
-import { Fault, formatLevels } from 'troupe'
+import { Fault } from 'troupe'
 import { invalidRequest } from '../protocol/errors.ts'
 import { originField, ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
@@ -65,17 +65,13 @@ export interface Ownership {
 }
 
 export class ResponseStore {
-  readonly #node: Pick<Node, 'entity' | 'formatLevel'>
+  readonly #node: Pick<Node, 'entity'>
   readonly #keys: KeyClient
   readonly #ttlMs: number
   /** How long a provider is taken to keep a response. */
   readonly #markTtlMs: number
 
-  constructor(
-    node: Pick<Node, 'entity' | 'formatLevel'>,
-    keys: KeyClient,
-    ttlMs: number = responseTtlMsDefault,
-  ) {
+  constructor(node: Pick<Node, 'entity'>, keys: KeyClient, ttlMs: number = responseTtlMsDefault) {
     this.#node = node
     this.#keys = keys
     this.#ttlMs = ttlMs
@@ -129,11 +125,7 @@ export class ResponseStore {
   }
 
   keepsDraft({ body }: Expanded): boolean {
-    return (
-      this.#ttlMs > 0 &&
-      !body['previous_response_id'] &&
-      this.#node.formatLevel >= formatLevels.gatewayResponseDrafts
-    )
+    return this.#ttlMs > 0 && !body['previous_response_id']
   }
 
   /** `offset` is the length of the draft so far. */
@@ -173,16 +165,15 @@ export class ResponseStore {
         retried,
       )
     if (isOutside) return
-    const version = this.#node.formatLevel < formatLevels.gatewayLinkedResponses ? 1 : 2
-    const isLinked = version === 2 && previousId !== undefined && (await this.#load(previousId, tenant))
+    const isLinked = previousId !== undefined && (await this.#load(previousId, tenant))
     let previous = isLinked ? this.#entity(previousId, tenant).path : undefined
     let rest = JSON.stringify(itemsOf(body).slice(isLinked ? inherited : 0))
     while (rest !== '') {
-      let input = version === 1 ? rest : rest.slice(0, linkLength)
+      let input = rest.slice(0, linkLength)
       if (!input.isWellFormed()) input = input.slice(0, -1)
       rest = rest.slice(input.length)
       const link = this.#entity(id, rest ? `:${rest.length} ${tenant}` : tenant)
-      const stored = { version, previous, input, response: rest ? '' : JSON.stringify(response) } as const
+      const stored = { version: 2, previous, input, response: rest ? '' : JSON.stringify(response) } as const
       await link.ask('save', { stored, ttlMs: this.#ttlMs }, retried)
       previous = link.path
     }
@@ -191,7 +182,7 @@ export class ResponseStore {
 
   /** The gateway's own item ids contain their response's id, so they need no pointer. */
   async #pointTo(pointer: ItemPointer, items: readonly Json[], tenant: string): Promise<void> {
-    if (isOwn(pointer.responseId) || this.#node.formatLevel < formatLevels.gatewayItemOrigins) return
+    if (isOwn(pointer.responseId)) return
     // A draft's write can arrive late, and must not replace the pointer of the finished response.
     const mark = { ...markOf(pointer, this.#ttlMs), keepsFirst: pointer.origin === '' }
     await Promise.all(
@@ -285,9 +276,7 @@ export class ResponseStore {
   async #isWithheld(id: string, tenant: string): Promise<boolean> {
     const mark = await this.#load(id, anyTenant)
     if (mark) return mark.response !== JSON.stringify(tenant)
-    return (
-      this.#node.formatLevel < formatLevels.gatewayTenantCheck || !(await this.#keys.isOnlyTenant(tenant))
-    )
+    return !(await this.#keys.isOnlyTenant(tenant))
   }
 
   async #conversation(id: string, tenant: string): Promise<ResponseItem[] | undefined> {

@@ -1,10 +1,10 @@
 // Commands that change the cluster's providers, models and prices without a restart.
-import { Fault, defineCommand, formatLevels, param, requireFormatLevel } from 'troupe'
+import { Fault, defineCommand, param } from 'troupe'
 import { invalidConfig } from '../providers/provider.ts'
 import { priceNameOf } from '../providers/routing.ts'
 import { readPriceList } from './price-list.ts'
 import type { AppCommandContext } from 'troupe'
-import type { GatewayConfig, ModelConfig, ProviderConfig } from '../config.ts'
+import type { GatewayConfig, ProviderConfig } from '../config.ts'
 import type { Gateway } from '../gateway.ts'
 import type { Settings } from './settings-store.ts'
 
@@ -53,12 +53,6 @@ function commandsFor(noun: 'provider' | 'model', example: string) {
         const path = issue?.path?.slice(2).map((part) => String(typeof part === 'object' ? part.key : part))
         if (issue) throw invalidConfig(`${[noun, ...(path ?? [])].join('.')}: ${issue.message}`)
         if (noun === 'provider') checkHasNoKey(input.config as ProviderConfig)
-        else if ((input.config as ModelConfig).targets.some(({ price }) => price?.tools))
-          requireFormatLevel(
-            context.app.node,
-            formatLevels.gatewayToolPrices,
-            'store the prices of server tools',
-          )
         await store(context, input.name, input.config)
         return { set: input.name }
       },

@@ -1,5 +1,5 @@
 // Moves finished days and idle users out of the key store, whose snapshots must stay small, and reads a range of days.
-import { defineActor, formatLevels } from 'troupe'
+import { defineActor } from 'troupe'
 import { nanosPerUsd } from '../keys/accounting.ts'
 import { keyStorePath } from '../keys/key-store.ts'
 import { idleUser, idleUserKey } from '../keys/idle-users.ts'
@@ -39,7 +39,7 @@ export async function archiveUsage({ node, ref, signal }: Host): Promise<void> {
     await node.entity(usageDay, day).ask('put', sums, retried)
     await store.ask('archived', day, retried)
   }
-  while (node.formatLevel >= formatLevels.gatewayIdleUsers && !signal.aborted) {
+  while (!signal.aborted) {
     const users = await store.ask('idleUsers', undefined, retried)
     if (users.length === 0) return
     await Promise.all(

@@ -21,7 +21,6 @@ export interface AttachmentEntry {
 }
 
 interface Feed {
-  holdsChunks(): boolean
   read(version: number): AttachmentEntry
   append(entry: AttachmentEntry, author: string): void
 }
@@ -145,13 +144,6 @@ export class Attachments {
     this.#index.database.run('UPDATE manifests SET usedAtMs = ? WHERE hash = ?', Date.now(), hash)
     if (this.#isStored({ hash, size })) return
     const changed = new Error('it changed while it was read')
-    if (this.#feed.holdsChunks()) {
-      const parts = Array.from(partsOf(feedChunkBytes), (part) => Buffer.from(part))
-      if (attachmentOf(Buffer.concat(parts)).hash !== hash) throw changed
-      for (const [part, bytes] of parts.entries())
-        yield this.#feed.append({ chunk: { hash, part, bytes } }, author)
-      return
-    }
     const [known] = this.manifestsOf(hash)
     const manifest = known ?? { hash, size, secret: toText(randomBytes(32)) }
     if (known === undefined) this.#feed.append({ manifest }, author)

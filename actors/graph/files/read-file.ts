@@ -1,6 +1,5 @@
 // Reads a file that is not a note. Text stays in the source, and anything else is stored as an attachment.
 import { readFileSync } from 'node:fs'
-import { graphFileBytesMax } from '../store/graph.ts'
 import { graphTextLengthMax, parseOperations } from '../store/operations.ts'
 import { attachmentOf, attachmentSource, isPlainText } from './source-file.ts'
 import type { Attachment } from '../model.ts'
@@ -19,12 +18,9 @@ export async function readAttachment(
   file: NodeFile,
   { path, measured, author, signal }: ReadOptions,
 ): Promise<ReturnType<typeof attachmentSource>> {
-  if (graph.format === '2' && measured.size > graphFileBytesMax)
-    throw new Error(`it is larger than ${graphFileBytesMax} bytes; run "troupe cluster finalize" first`)
   const bytes = measured.size <= graphTextLengthMax ? readFileSync(path) : undefined
   const stored = bytes === undefined ? measured : attachmentOf(bytes)
-  const content =
-    graph.format === '3' && bytes && isPlainText(file.file, bytes) ? bytes.toString() : undefined
+  const content = bytes && isPlainText(file.file, bytes) ? bytes.toString() : undefined
   const source = attachmentSource({ ...file, content }, stored, bytes)
   parseOperations([source.put])
   if (content === undefined) await graph.attachments.storeFrom(path, stored, author, signal)

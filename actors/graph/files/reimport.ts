@@ -83,7 +83,6 @@ export class Reimport {
       })
     }
     const isInHistory =
-      this.#graph.format === '3' &&
       source.content !== undefined &&
       state.file?.content === source.content &&
       differences(contentState(state), contentState(imported)).length === 0

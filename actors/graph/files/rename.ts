@@ -79,8 +79,7 @@ function rewriteCanvas(
     return changed === value ? json : JSON.stringify(changed)
   })
   if (text === bytes.toString()) return
-  if (graph.format === '3') setContent(state, file, text)
-  else setField(state, `file:${file.attachment}`, graph.storeFile(Buffer.from(text)))
+  setContent(state, file, text)
 }
 
 function rewriteLinks(state: NodeState, retarget: Retarget): void {

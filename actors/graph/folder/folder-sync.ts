@@ -369,7 +369,7 @@ export class FolderSync {
   async #measure(file: string, info: Stats): Promise<Attachment | undefined> {
     const { disk, synced, graph, large, signal } = this.#parts
     const [path, known] = [join(disk.root, file), synced.byOrigin.get(originOf(info))]
-    if (info.size < largeFileBytes || graph.format === '2') return measureFile(path, signal)
+    if (info.size < largeFileBytes) return measureFile(path, signal)
     if (known !== undefined && known.file !== file)
       return known.mtimeMs === info.mtimeMs
         ? { hash: known.hash, size: info.size }

@@ -37,8 +37,6 @@ export function addSideFiles(graph: Graph, { name, id, key }: DocumentRow): void
       if (graph.index.typeOf(copy) === undefined || fileHash(graph.index.stateAt(copy)) !== fileHash(version))
         create(transaction, stateOf(sourceOf(version)), copy, seed)
     }
-    // Format 2 could not remember that a user has deleted the file.
-    if (graph.format === '2') return
     for (const side of attachedFiles(state)) {
       const marker = `saved:attached:${fileHash(side).slice(0, 16)}`
       if (state.fields.has(marker)) continue

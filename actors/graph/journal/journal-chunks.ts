@@ -29,7 +29,7 @@ export function journalChunks(context: AppContext, { graph, folder }: Device, ti
   }
 
   return {
-    keepsCopies: () => graph.format === '3',
+    keepsCopies: () => true,
     ask: (request) => respond(request).catch(() => undefined),
   }
 }

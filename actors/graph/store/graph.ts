@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { pack, unpack } from 'msgpackr'
-import { Fault, formatLevels } from 'troupe'
+import { Fault } from 'troupe'
 import { ArrivalGate } from '../attachments/arrival-gate.ts'
 import { Attachments } from '../attachments/attachments.ts'
 import { place } from '../files/node-file.ts'
@@ -23,7 +23,6 @@ import { keepBorrowedFiles } from './shared-files.ts'
 import type { Announcement } from '../attachments/arrival-gate.ts'
 import type { AttachmentEntry } from '../attachments/attachments.ts'
 import type { ChunkStore } from '../attachments/chunk-store.ts'
-import type { DocumentFormat } from './node-document.ts'
 import type { Roster } from '../keys/roster.ts'
 import type { Attachment, Difference, Edge, GraphNode, Operation, Revision } from '../model.ts'
 import type { Entry, FeedLog } from './feed-log.ts'
@@ -59,7 +58,6 @@ export interface UpdateResult {
 interface GraphParts {
   readonly warn: (message: string) => void
   readonly chunks: ChunkStore
-  readonly formatLevel: () => number
   readonly stamps: readonly string[]
   readonly queries: QueryEngine
 }
@@ -68,7 +66,6 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   readonly index: GraphIndex
   /** @internal */
   readonly attachments: Attachments
-  readonly #formatLevel: () => number
   readonly #stamps: readonly string[]
   readonly #gate: ArrivalGate
   readonly #log: FeedLog
@@ -82,7 +79,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     log: FeedLog,
     roster: Roster,
     index: GraphIndex,
-    { warn, chunks, formatLevel, stamps, queries }: GraphParts,
+    { warn, chunks, stamps, queries }: GraphParts,
   ) {
     super()
     this.setMaxListeners(0)
@@ -92,13 +89,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     this.#warn = warn
     this.#stamps = stamps
     this.#queries = queries
-    this.#formatLevel = formatLevel
     this.attachments = new Attachments(index, chunks, {
-      holdsChunks: () => this.format === '2',
       read: (version) => this.#decode(log.atVersion(version)),
       append: (entry, author) => {
         this.#catchUp()
-        this.#commit({ atMs: Date.now(), author, updates: [], ...entry }, this.format)
+        this.#commit({ atMs: Date.now(), author, updates: [], ...entry })
       },
     })
     this.#gate = new ArrivalGate(this.attachments.transfers, {
@@ -106,11 +101,6 @@ export class Graph extends EventEmitter<{ changed: [] }> {
       resume: () => this.applyAfterAttachments(),
       onError: (error) => warn(`Cannot fetch an attachment: ${messageOf(error)}`),
     })
-  }
-
-  /** Format 2 is written while a cluster may roll back. @internal */
-  get format(): DocumentFormat {
-    return this.#formatLevel() < formatLevels.graphStableFileIds ? '2' : '3'
   }
 
   /** Whether received changes wait for their attachments or their turn. @internal */
@@ -218,17 +208,15 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     alongside?: (version: number) => void,
   ): UpdateResult {
     this.#catchUp()
-    const stamps = this.#formatLevel() < formatLevels.graphPropertyMerge ? undefined : this.#stamps
-    using transaction = new Transaction(this.index, this.format, stamps)
+    using transaction = new Transaction(this.index, this.#stamps)
     work(transaction)
     keepBorrowedFiles(this.index, transaction)
-    const [atMs, { format }] = [Date.now(), transaction]
+    const atMs = Date.now()
     const updates = transaction.finish(this.#writer, atMs)
     const idOf = (name: string): string | never[] => this.index.documents.get(name)?.id ?? []
     const earlierIds = updates.map(({ id }) => idOf(id))
     if (updates.length === 0 && alongside) this.#log.atomically(() => alongside(this.version))
-    const version =
-      updates.length > 0 ? this.#commit({ atMs, author, updates }, format, alongside) : this.version
+    const version = updates.length > 0 ? this.#commit({ atMs, author, updates }, alongside) : this.version
     const conflicted = updates.flatMap(({ id, state }) =>
       state?.exists && conflictsOf(state).length > 0 ? idOf(id) : [],
     )
@@ -332,14 +320,14 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     })
   }
 
-  #commit(payload: Payload, format: DocumentFormat, alongside?: (version: number) => void): number {
+  #commit(payload: Payload, alongside?: (version: number) => void): number {
     const log = this.#log
     // Each format has its own key for the deltas. An earlier release skips an entry without the key that it knows,
     // and reads it after its upgrade, which rebuilds the index.
     const { updates, ...rest } = payload
     const plain = pack({
       ...rest,
-      [format === '2' ? 'edits' : 'documents']: updates.map(({ id, delta }) => ({ id, delta })),
+      documents: updates.map(({ id, delta }) => ({ id, delta })),
     })
     if (plain.length > graphUpdateBytesMax) throw tooLarge(plain.length, graphUpdateBytesMax)
     const { keys, currentKey } = this.#roster.state

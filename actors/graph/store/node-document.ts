@@ -12,7 +12,7 @@ import { wordsOf } from '../merge/edits.ts'
 import { mergeStates } from './conflicts.ts'
 import { mergeNodes } from './merge-nodes.ts'
 import { changedFields, copyState, emptyState, isEdgeField, isEdgeRecord, rivalsOf } from './node-state.ts'
-import { decodeState, encodeFormat2, encodeState, firstIdOf, formField } from './stored-state.ts'
+import { decodeState, encodeState, firstIdOf, formField } from './stored-state.ts'
 import type { OpId } from 'loro-crdt'
 import type { EdgeChanges, NodeState } from './node-state.ts'
 
@@ -20,7 +20,6 @@ const diffTimeoutMs = 250
 /**
  * The commit message of a write. Heads without one keep Loro's merge, which their authors saw, unless it makes up a word.
  */
-export type DocumentFormat = '2' | '3'
 
 export const randomWriter = (): bigint => randomBytes(8).readBigUInt64BE() >> 1n
 const writerFor = (edit: string): bigint => hash('sha256', edit, 'buffer').readBigUInt64BE() >> 1n
@@ -63,8 +62,8 @@ export class NodeDocument {
   }
 
   /** Changes the document to `node` and returns the delta. */
-  write(node: NodeState, writer: bigint, format: DocumentFormat): Uint8Array {
-    const state = format === '2' ? encodeFormat2(node) : encodeState(node, this.#name)
+  write(node: NodeState, writer: bigint): Uint8Array {
+    const state = encodeState(node, this.#name)
     const document = this.#document
     const from = document.oplogVersion()
     const before = this.#stored()
@@ -80,7 +79,7 @@ export class NodeDocument {
     document.setPeerId(writer)
     if (!isNew && before.text !== state.text) this.#setText(state.text)
     for (const key of changedFields(before, state)) this.#setField(key, state.fields.get(key))
-    return this.#commit(from, state.exists, format)
+    return this.#commit(from, state.exists)
   }
 
   /** Changes only edges of an existing node. Returns undefined, without a change, if that needs a merge or a conversion. */
@@ -89,7 +88,7 @@ export class NodeDocument {
     const from = this.#document.oplogVersion()
     this.#document.setPeerId(writer)
     for (const [field, properties] of edges) this.#setField(field, properties)
-    return this.#commit(from, true, '3')
+    return this.#commit(from, true)
   }
 
   /** Imports a delta into an existing node. Returns the changed edges, or undefined if anything else may have changed. */
@@ -131,11 +130,11 @@ export class NodeDocument {
     else this.#fields.set(key, value)
   }
 
-  #commit(from: VersionVector, exists: boolean, format: DocumentFormat): Uint8Array {
+  #commit(from: VersionVector, exists: boolean): Uint8Array {
     const document = this.#document
     if (exists) this.#liveness.set(document.peerId.toString(36), document.opCount() + 1)
     else for (const edit of this.#undeletedEdits()) this.#liveness.set(edit, true)
-    document.commit({ message: format })
+    document.commit({ message: '3' })
     const delta = document.export({ mode: 'update', from })
     from.free()
     return delta

@@ -1,9 +1,9 @@
 // How a document stores a node. Format 3 has a file's bytes as its text, and nothing that is derived from them.
 // Format 2 has the parsed note, and its file in a field.
 import { isSkipped } from '../files/listing.ts'
-import { deriveFields, editFile, sourceOf, withoutDerived } from '../files/node-file.ts'
+import { deriveFields, editFile, withoutDerived } from '../files/node-file.ts'
 import { bytesOf, latestSourceField, nodeFileOf } from '../files/source-file.ts'
-import { copyState, getField, setField } from './node-state.ts'
+import { getField, setField } from './node-state.ts'
 import type { Source } from '../files/source-file.ts'
 import type { NodeFile, NodeState } from './node-state.ts'
 
@@ -33,14 +33,6 @@ export function encodeState(state: NodeState, document: string): NodeState {
     file: file && { ...file, content: file.content && '' },
   }
   setField(stored, formField, form)
-  return stored
-}
-
-export function encodeFormat2(state: NodeState): NodeState {
-  const stored = copyState(state)
-  if (state.file === undefined) return stored
-  setField(stored, linkedField, sourceOf(state))
-  setField(stored, latestSourceField, linkedField)
   return stored
 }
 

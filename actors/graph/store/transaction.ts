@@ -1,7 +1,7 @@
 // Applies operations to copies of nodes and produces their CRDT deltas. It stores nothing.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
-import { conflictName, deriveFields, editFile, fileHash, place } from '../files/node-file.ts'
+import { deriveFields, editFile, fileHash, place } from '../files/node-file.ts'
 import { nodeUnknown } from '../validation.ts'
 import { mergeContents, mergeNodes } from './merge-nodes.ts'
 import { NodeDocument } from './node-document.ts'
@@ -17,7 +17,6 @@ import {
   setField,
 } from './node-state.ts'
 import { recordStamps } from './stamps.ts'
-import type { DocumentFormat } from './node-document.ts'
 import type { DocumentRow } from './document-index.ts'
 import type { EdgeOperation, Operation, PutOperation } from '../model.ts'
 import type { GraphIndex, NodeUpdate } from './graph-index.ts'
@@ -40,18 +39,11 @@ export class Transaction {
   readonly #touched = new Set<string>()
   /** The documents of the IDs that this transaction has looked up or assigned. Undefined for an ID that it has vacated. */
   readonly #named = new Map<string, string | undefined>()
-  /** In format 2, a document's name is the ID of its node. */
-  readonly #isFormat2: boolean
   readonly #stamps: readonly string[] | undefined
 
-  constructor(index: GraphIndex, format: DocumentFormat, stamps?: readonly string[]) {
+  constructor(index: GraphIndex, stamps?: readonly string[]) {
     this.#stamps = stamps
     this.#index = index
-    this.#isFormat2 = format === '2'
-  }
-
-  get format(): DocumentFormat {
-    return this.#isFormat2 && !this.#drafts.values().some(({ document }) => document.isFormat3) ? '2' : '3'
   }
 
   /** The node's mutable state in this transaction. */
@@ -72,14 +64,11 @@ export class Transaction {
 
   /** Returns an unused document. Devices that give the same ID and seed get the same one. @internal */
   create(id: string, seed?: string): string {
-    const first = seed === undefined || this.#isFormat2 ? id : `${id}\t${seed}`
+    const first = seed === undefined ? id : `${id}\t${seed}`
     const isUsed = (name: string): boolean =>
-      this.#isFormat2
-        ? this.document(name).exists
-        : this.#drafts.has(name) || this.#index.documents.get(name) !== undefined
+      this.#drafts.has(name) || this.#index.documents.get(name) !== undefined
     let name = first
-    for (let count = 1; isUsed(name); count++)
-      name = this.#isFormat2 ? conflictName(id, `${seed}${count}`) : `${first}\t${count}`
+    for (let count = 1; isUsed(name); count++) name = `${first}\t${count}`
     this.#draft(name)
     this.#named.set(id, name)
     return name
@@ -137,15 +126,9 @@ export class Transaction {
       this.#retargetEdges(from, to)
       if (this.documentOf(from) === name) this.#named.set(from, undefined)
     }
-    if (this.format === '3' || from === to) {
-      place(state, to, path)
-      this.#named.set(to, name)
-      return name
-    }
-    const copy = this.create(to, name)
-    Object.assign(this.document(copy), place(copyState(state), copy, copy === to ? path : undefined))
-    state.exists = false
-    return copy
+    place(state, to, path)
+    this.#named.set(to, name)
+    return name
   }
 
   /** Reverts what one version did to a document, and keeps what was changed since. */
@@ -184,7 +167,6 @@ export class Transaction {
 
   finish(writer: bigint, atMs: number): NodeUpdate[] {
     const edgeUpdates = this.#finishEdges(writer)
-    const { format } = this
     const nodeUpdates = [...this.#drafts].flatMap(([name, draft]) => {
       const { document, before, state } = draft
       if (isChanged(draft)) deriveFields(editFile(state))
@@ -197,7 +179,7 @@ export class Transaction {
       if (isRewritten && timeOf(state) <= timeOf(before)) setField(state, modifiedField, atMs)
       if (state.exists) state.fields.delete('moved:to')
       recordStamps(state, this.#stamps)
-      return { id: name, state, delta: document.write(state, writer, format) }
+      return { id: name, state, delta: document.write(state, writer) }
     })
     const updates = new Map([...nodeUpdates, ...edgeUpdates].map((update) => [update.id, update]))
     return [...this.#touched].flatMap((name) => updates.get(name) ?? [])
@@ -209,7 +191,7 @@ export class Transaction {
 
   /** Undefined if the document needs a draft. */
   #edgeChanges(name: string): Map<string, string | undefined> | undefined {
-    if (this.#isFormat2 || this.#drafts.has(name)) return undefined
+    if (this.#drafts.has(name)) return undefined
     if (!this.#edges.has(name)) {
       const row = this.#index.documents.get(name)
       if (row === undefined || this.#index.hasConflicts(row.id)) return undefined

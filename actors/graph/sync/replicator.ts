@@ -111,11 +111,7 @@ export class Replicator extends EventEmitter<{ received: [] }> implements Connec
     if (frame.kind === 'chunk-request') return this.#respond(session, frame, isDevice())
     if (frame.kind === 'want' && (isDevice() || this.#relayOf(session)))
       this.#addRemote(session, frame.hasChunks === true)
-    if (
-      frame.kind === 'want' &&
-      frame[this.#graph.format === '2' ? 'mergesWords' : 'hasChunks'] !== true &&
-      isDevice()
-    ) {
+    if (frame.kind === 'want' && frame.hasChunks !== true && isDevice()) {
       this.failed(session.peer, upgradeNotice)
       session.send({ kind: 'problem', message: upgradeNotice })
     }

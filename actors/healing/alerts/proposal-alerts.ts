@@ -1,6 +1,5 @@
 // Tells the alert targets that a member's proposal needs votes, and later that it has closed.
 import { hash } from 'node:crypto'
-import { formatLevels } from 'troupe'
 import { governance } from 'troupe/governance'
 import { errorText } from '../../shared/error-text.ts'
 import { AlertSender, alertmanagerRefreshMs } from './alert-sender.ts'
@@ -24,9 +23,8 @@ export class ProposalAlerts {
 
   /** Does not wait, because governance runs in the apps' threads, which may be blocked. */
   start(nowMs: number): void {
-    const { node, config, app } = this.#service
+    const { config, app } = this.#service
     if (config.alerts.length === 0) return
-    if (node.formatLevel < formatLevels.healingProposals) return
     if (this.#sending !== undefined) return
     this.#sending = this.#send(nowMs)
       .catch((error: unknown) => {

@@ -124,9 +124,7 @@ class Analyzer implements Stage {
     const report = await node.lookup(monitor, path).ask('report', undefined, { timeoutMs: 2_000 })
     if (report === undefined) return undefined
     if (!trustedNodes.includes(name)) return untrustedReport(name, report)
-    // During a rolling upgrade, a node of an earlier release reports neither.
-    const { traffic = [], readings = {} } = report as Partial<MonitorReport>
-    return { ...report, traffic, readings }
+    return report
   }
 
   /** Runs in the background, because a provider may be busy with a node for minutes. */

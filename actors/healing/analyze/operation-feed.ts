@@ -1,6 +1,6 @@
 // Turns the nodes' cumulative operation counts into what has happened across the cluster since the last sample.
 import { append } from '../monitor/history.ts'
-import type { DefinitionTraffic, OperationStatistics } from 'troupe'
+import type { OperationStatistics } from 'troupe'
 import type { NodeHealth, OperationReading, Outcomes } from '../finding.ts'
 import { forgetAbsentNodes } from './absent-nodes.ts'
 
@@ -65,9 +65,9 @@ export class OperationFeed {
   }
 
   /** A node's first report only sets its starting point. */
-  add(reports: readonly Pick<NodeHealth, 'node' | 'traffic' | 'operations'>[], atMs: number): Increase[] {
+  add(reports: readonly Pick<NodeHealth, 'node' | 'operations'>[], atMs: number): Increase[] {
     const increases: Increase[] = []
-    for (const { node, traffic, operations = fromHandlers(node, traffic) } of reports) {
+    for (const { node, operations = [] } of reports) {
       const previous = this.#previous.get(node)
       const current = new Map(operations.map((row) => [`${row.node} ${row.subject} ${row.name}`, row]))
       this.#previous.set(node, current)
@@ -145,25 +145,4 @@ function isCallerMistake(operation: string, code: string): boolean {
 
 export function totalOf(failures: readonly { readonly count: number }[]): number {
   return failures.reduce((sum, { count }) => sum + count, 0)
-}
-
-/** A node of version 0.2.0 counts only handlers, and has no counts by code. */
-function fromHandlers(node: string, traffic: readonly DefinitionTraffic[]): OperationReading[] {
-  return Array.from(
-    Map.groupBy(traffic, ({ definition }) => definition),
-    ([subject, rows]) => {
-      const total = (key: keyof Outcomes): number => rows.reduce((sum, row) => sum + row[key], 0)
-      const [example = { code: '', message: '', path: subject, sender: null }] = rows.flatMap(
-        ({ failures }) => failures,
-      )
-      const fault = {
-        ...example,
-        code: '(other)',
-        isError: example.code === 'handler-failed',
-        count: total('failed'),
-        excluded: 0,
-      }
-      return { node, subject, name: '(other)', asked: 0, succeeded: total('succeeded'), faults: [fault] }
-    },
-  )
 }

@@ -1,6 +1,5 @@
 // The durable singleton that holds the loop's knowledge: incidents, outcomes, runbooks and settings.
 import { Fault, defineActor } from 'troupe'
-import { unsigned } from 'troupe/identity'
 import { keyOf } from '../finding.ts'
 import { isRecordKey, recordsOf, tableOf } from './records.ts'
 import type { Records, Table } from './records.ts'
@@ -128,7 +127,7 @@ export const store = defineActor('healing-store', {
   on: {
     /** Returns the ID of the newest incident. */
     async commit(self, request: Commit): Promise<number> {
-      const commit = unsigned(request)
+      const commit = request
       const earlier = self.state.commits.get(commit.id)
       if (earlier !== undefined) return earlier.lastId
       if (Math.abs(self.now() - commit.atMs) > changeAgeMsMax) {

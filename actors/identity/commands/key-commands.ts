@@ -10,7 +10,6 @@ export const keyCommands: readonly AppCommand[] = [
     role: 'admin',
     parameters: { revoke: param.flag('also revoke every existing login and token, including yours') },
     async run({ revoke }, { node }) {
-      await services(node).replica.requireUpgraded('rotate the key')
       return services(node).tokens.rotate({ revokes: revoke })
     },
   }),
@@ -19,7 +18,6 @@ export const keyCommands: readonly AppCommand[] = [
     summary: 'Encrypt every secret with a new key.',
     role: 'admin',
     async run(_, { node }) {
-      await services(node).replica.requireUpgraded('rotate the key')
       return services(node).vault.rotate()
     },
   }),

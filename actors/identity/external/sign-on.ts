@@ -104,13 +104,12 @@ export class SignOn {
 
   /** Writes only if the account is new or has changed. Someone who is refused gets no account. */
   async #record(known: Records, person: Person): Promise<UserRecord> {
-    const { node, clock } = this.#app
-    const link = (records: Records): UserRecord =>
-      linkedAccount(records, person, clock.wall(), node.formatLevel)
+    const { clock } = this.#app
+    const link = (records: Records): UserRecord => linkedAccount(records, person, clock.wall())
     const changes = (records: Records): Change[] =>
       person.refusal !== undefined && accountsOf(records, person).length === 0
         ? []
-        : accountChanges(records, link(records), node.formatLevel)
+        : accountChanges(records, link(records))
     if (changes(known).length > 0) await this.#replica.update(changes)
     return link(this.#replica.records)
   }

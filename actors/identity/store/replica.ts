@@ -49,6 +49,7 @@ export class Replica {
     this.#store = app.ref<typeof store>(storePath)
     // A configured key is never sent, because the receiver would write it to its disk.
     app.peers.provide('key', () => (app.config.key === undefined ? readKeyText(app) : undefined))
+    // Nodes of 0.8.0 ask this before they rotate a key or add a second factor.
     app.peers.provide('format', () => 2)
   }
 
@@ -83,23 +84,6 @@ export class Replica {
   update(decide: (records: Records) => readonly Change[]): Promise<void> {
     // Reaching the store first keeps writes from queueing up behind an outage.
     return this.latest().then(() => this.#writes.run(() => this.#write(decide)))
-  }
-
-  /** Nodes older than version 0.2.0 cannot read rotated keys, and ignore second factors. Rejects with `upgrade-conflict`. */
-  async requireUpgraded(what: string): Promise<void> {
-    const { peers } = this.#app
-    const check = async (name: string): Promise<void> => {
-      const error = await peers.call(name, 'format').catch((thrown: unknown) => thrown)
-      if (!Fault.is(error) || error.code !== 'call-unknown') return
-      throw new Fault(
-        'upgrade-conflict',
-        `Cannot ${what}: the node "${name}" does not run this version of the identity app`,
-        {
-          hint: 'Upgrade every trusted node first.',
-        },
-      )
-    }
-    await Promise.all(peers.names.map(check))
   }
 
   async #refreshCache(): Promise<void> {

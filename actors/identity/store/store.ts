@@ -1,9 +1,8 @@
 // The durable actor that orders changes to identity records. It holds the newest, and moves the others to pages.
 // Operators can read any actor's state, so records are encrypted.
-import { hash, randomBytes } from 'node:crypto'
-import { Fault, appSettings, defineActor, formatLevels, requireFormatLevel } from 'troupe'
+import { randomBytes } from 'node:crypto'
+import { Fault, appSettings, defineActor } from 'troupe'
 import { keyChain, localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
-import { unsigned } from '../compatibility.ts'
 import { applyChanges, checkRoom, page, pageOf, sizeOf } from './page.ts'
 import { reencrypt } from './reencrypt.ts'
 import type { RefOf, Self } from 'troupe'
@@ -39,7 +38,7 @@ interface State extends RecordSet {
   version: number
   /** Lets replicas catch up, and recognizes a retried write by its ID, which is stored as `mac`. */
   recent: { mac: string; ids: string[] }[]
-  /** The version of each page in use. Absent until the first move, which needs format level 4. */
+  /** The version of each page in use. Absent until the first move. */
   pages?: Map<number, number>
   /** Each change of the key writes the other of two sets of pages, so that one event switches all records at once. */
   usesSecondPages?: boolean
@@ -114,7 +113,6 @@ export const store = defineActor('identity-store', {
 
     /** Moves all records to the key with this ID, if it has replaced theirs. */
     async rekey(self, id: string): Promise<void> {
-      requireFormatLevel(self.node, formatLevels.identityKeyChange, 'replace the identity key')
       const key = localKey(appSettings<KeyConfig>(self, 'identity'), id)
       const replaced = keyChain(key.previous).find((one) => one.id === self.state.keyId)
       if (replaced === undefined) return
@@ -131,14 +129,10 @@ export const store = defineActor('identity-store', {
     /** Returns false if another write came first. */
     async write(self, write: Write): Promise<boolean> {
       const { state } = self
-      const { id, version, changes } = unsigned(write, (text) => ({
-        ...(JSON.parse(text) as Write),
-        id: hash('sha256', text),
-      }))
+      const { id, version, changes } = write
       if (version !== state.version) return state.recent.some(({ mac }) => mac === id)
       try {
-        while (self.node.formatLevel >= formatLevels.identityPages && self.state.bytes > ownBytesKept)
-          await self.persist('moved', await copyToPage(self))
+        while (self.state.bytes > ownBytesKept) await self.persist('moved', await copyToPage(self))
       } catch (error) {
         // A full page must not block the deletions that make room in it.
         if (!Fault.is(error) || error.code !== 'identity-full') throw error

@@ -28,7 +28,7 @@ export interface Progress extends CursorState {
   readonly targets?: Targets | undefined
 }
 
-/** What later runs compare a task's outcome with. It is written from format level 9. */
+/** What later runs compare a task's outcome with. */
 export interface Baseline {
   /** A hash of the definition to which `columns` and `joins` apply. */
   readonly of?: string

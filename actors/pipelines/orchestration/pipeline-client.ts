@@ -1,8 +1,7 @@
 // Operations on one pipeline, shared by the server's commands and the local CLI. Requests are retried during a failover.
 import { hash, randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import { Fault, formatLevels, requireFormatLevel, withRetry } from 'troupe'
-import { isBuiltIn } from '../connectors/catalog.ts'
+import { Fault, withRetry } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { criticalPath, dependenciesOf, sourcesOf, taskOrder } from '../definition/graph.ts'
 import { nextScheduled, parsePipeline, pipelineInvalid } from '../definition/parse.ts'
@@ -20,7 +19,6 @@ import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
 import { resultsOf } from './results.ts'
 import { runActor } from './run-actor.ts'
-import { needsLevel5, needsLevel7, needsLevel8, needsLevel9 } from './task-level.ts'
 import { changedKeyIssues } from '../review/changed-key.ts'
 import type { Node, RefOf } from 'troupe'
 import type { Column, Table } from '../data/columns.ts'
@@ -78,9 +76,6 @@ export function askCatalog<T>(
   return withRetry(() => request(node.entity(catalogActor, 'main')))
 }
 
-/** The built-in connectors of version 0.2.0 refuse these options. */
-const level4Options = new Set(['scope', 'version', 'quote', 'escape', 'comment', 'publication'])
-
 /** Validates a definition and stores it as a new version. */
 export async function savePipeline(
   node: Node,
@@ -104,39 +99,6 @@ export async function savePipeline(
   if (pipeline === undefined || !isValid) throw pipelineInvalid(issues)
   const keyIssues = current ? await changedKeyIssues(current.pipeline, pipeline, { environment, signal }) : []
   if (keyIssues.some(({ severity }) => severity === 'error')) throw pipelineInvalid(keyIssues)
-  if (needsLevel7(pipeline))
-    requireFormatLevel(
-      node,
-      formatLevels.pipelineReports,
-      'save a pipeline with title, timeZone, series, rename or hide',
-    )
-  if (needsLevel8(pipeline))
-    requireFormatLevel(
-      node,
-      formatLevels.pipelineSourceOptions,
-      'save a pipeline with fileColumn or cursorFilter',
-    )
-  if (needsLevel9(pipeline))
-    requireFormatLevel(node, formatLevels.pipelineDelivery, 'save a pipeline with allowEmpty or http-file')
-  if (node.formatLevel < formatLevels.pipelineEntities)
-    for (const [task, spec] of Object.entries(pipeline.tasks))
-      if (await needsLevel5(spec, pipeline, environment))
-        requireFormatLevel(node, formatLevels.pipelineEntities, `save the task "${task}"`)
-  for (const { read, write } of Object.values(pipeline.tasks)) {
-    const endpoint = read ?? write ?? {}
-    const option = Object.keys(endpoint).find((each) => level4Options.has(each))
-    if (option === undefined || node.formatLevel >= formatLevels.pipelineConnectorOptions) continue
-    const { connector } =
-      endpoint.connection === undefined
-        ? endpoint
-        : await environment.connection(endpoint.connection, pipeline.connections)
-    if (connector === undefined || isBuiltIn(connector))
-      requireFormatLevel(
-        node,
-        formatLevels.pipelineConnectorOptions,
-        `save a pipeline with the option "${option}"`,
-      )
-  }
   await askCatalog(node, (ref) => ref.ask('addPipeline', { project, name }))
   const version = await client.ask((ref) =>
     ref.ask('save', { pipeline, incremental, text, ...details, isStrict: true }),
@@ -191,7 +153,6 @@ export class PipelineClient {
 
   /** With `accepts`, the tasks that have failed with `rows-missing` only warn this time. */
   async rerun(number: number, accepts = false): Promise<void> {
-    if (accepts) requireFormatLevel(this.#node, formatLevels.pipelineDelivery, 'accept a run')
     await this.ask((ref) => ref.ask('rerun', accepts ? { number, accepts } : number))
   }
 

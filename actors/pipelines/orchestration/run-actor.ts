@@ -1,5 +1,5 @@
 // One run of a pipeline. It journals every change of a task before acting on it, and resumes after recovery.
-import { appSettings, defineActor, formatLevels } from 'troupe'
+import { appSettings, defineActor } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { consumersOf, cursorOf, sourcesOf } from '../definition/graph.ts'
 import { variablesOf } from '../definition/variables.ts'
@@ -176,8 +176,7 @@ function poll(self: RunSelf, name: string, starts = false): void {
 }
 
 /** How the task compares its outcome with earlier runs. */
-function comparisonOf({ node, state }: RunSelf, job: RunJob, name: string): Partial<TaskJob> {
-  if (node.formatLevel < formatLevels.pipelineDelivery) return {}
+function comparisonOf({ state }: RunSelf, job: RunJob, name: string): Partial<TaskJob> {
   const sources = sourcesOf(job.pipeline, name)
   const emptied = sources.filter(
     ([source, task]) =>

@@ -1,5 +1,5 @@
 // Lets a project's owner choose who gets the alerts or the results of one pipeline.
-import { Fault, formatLevels, param, requireFormatLevel } from 'troupe'
+import { Fault, param } from 'troupe'
 import { mailServerOf } from '../orchestration/alert-actor.ts'
 import { pipelineName, projectCommand } from './project-command.ts'
 import type { AppCommand } from 'troupe'
@@ -23,8 +23,6 @@ export const alertCommand: AppCommand = projectCommand({
   },
   http: { method: 'PUT', path: '/pipelines/:name/recipients' },
   async run({ name, to, results, origin }, { node, pipeline }) {
-    requireFormatLevel(node, formatLevels.pipelineRecipients, 'choose the recipients of alerts')
-    if (results) requireFormatLevel(node, formatLevels.pipelineDelivery, 'choose the recipients of results')
     const wrong = to.find((address) => !emailAddress.test(address))
     if (wrong !== undefined)
       throw invalid(`"${wrong.slice(0, 100)}" is not an email address`, 'Write NAME@DOMAIN.')

@@ -1,6 +1,5 @@
 // Exports audit events by following the ledger from a stored position, so that a crash neither loses nor repeats one.
 import { randomUUID } from 'node:crypto'
-import { formatLevels } from 'troupe'
 import { ledger } from 'troupe/ledger'
 import { exportActor, exportKey } from '../orchestration/export-actor.ts'
 import type { AppContext, AuditEvent } from 'troupe'
@@ -17,12 +16,9 @@ const queuesOf = ({ node, config: { exports = [] } }: Context) =>
     .filter(({ events }) => events === 'audit')
     .map((target) => node.entity(exportActor, exportKey(target)))
 
-/** Version 0.2.0 cannot read a position, and an untrusted node has no ledger. */
-const followsLedger = ({ node, cluster }: Context): boolean =>
-  node.formatLevel >= formatLevels.pipelineAuditPosition && cluster.isTrusted
-
 export async function queueAuditEvent(event: AuditEvent, app: Context): Promise<void> {
-  if (followsLedger(app)) return
+  // An untrusted node has no ledger to follow.
+  if (app.cluster.isTrusted) return
   const row = { ...event, details: undefined, at: new Date(event.at) }
   for (const queue of queuesOf(app))
     await queue.ask('add', [row], { idempotencyKey: randomUUID(), retry: { signal: app.signal } })
@@ -32,7 +28,7 @@ export function followLedger(app: Context): void {
   if (app.config.exports?.some(({ events }) => events === 'audit') !== true) return
   let sinceMs = app.clock.wall()
   app.every(1000, 'export audit events', async () => {
-    if (!followsLedger(app)) return void (sinceMs = app.clock.wall())
+    if (!app.cluster.isTrusted) return void (sinceMs = app.clock.wall())
     for (const queue of queuesOf(app)) {
       const from = await queue.ask('position')
       const [last] = await ledger(app.node).entries({ limit: 1 })

@@ -1,7 +1,7 @@
 // Commands for connections, uploaded files and the inspection of sources.
 import { rm, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { defineCommand, Fault, formatLevels, param, requireFormatLevel } from 'troupe'
+import { defineCommand, Fault, param } from 'troupe'
 import { vault } from 'troupe/identity'
 import { getConnector, listConnectors } from '../connectors/catalog.ts'
 import { isRecord } from '../data/json.ts'
@@ -89,8 +89,6 @@ export const connectorCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/connectors', status: 201 },
     async run({ name, connector, options, test }, { node, project, environment, signal }) {
       checkOptions(getConnector(connector), options, 'connection')
-      if (connector === 'http-file')
-        requireFormatLevel(node, formatLevels.pipelineDelivery, 'save a connection to a file at a URL')
       if (typeof options['path'] === 'string') environment.resolvePath(options['path'])
       if (test) {
         const connection = (): Promise<Endpoint> => Promise.resolve({ ...options, connector })

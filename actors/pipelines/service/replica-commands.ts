@@ -1,5 +1,5 @@
 // Commands for the replicas that the service runs.
-import { formatLevels, param, requireFormatLevel, withRetry } from 'troupe'
+import { param, withRetry } from 'troupe'
 import { checkName } from '../execution/environment.ts'
 import { catalogActor } from '../orchestration/catalog-actor.ts'
 import { replicaActor } from '../orchestration/replica-actor.ts'
@@ -15,7 +15,6 @@ const replicaName = param.text('replica name')
 const dayMs = 86_400_000
 
 function replicaOf(node: Node, project: string, name: string): RefOf<typeof replicaActor> {
-  requireFormatLevel(node, formatLevels.pipelineSupervisedReplicas, 'run a replica in the service')
   return node.entity(replicaActor, `${project}.${checkName('replica', name)}`)
 }
 
@@ -89,8 +88,6 @@ export const replicaCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/pipeline-replicas', status: 201 },
     async run({ name, ...spec }, { node, project, environment }) {
       const replica = replicaOf(node, project, name)
-      if (spec.exclude.some((each) => each.includes('.')))
-        requireFormatLevel(node, formatLevels.pipelineEntities, 'exclude a column')
       await addressesOf(spec, environment)
       await withRetry(async () => {
         await catalogOf(node).ask('addProject', project)

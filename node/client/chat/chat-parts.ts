@@ -127,8 +127,7 @@ function outcomeOf(call: ToolCall, turn: Turn, isTyped: boolean): Outcome {
     isApproved === true && { approval: { id, ...described, approved: true } }
   if (result === undefined)
     return { ...decided, state: 'output-error', errorText: 'Error: the turn was stopped.' }
-  // A server of release 0.3.0 sends no outcome.
-  const { outcome = result.startsWith('Error:') ? 'error' : 'text' } = preliminary ?? call
+  const { outcome } = preliminary ?? call
   if (outcome === 'denied' && id !== undefined)
     return { state: 'output-denied', approval: { id, approved: false } }
   if (outcome === 'denied' || outcome === 'error')

@@ -2,7 +2,7 @@
 //
 // Each attempt names the unanswered ask before it, and the receiver refuses an attempt that has overtaken that ask; see
 // `runtime/durable/keys/ask-order.ts`. So an ask never waits for a reply. It waits only until the ask before it has been
-// sent again, which spares that refusal. An earlier release does not check, so there the order holds only in short outages.
+// sent again, which spares that refusal.
 import { Fault } from '../../../runtime/fault.ts'
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { pathOf } from '../message-path.ts'

@@ -1,5 +1,5 @@
 // Checks that this node reaches the members that host actors, and decides which side of a partition yields.
-import { isTrusted, selfCheckVersion } from '../../../runtime/cluster/state/member.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { StoreLease } from '../../../runtime/cluster/council/council.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -87,12 +87,9 @@ export class Connectivity {
 export function yieldDelayMs(
   own: number,
   hosts: readonly Pick<Member, 'number'>[],
-  unreachable: readonly Pick<Member, 'number' | 'supportedLevel'>[],
+  unreachable: readonly Pick<Member, 'number'>[],
 ): number {
   const hasMajority = unreachable.length * 2 < hosts.length
-  // Older releases never yield, and a majority must not give way to them.
-  if (hasMajority && unreachable.every(({ supportedLevel }) => supportedLevel < selfCheckVersion))
-    return Infinity
   const hasOldest = unreachable.every(({ number }) => number !== hosts[0]?.number)
   const isOlder = unreachable.every(({ number }) => number > own)
   return partitionMsMin + yieldStepMs * (4 * Number(hasMajority) + 2 * Number(hasOldest) + Number(isOlder))

@@ -7,16 +7,12 @@ import { declaredVersion } from '../../../runtime/cluster/state/cluster-version.
 import { joinGraceMs, leaseMsDefault, leaseMsMax } from '../../../runtime/cluster/failure/timing.ts'
 import { withHostLabel } from './host-label.ts'
 import { LeasePauses } from './lease-pauses.ts'
-import {
-  isVisitor,
-  journalless,
-  leaseLabels,
-  leaseMsOf,
-  selfCheckVersion,
-} from '../../../runtime/cluster/state/member.ts'
+import { isVisitor, journalless, leaseLabels, leaseMsOf } from '../../../runtime/cluster/state/member.ts'
 import { joinRetryMs, Membership } from './membership.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { MonitorDriver } from './monitor-driver.ts'
+import { upgradeProblem } from '../releases/troupe-upgrade.ts'
+import type { UpgradeStep } from '../releases/troupe-upgrade.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
@@ -61,6 +57,7 @@ export interface MemberLifecycleDeps extends Pick<
 > {
   readonly selfCheck: Pick<SelfCheck, 'beforeHosting' | 'whileHosting'>
   readonly councilClient: CouncilClient
+  advanceUpgrade(): Promise<UpgradeStep>
   /** Whether no peer is connected. */
   isAlone(): boolean
   /** Best-effort send of a failure-detector message. */
@@ -200,26 +197,40 @@ export class MemberLifecycle {
 
   /** Marks the member as up once its checks pass. Returns early if it ends. */
   async #enter(number: number, untilMs: number): Promise<void> {
-    const { clock, selfCheck, returned } = this.#deps
+    const { clock, councilClient, selfCheck, advanceUpgrade, returned } = this.#deps
     if (this.#isLeaving) return
     this.#become(number)
     const sinceMs = clock.now()
     for (;;) {
       if (this.#member !== number || this.#isLeaving) return
       const diagnosis = selfCheck.beforeHosting(number, this.#membership.joinMs)
-      if (diagnosis?.fault.code === 'member-outdated') await this.#giveUp(diagnosis.fault)
       if (diagnosis?.action === 'fail') return this.fail(diagnosis.fault)
-      if (diagnosis === undefined && clock.now() >= this.#withdrawal.atMs + this.#withdrawal.forMs) break
+      const outdated = upgradeProblem(councilClient.facts)
+      if (diagnosis === undefined && outdated !== undefined) {
+        const step = await advanceUpgrade()
+        if (this.#member !== number || this.#isLeaving) return
+        if (step.action === 'refuse') await this.#giveUp(step.fault)
+        if (step.action === 'rejoin') return await this.#joinAgain(untilMs)
+      }
+      const fault = diagnosis?.fault ?? outdated
+      if (fault === undefined && clock.now() >= this.#withdrawal.atMs + this.#withdrawal.forMs) break
       // Connections take a moment, which is not worth a warning.
       const isLate = clock.now() - sinceMs >= joinGraceMs
       if (diagnosis !== undefined && isLate) this.#setImpairment(diagnosis.fault)
-      if (diagnosis !== undefined && clock.now() >= untilMs) await this.#giveUp(diagnosis.fault)
+      if (fault !== undefined && clock.now() >= untilMs) await this.#giveUp(fault)
       await pause(clock, isLate || this.#impairment !== undefined ? selfCheckEveryMs : admissionPollMs)
     }
     this.#setImpairment(undefined)
     this.#isAdmitted = true
     await returned()
     if (!isVisitor(this.#deps)) await this.#membership.up(number)
+  }
+
+  /** Replaces a member that has never hosted anything. */
+  async #joinAgain(untilMs: number): Promise<void> {
+    this.#endMember()
+    this.#uid = newUid(this.#deps.random)
+    await this.#enter(await this.#membership.join(), untilMs)
   }
 
   async #giveUp(fault: Fault): Promise<never> {
@@ -349,7 +360,7 @@ export class MemberLifecycle {
     if (this.#member === number) return
     const { councilClient, clock, random, say, note, became, leaseChanged } = this.#deps
     this.#member = number
-    this.#leaseMs = councilClient.council.storeLease?.durationMs ?? this.#embeddedLeaseMs()
+    this.#leaseMs = councilClient.council.storeLease?.durationMs ?? this.#deps.leaseMs ?? leaseMsDefault
     this.#monitorDriver = new MonitorDriver({
       leaseMs: this.#leaseMs,
       clock,
@@ -371,15 +382,6 @@ export class MemberLifecycle {
     })
     became(number)
     this.#monitorDriver.councilChanged()
-  }
-
-  /** A leader of an older release would remove this member after the default lease. */
-  #embeddedLeaseMs(): number {
-    const { councilClient, leaseMs = leaseMsDefault, note } = this.#deps
-    if (leaseMs === leaseMsDefault || councilClient.facts.formatLevel >= selfCheckVersion) return leaseMs
-    const message = `The lease stays at ${leaseMsDefault} ms until all nodes run this release and this one restarts`
-    note('log', { level: 'warn', message })
-    return leaseMsDefault
   }
 
   #makeMembership(deps: MemberLifecycleDeps): Membership {

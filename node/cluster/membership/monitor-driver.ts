@@ -146,9 +146,4 @@ export class MonitorDriver {
   async #remove(decision: FailureDecision): Promise<void> {
     if (await this.#deps.remove(decision)) this.failureMonitor.refused(decision.subject)
   }
-
-  /** @deprecated Use `failureMonitor`. */
-  get sentinel(): FailureMonitor {
-    return this.failureMonitor
-  }
 }

@@ -1,11 +1,11 @@
-// Gathers the reasons why this node cannot host actors: its disks, its connections and its peers' releases.
+// Gathers the reasons why this node cannot host actors: its disks, its connections and its cluster's release.
 import { Fault } from '../../../runtime/fault.ts'
-import { oldestFormatLevel } from '../../../runtime/format-level.ts'
 import { isOpen, isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { beatEveryMs, leaseMsDefault, leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'
 import { mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
 import { Connectivity } from './connectivity.ts'
 import { describeSlowLink, slowLinkOf } from './slow-link.ts'
+import { upgradeProblem } from '../releases/troupe-upgrade.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Impairment } from '../../journal/write-health.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
@@ -56,12 +56,15 @@ export class SelfCheck {
     const fault =
       this.#connectivity.joinProblem(member) ??
       (mayBeTooFar && this.#aloneLacksLease(member) ? leaseFault(this.#slowLink(member)) : undefined)
-    return this.#outdatedPeer() ?? this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
+    return this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
   }
 
   whileHosting(member: number, hasLease: boolean): Diagnosis | undefined {
+    // A node of 0.8.0 has started with another compatibility, and has stored it.
+    const outdated = upgradeProblem(this.#deps.councilClient.facts)
+    if (outdated !== undefined) return { fault: outdated, action: 'fail' }
     const fault = this.#connectivity.reasonToYield(member, hasLease) ?? this.#lostLease(member, hasLease)
-    return this.#outdatedPeer() ?? this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
+    return this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
   }
 
   /** It needs no measured round trip, which a link that keeps reconnecting never yields. */
@@ -90,25 +93,6 @@ export class SelfCheck {
   #slowLink(member: number): SlowLink | undefined {
     const { councilClient, monitorDriver } = this.#deps
     return slowLinkOf({ member, councilClient, monitorDriver: monitorDriver() })
-  }
-
-  /** A member without a connection does not count: after a full stop, the state still lists the old processes. */
-  #outdatedPeer(): Diagnosis | undefined {
-    const { facts } = this.#deps.councilClient
-    if (facts.formatLevel >= oldestFormatLevel) return undefined
-    const old = [...facts.members()].find(
-      ({ number, supportedLevel }) =>
-        supportedLevel < oldestFormatLevel && this.#deps.connection(number)?.line.isAttached === true,
-    )
-    if (old === undefined) return undefined
-    const fault = new Fault(
-      'member-outdated',
-      `Cannot run beside the node "${old.name}": it runs Troupe 0.1.0, which cannot read what this release stores`,
-      {
-        hint: 'Stop all nodes, then start them all with this release; see docs/reference/upgrade-earlier.md.',
-      },
-    )
-    return { fault, action: 'fail' }
   }
 
   #storage(member: number): Diagnosis | undefined {

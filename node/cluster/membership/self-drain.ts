@@ -10,7 +10,6 @@
 import { definitionName } from '../../../runtime/cluster/placement/hosting.ts'
 import { isOpen, isTrusted, isVisitor, keepsJournal } from '../../../runtime/cluster/state/member.ts'
 import { sickLeaseName } from '../../../runtime/cluster/state/sick-member.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
@@ -84,7 +83,6 @@ export class SelfDrain {
 
   async #review(): Promise<void> {
     if (this.#isReviewing || this.#clock.now() < this.#nextReviewMs) return
-    if (this.#cluster.facts.formatLevel < formatLevels.sickNodeDrain) return
     const epoch = this.#leaseEpoch
     const { slowness } = this.meter
     if (epoch === undefined && slowness === undefined) return

@@ -38,7 +38,7 @@ export interface SpeedReport {
   readonly pauses: number
   /** The median delay of its main thread's timers. */
   readonly lagMs: number
-  /** To a majority of the voters. Absent while it is being measured, and before release 0.6.0. */
+  /** To a majority of the voters. Absent while it is being measured. */
   readonly roundTripMs?: number | undefined
 }
 

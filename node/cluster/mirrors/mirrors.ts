@@ -1,11 +1,6 @@
 // Coordinates a node's journal replication, both as an owner and as a replica.
 import { claimNext } from './next-claim.ts'
-import {
-  decodeReplicationMessage,
-  encodeReplicationMessage,
-  firstRecordVersion,
-  isResponse,
-} from './replication-protocol.ts'
+import { decodeReplicationMessage, encodeReplicationMessage, isResponse } from './replication-protocol.ts'
 import { DamagedCopies } from './failover/damaged-copies.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
 import { InheritedRecords } from './failover/inherited-records.ts'
@@ -18,7 +13,6 @@ import { ReplicaQuery } from './failover/replica-query.ts'
 import { ReplicaSets } from './in-sync/replica-sets.ts'
 import { ReplicationServer } from './replication-server.ts'
 import { ReplicatorPool } from './replicator-pool.ts'
-import { RollingUpgrade } from './failover/rolling-upgrade.ts'
 import { sendRecords } from './failover/send-records.ts'
 import { transferRecords } from './transfer-records.ts'
 import { UpdateQueue } from './in-sync/update-queue.ts'
@@ -55,7 +49,6 @@ export class Mirrors implements Mirroring {
   readonly inherited: InheritedRecords
   readonly server: ReplicationServer
   readonly baselines: BaselineRenewal
-  readonly upgrade: RollingUpgrade
   readonly copies: CopyMonitor
   /** Set when the mirrors are opened. */
   erasures: Erasures | undefined = undefined
@@ -86,8 +79,6 @@ export class Mirrors implements Mirroring {
       keepsNewer: (id) => !this.#running.has(id) && this.sets.hasStopped(id, peer),
       beforeReset: (id, isDiverged) => this.sets.exclude(peer, id, isDiverged),
       damaged: (id) => void this.replaceDamaged([id]),
-      acceptsFirst: () =>
-        !this.upgrade.isActive && (deps.facts().member(peer)?.supportedLevel ?? 0) >= firstRecordVersion,
     }))
     this.inherited = new InheritedRecords({
       ...this.#context,
@@ -118,7 +109,6 @@ export class Mirrors implements Mirroring {
     })
     this.#stopped = new StoppedCopies({ ...shared, fetcher: this.fetcher })
     this.server = this.#createServer()
-    this.upgrade = new RollingUpgrade(shared)
     this.#registration = new JournalRegistration(shared)
     this.#damaged = new DamagedCopies(shared)
     this.#hold = new HoldMonitor(shared)
@@ -161,7 +151,6 @@ export class Mirrors implements Mirroring {
 
   /** Whether a durable entity of a local shard can be activated without waiting for records. */
   canActivate(path: string): boolean {
-    if (this.upgrade.isActive) return this.upgrade.mayServeEntities
     const { facts, member } = this.#context
     const key = this.ownership.keyOf(path) ?? ''
     return this.sets.has(key, member()) || holdersOf(facts().replicas(key)).length === 0
@@ -183,7 +172,7 @@ export class Mirrors implements Mirroring {
 
   /** Also true after ownership was lost, so that a late write is not acknowledged from the local disk alone. */
   isWanted(id: string): boolean {
-    return this.ownership.keyOf(id) !== undefined && this.upgrade.accepts(id)
+    return this.ownership.keyOf(id) !== undefined
   }
 
   announce(append: Append): void {
@@ -213,16 +202,14 @@ export class Mirrors implements Mirroring {
     }
     this.#writes.add({ id, seq, append, settle })
     // The actor has been running since before its unit needed a replica set, as an anonymous root can.
-    if (!this.upgrade.isActive && !this.sets.has(this.ownership.keyOf(id) ?? '', this.#context.member()))
-      void this.#acquireForWrite(id)
+    if (!this.sets.has(this.ownership.keyOf(id) ?? '', this.#context.member())) void this.#acquireForWrite(id)
   }
 
   async recover(id: string, take: Take): Promise<Claim> {
     const unit = this.ownership.ofActor(id)
     if (unit === undefined && this.isWanted(id)) throw notOwnerFault(id)
     if (unit === undefined) return await this.#context.journal.recover(id, undefined, take)
-    if (this.upgrade.isActive) await this.upgrade.beforeRecovery(id, unit)
-    if (!this.upgrade.isActive) await this.fetcher.acquire(id)
+    await this.fetcher.acquire(id)
     const claim = await this.#claim(id, take)
     // Recovery may find unacknowledged records. They must survive a failover once they have been read.
     if (claim.seq > 0 && this.isWanted(id)) {
@@ -393,10 +380,7 @@ export class Mirrors implements Mirroring {
     const scope = this.#dueReview
     this.#dueReview = undefined
     void this.fetcher.mergeShards()
-    this.upgrade.mirrorShards()
     if (scope !== 'all') return
-    // The cluster version may have risen. A rejection is reported by `joined`.
-    this.#registration.register().catch(() => undefined)
     this.#monitor.check()
     void this.#hold.check()
     this.sets.reviewAll()

@@ -12,7 +12,6 @@ import { recordsUnavailable } from '../../hosting/thread-rpc/unavailable.ts'
 import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
 import { recordVersions } from './failover/record-versions.ts'
 import { removeDivergedCopies, saveDivergedCopy } from './failover/diverged-copies.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { listStreams, parseListing } from './catch-up/stream-listing.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
@@ -71,7 +70,6 @@ export function openMirrors(
     isRestored: deps.isRestored,
     restoredNodes: deps.restoredNodes,
     isFromBackup: deps.isFromBackup,
-    hasReadLeases: () => councilClient.facts.formatLevel >= formatLevels.replicaReads,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.

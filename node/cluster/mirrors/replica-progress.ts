@@ -33,8 +33,6 @@ export interface ReplicaProgressDeps {
   ownerOf(id: string): number | undefined
   /** Resolves once the peer does not count as in sync, because a reset is not atomic. */
   beforeReset?(id: string, isDiverged: boolean): Promise<void>
-  /** Whether the peer stores an actor's first record without an `open` request. */
-  acceptsFirst?(): boolean
   isInSync?(id: string): boolean
   /** Whether a replica that is at least as new as the local records is left as it is. */
   keepsNewer?(id: string): boolean
@@ -141,9 +139,9 @@ export class ReplicaProgress {
    * waits for that response, because the replica would append it to a different first record too.
    */
   sendFirst(append: Append): void {
-    const { acceptsFirst, client, ownerOf } = this.#deps
+    const { client, ownerOf } = this.#deps
     const owner = ownerOf(this.id)
-    if (owner === undefined || client.isFull || acceptsFirst?.() !== true) return
+    if (owner === undefined || client.isFull) return
     const opening = { owner, inCluster: owner, shift: 0, sent: 0, acked: 0 }
     this.#enter({ kind: 'first-record', opening })
     this.#send(opening, append)

@@ -21,8 +21,6 @@ export interface MirrorsDeps extends OwnershipDeps {
   readonly restoredNodes?: readonly string[] | undefined
   /** See `ClusterDeps`. */
   readonly isFromBackup?: boolean | undefined
-  /** Whether the cluster has read leases. */
-  hasReadLeases?(): boolean
   /** The number of the council's voters. */
   voters?(): number
   /** Resolves after the command is applied locally. */

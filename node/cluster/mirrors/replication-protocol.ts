@@ -22,10 +22,7 @@ const journalId = ascii(journalIdBytesMax, isJournalId, 'a path')
 /** Actors or roots per message. */
 export const namesPerMessageMax = 1_024
 
-/** Members that support this cluster version store an actor's first record without an `open` request. */
-export const firstRecordVersion = 3
-
-/** An `open` with this epoch only closes the replica. Earlier releases close it too, and then refuse the epoch. */
+/** An `open` with this epoch only closes the replica. */
 export const closingEpoch = 0
 
 /** An actor to replicate, and its owner epoch for the current home. */

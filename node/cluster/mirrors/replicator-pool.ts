@@ -3,11 +3,10 @@ import { Replicator } from './replicator.ts'
 import type { ReplicaProgressDeps } from './replica-progress.ts'
 import type { ReplicationContext } from './replication-context.ts'
 import type { ReplicationResponse } from './replication-protocol.ts'
-import { replicaSetsVersion } from '../../../runtime/cluster/state/replica-set.ts'
 
 type ReplicatorOptions = Pick<
   ReplicaProgressDeps,
-  'ownerOf' | 'beforeReset' | 'isInSync' | 'keepsNewer' | 'acceptsFirst' | 'damaged'
+  'ownerOf' | 'beforeReset' | 'isInSync' | 'keepsNewer' | 'damaged'
 >
 
 export class ReplicatorPool {
@@ -45,11 +44,8 @@ export class ReplicatorPool {
       nextNumber: () => ++this.#lastNumber,
       send: (bytes, room) => send(member, bytes, room),
       setsAside: (isDiverged) => {
-        const { name = '', supportedLevel = 0 } = facts().member(member) ?? {}
-        return (
-          supportedLevel >= replicaSetsVersion &&
-          (isDiverged || facts().journalOf(name)?.isLossAccepted === true)
-        )
+        const { name = '' } = facts().member(member) ?? {}
+        return isDiverged || facts().journalOf(name)?.isLossAccepted === true
       },
     })
     if (this.#isReachable(member)) this.#open.set(replicator, member)

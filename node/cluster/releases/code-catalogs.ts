@@ -1,6 +1,5 @@
 // The names that each member's code knows. They are fetched on demand, so a cluster with one release sends nothing.
 import { isOpen, isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -65,7 +64,7 @@ export class CodeCatalogs {
   async ofPeers(): Promise<PeerCatalog[]> {
     const { facts, member: own } = this.#cluster
     const self = facts.member(own)
-    if (facts.formatLevel < formatLevels.pinnedShards || self === undefined || !isTrusted(self)) return []
+    if (self === undefined || !isTrusted(self)) return []
     const nowMs = this.#deps.clock.now()
     for (const [number, { atMs }] of this.#fetched) if (nowMs - atMs > keptMs) this.#fetched.delete(number)
     const peers = [...facts.members()].filter((member) => member !== self && isOpen(member))

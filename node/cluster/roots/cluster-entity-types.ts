@@ -1,6 +1,5 @@
 // Announces entity types to the cluster. Every node that has loaded an announced definition hosts its entities.
 import { entityKey } from '../../../runtime/cluster/state/entity-setting.ts'
-import { shardGroupsVersion } from '../../../runtime/cluster/placement/shard-hosts.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
@@ -70,7 +69,7 @@ export class ClusterEntityTypes {
     if (key === undefined || facts.shardGroups.has(name)) return true
     const isKnown = facts.setting(key) !== undefined
     if (!isKnown && !this.#unannounced.has(name)) return false
-    if (facts.formatLevel < shardGroupsVersion || (!isKnown && !isTrusted(this.#deps))) return true
+    if (!isKnown && !isTrusted(this.#deps)) return true
     this.#place(name)
     return false
   }

@@ -1,5 +1,4 @@
 // Chooses a node for a new root, including singletons, and starts the root there.
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { readPlace } from '../../hosting/threads/placement/place.ts'
 import { checkPath } from '../../../runtime/path.ts'
@@ -113,7 +112,7 @@ async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): P
     wish: threads,
     options: rest,
     args,
-    onLoss: !isJournalShared && mirrorsRecords(request, member, deps) ? 'stop-mirrored' : onLoss,
+    onLoss: !isJournalShared && mirrorsRecords(request, member) ? 'stop-mirrored' : onLoss,
     isSingleton,
     owner,
   })
@@ -122,14 +121,9 @@ async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): P
 function mirrorsRecords(
   { keepsRecords, definition }: ClusterSpawnRequest,
   member: Member | undefined,
-  deps: ClusterSpawnDeps,
 ): boolean {
   if (keepsRecords !== true || definition.spec.durability === 'local') return false
-  return (
-    member !== undefined &&
-    isTrusted(member) &&
-    deps.facts().formatLevel >= formatLevels.mirroredPerNodeActors
-  )
+  return member !== undefined && isTrusted(member)
 }
 
 /** In a shared journal, an untrusted node may use only the records of roots that a trusted node started. */

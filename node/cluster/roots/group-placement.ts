@@ -1,6 +1,5 @@
 // Tells groups where their members run, from the cluster state.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { GroupsApiDeps } from '../groups-api.ts'
 
@@ -33,7 +32,7 @@ export function groupPlacementOf(
     mayWithdraw(number, path) {
       const { facts } = cluster
       const member = facts.member(number)
-      if (member === undefined || facts.formatLevel < formatLevels.groupWithdrawals) return false
+      if (member === undefined) return false
       return isTrusted(member) || facts.under(path)?.member === number
     },
   }

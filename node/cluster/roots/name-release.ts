@@ -2,7 +2,6 @@
 //
 // Watchers learn of a root's end before the council has released its name. A spawn that finds the name taken therefore
 // asks the name's node whether the root has ended, and if so waits until the release has been applied here.
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { within } from '../../../runtime/scheduling/timeout.ts'
 import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
@@ -51,7 +50,7 @@ export async function awaitRelease(deps: NameReleaseDeps, path: string): Promise
 
 async function hasEnded(deps: NameReleaseDeps, member: number, query: EndQuery): Promise<boolean> {
   if (member === deps.member()) return deps.claims.hasEnded(query.path, query.claim)
-  if (member === 0 || deps.facts().formatLevel < formatLevels.releaseQueries) return false
+  if (member === 0) return false
   const answer = deps.call(member, rootEndedName, query).catch(() => false)
   return (await within(deps.clock, { ms: queryTimeoutMs }, answer)) === true
 }

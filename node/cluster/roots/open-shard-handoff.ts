@@ -1,7 +1,6 @@
 // Connects the shard handoff to the node's threads, its journal and the council.
 import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { downgradeShards } from '../../hosting/shard-handoff/shard-downgrade.ts'
 import { handoffRetryMs } from '../../hosting/shard-handoff/timings.ts'
@@ -62,7 +61,7 @@ export function openShardHandoff(
   return new ShardHandoff({
     ...shared,
     clock,
-    pauses: () => (cluster.facts.formatLevel < formatLevels.servingHandoffs ? undefined : pauses),
+    pauses,
     isSick: () => sickMemberOf(cluster.facts) === cluster.member,
     entities: () => [...directory.homes.entries()].flatMap(({ isEntity, top }) => (isEntity ? [top] : [])),
     passivate: (shards) => coordinator.passivateShards(shards, cluster.facts.shardGroups),
@@ -70,7 +69,6 @@ export function openShardHandoff(
       // A node that has just joined does not know that an earlier owner may still hold a lease.
       while (shards.some(({ shard }) => resolver.isHolding(shard))) await pause(clock, handoffRetryMs)
       await downgradeShards(downgrades, shards)
-      await cluster.mirrors?.upgrade.beforeHandoff(shards)
       await coordinator.collectHandoffMail(
         shards.map(({ shard }) => shard),
         cluster.facts.shardGroups,

@@ -40,7 +40,7 @@ export interface Budgets {
   readonly movesMs: number
 }
 
-/** The fixed limits of release 0.4.0. */
+/** The fixed limits of a node that code has started without a cluster or `stopTimeoutMs`. */
 export function budgetsWithoutTimeout({ hasSuccessor, hasSockets, hasSiblings }: Surroundings): Budgets {
   const drain = { withinMs: 4_000, copyMs: 25_000, stuckMs: 500, awaitsBusyRoots: false }
   return {

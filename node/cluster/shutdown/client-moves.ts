@@ -1,5 +1,5 @@
 // Sends WebSocket clients to other nodes. Those of a stopping or sick node are told to move, which fails no request.
-// Those of a node that cannot serve at all are disconnected, which also works for clients of older releases.
+// Those of a node that cannot serve at all are disconnected.
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { AppClock } from '../../platform/app-clock.ts'

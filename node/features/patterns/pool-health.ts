@@ -1,6 +1,5 @@
 // Tells a pool which of its workers can take jobs.
 import { down, starting } from '../../../runtime/cell-flags.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { awaitsRespawn, proxyNameOf } from '../../../runtime/lifecycle/remote-child-proxy.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import type { Ref } from '../../../runtime/actor.ts'
@@ -37,5 +36,5 @@ export function rankOf(cell: Cell | undefined): 0 | 1 | 2 {
 
 /** Whether the pool must keep a placed worker's jobs, because the worker has no mailbox for now. */
 export function lacksMailbox(cell: Cell | undefined): boolean {
-  return cell !== undefined && awaitsRespawn(cell) && cell.host.formatLevel() >= formatLevels.queuedStarts
+  return cell !== undefined && awaitsRespawn(cell)
 }

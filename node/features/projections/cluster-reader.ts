@@ -23,7 +23,6 @@ export interface ClusterReaderContext extends JournalReaderContext {
   /** Undefined on a standalone node. */
   cluster?(): EventCluster | undefined
   readonly codec: CommitCodec
-  formatLevel?(): number
 }
 
 export interface ClusterReaderOptions {

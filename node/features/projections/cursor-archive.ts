@@ -1,7 +1,6 @@
 // Stores how far a cluster's projection has read each deleted actor, so that its checkpoint has only the live ones.
 // A key may be used again, so these cursors are kept for good, in the same way as an actor's delivery marks.
 import { KeyArchive, onlyLasting } from '../../../runtime/durable/keys/key-archive.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import type { CheckpointContext } from './checkpoint-store.ts'
 
@@ -22,8 +21,7 @@ export class CursorArchive {
 
   /** In a shared journal, one node's instance could find the cursors of another that is ahead of it. */
   get isWritable(): boolean {
-    const level = this.#context.formatLevel?.() ?? 0
-    return this.#context.journal.isShared !== true && level >= formatLevels.cursorArchives
+    return this.#context.journal.isShared !== true
   }
 
   /** The last record that was read, or 0. @throws {Fault} those of `Journal.find` */

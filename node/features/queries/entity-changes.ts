@@ -8,7 +8,6 @@
 import { randomUUID } from 'node:crypto'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { entityKeyOf } from '../../journal/walk.ts'
 import { anchorAt, parsePosition, positionText, stateSignature } from './change-position.ts'
@@ -120,12 +119,6 @@ export class EntityChanges {
   async #scan(type: string, marks: readonly Mark[]): Promise<{ paths?: string[]; tips: MemberTip[] }> {
     const { host } = this.#deps
     const cluster = this.#deps.cluster()
-    if (cluster !== undefined)
-      requireFormatLevel(
-        { formatLevel: host.formatLevel() },
-        formatLevels.entityWalk,
-        `list the changes of "${type}"`,
-      )
     const members = cluster ? [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number) : [0]
     const all = await Promise.all(
       Array.from(members, async (member) => ({ member, ...(await this.#ask(member, { type, marks })) })),

@@ -4,7 +4,6 @@ import { storesConversions } from '../../../runtime/durable/state/stored-state.t
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
-import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
@@ -83,11 +82,6 @@ export class EntityWalk {
     this.definitionOf(request.type)
     if (cluster === undefined || host.durability?.journal.isShared === true)
       return await this.#localPage({ ...request, shards: allShards })
-    requireFormatLevel(
-      { formatLevel: host.formatLevel() },
-      formatLevels.entityWalk,
-      `list the entities of "${request.type}"`,
-    )
     await cluster.councilClient.council.read()
     const pages = await Promise.all(
       shardOwners(cluster, request.type).map(async ([member, shards]) =>

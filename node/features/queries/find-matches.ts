@@ -32,17 +32,14 @@ export class MatchFinder {
   readonly #layout: TableLayout
   readonly #plan: QueryPlan
   readonly #shards: readonly number[]
-  readonly #hasOldWriters: boolean
-  #isProvisional = false
 
   constructor(
-    deps: { readonly database: IndexDatabase; mayHaveOldWriters(): boolean },
+    deps: { readonly database: IndexDatabase },
     layout: TableLayout,
     plan: QueryPlan,
     shards: readonly number[],
   ) {
     this.#database = deps.database
-    this.#hasOldWriters = deps.mayHaveOldWriters()
     this.#layout = layout
     this.#plan = plan
     this.#shards = shards
@@ -60,7 +57,6 @@ export class MatchFinder {
     return {
       rows: orderBy === null ? rows.map(({ id, data }) => ({ id, data, sort: missingKey })) : rows,
       ...totals,
-      isProvisional: this.#isProvisional,
     }
   }
 
@@ -97,20 +93,10 @@ export class MatchFinder {
     return { total: counted?.total ?? 0, tallies: tallies?.filter(isScalar).concat(members) }
   }
 
-  /** When a release before 0.6.0 writes a row together with another node, the row can lack its items until it is computed again. */
   async #all<Row>(write: (sql: QuerySql) => Statement, isSlow = false): Promise<Row[]> {
     const options = { isSlow, abandonedAfterMs: this.#plan.deadlineMs }
-    const writer = new QuerySql(this.#layout, this.#plan, this.#shards)
-    const [sql, values] = write(writer)
-    if (!this.#hasOldWriters || !writer.usesItems) return await this.#database.all<Row>(sql, values, options)
-    const rows = await this.#database.all<Row & { lacking: boolean; ordinal: number | null }>(
-      `select * from (select exists (select from ${this.#layout.table} where dirty <> 0 and dirty = 1) as lacking) items
-      left join (select *, row_number() over () as ordinal from (${sql}) found) numbered on true order by ordinal`,
-      values,
-      options,
-    )
-    this.#isProvisional ||= rows[0]?.lacking === true
-    return rows.filter(({ ordinal }) => ordinal !== null)
+    const [sql, values] = write(new QuerySql(this.#layout, this.#plan, this.#shards))
+    return await this.#database.all<Row>(sql, values, options)
   }
 }
 

@@ -1,5 +1,4 @@
 // Connects queries to a node's journal and cluster.
-import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Indexes } from './indexes/indexes.ts'
 import { RowBudget } from './freshness/row-budget.ts'
 import type { BodyCodec } from '../../journal/commit-codec.ts'
@@ -10,7 +9,7 @@ import { EntityChanges } from './entity-changes.ts'
 import { EntityWalk } from './entity-walk.ts'
 import { runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite/sqlite-database.ts'
-import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
+import { hasWords, queryInvalid, usedFields } from './query-plan.ts'
 import { ClusterQueries } from './backends/cluster-queries.ts'
 import { LoneQueries } from './backends/lone-queries.ts'
 import { LocalQueries } from './backends/local-queries.ts'
@@ -118,9 +117,7 @@ export class NodeQueries {
     if (mirrored !== undefined && mirrors !== undefined) {
       const signatureOf = (type: string): string => this.#signatureOf(type)
       const store = (update: IndexUpdate): void => this.indexes?.update(update)
-      const areCopiesRead = (): boolean => cluster.facts.formatLevel >= formatLevels.replicaReads
       this.#replica = {
-        areCopiesRead,
         journal: mirrored,
         signatureOf,
         grants: new CopyGrants({ clock, cluster, mirrors, journal: mirrored, signatureOf }),
@@ -147,7 +144,7 @@ export class NodeQueries {
   /** Takes the fields that a local entity has computed for a committed record. */
   update(update: IndexUpdate, version: number): void {
     this.indexes?.update(update, version)
-    if (this.owners() === undefined || this.#replica?.areCopiesRead() !== true) return
+    if (this.owners() === undefined || this.#replica === undefined) return
     if (this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
       this.#replica.rows.send(update)
   }
@@ -205,8 +202,6 @@ export class NodeQueries {
       pace: new BuildPace(clock),
       random: random.fork('indexes'),
       ownShards: (type) => allShards.filter((shard) => servesShard(deps.cluster(), type, shard)),
-      mayHaveOldWriters: () =>
-        this.#isShared && (deps.cluster()?.facts.formatLevel ?? 0) < formatLevels.atomicIndexRows,
       dropCachedResults: (type) => this.#backend.dropCached(type),
       inform: (message) => host.events.emit('log', { path: host.name }, { level: 'info', message }),
       warn: (message) => host.events.emit('log', { path: host.name }, { level: 'warn', message }),
@@ -220,8 +215,6 @@ export class NodeQueries {
     read: (plan: QueryPlan) => Promise<readonly Matches[]>,
   ): Promise<QueryResult> {
     const { host } = this.#deps
-    if (query?.keys !== undefined)
-      requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.queryContains, 'query with "keys"')
     const source: QuerySource = {
       clock: host.clock,
       hasDeadline: this.#isShared,
@@ -241,25 +234,6 @@ export class NodeQueries {
       throw queryInvalid(`"${carried}" is only carried; remove it from carries to compare it`)
     if (hasWords(plan) && search === undefined)
       throw queryInvalid(`"${type}" has no search function, so it has no words`)
-    // A node of an earlier release would ignore these.
-    if (hasWords(plan) || isAggregate(plan) || plan.until !== undefined)
-      requireFormatLevel(
-        { formatLevel: this.#deps.host.formatLevel() },
-        formatLevels.richQueries,
-        'query with words, groupBy, sum or until',
-      )
-    if (plan.conditions.some(({ operator }) => operator === 'contains'))
-      requireFormatLevel(
-        { formatLevel: this.#deps.host.formatLevel() },
-        formatLevels.queryContains,
-        'query with "contains"',
-      )
-    if (plan.conditions.some(({ isAny }) => isAny === true))
-      requireFormatLevel(
-        { formatLevel: this.#deps.host.formatLevel() },
-        formatLevels.queryContainsAny,
-        'query with "containsAny"',
-      )
   }
 
   async #readLocal({ type, plan, shards }: ShardQuery, isChecked = false): Promise<Matches> {

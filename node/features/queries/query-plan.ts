@@ -36,7 +36,7 @@ export interface Place {
 
 export interface QueryPlan {
   readonly conditions: readonly Condition[]
-  /** Limits it to these entities. Version 0.2.0 ignores that. */
+  /** Limits it to these entities. */
   readonly paths?: readonly string[]
   readonly orderBy: string | null
   readonly descending: boolean
@@ -50,7 +50,7 @@ export interface QueryPlan {
   readonly staleMs: number
   readonly timeoutMs: number
   readonly allowIncomplete: boolean
-  /** Asks for `counted` in the result. Versions before 0.5.0 ignore that. */
+  /** Asks for `counted` in the result. */
   readonly listsCounted?: boolean
   /** When the query fails on a shared store, from its start. Without it, statements take as long as they need. */
   readonly deadlineMs?: number | undefined

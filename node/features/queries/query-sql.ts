@@ -24,8 +24,6 @@ export function columnOf({ fields }: TableLayout, field: string): string {
 
 /** Each instance writes one statement. */
 export class QuerySql {
-  /** Whether the statement that has been written reads `query_items`. */
-  usesItems = false
   readonly #layout: TableLayout
   readonly #plan: QueryPlan
   readonly #shards: readonly number[]
@@ -154,7 +152,6 @@ export class QuerySql {
       if (keys.length === 0) return 'false'
       if (operator !== 'contains')
         return `t.${columnOf(this.#layout, field)} ${operator} ${this.#bound(keys)}`
-      this.usesItems = true
       const place = field === searchField ? wordsPlace : (fields.get(field) ?? -1)
       const members = `from ${items} m where m.table_name = '${name}' and m.place = ${place} and m.item in ${this.#bound(keys)}`
       return condition === leading
@@ -171,7 +168,6 @@ export class QuerySql {
   }
 
   #joined(place: number): string {
-    this.usesItems = true
     return `i.table_name = '${this.#layout.name}' and i.place = ${place} and i.id = t.id and i.seq = t.stamp`
   }
 

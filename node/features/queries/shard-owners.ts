@@ -1,13 +1,7 @@
 // Reads something of every shard of a type exactly once, on the node that has all of that shard's records.
 import { groupOf, shardCount, shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
-import {
-  holdersOf,
-  replicaSetsVersion,
-  shardKey,
-  writerOf,
-} from '../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { requireFormatLevel } from '../../../runtime/format-level.ts'
 import { recordsUnavailable } from '../../hosting/thread-rpc/unavailable.ts'
 import type { Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
@@ -22,7 +16,6 @@ export function shardOwners(
   shards: readonly number[] = allShards,
 ): (readonly [member: number, shards: number[]])[] {
   const { facts } = cluster
-  requireFormatLevel({ formatLevel: facts.formatLevel }, replicaSetsVersion, `query "${type}"`)
   const used = shards
     .flatMap((shard) => shardAt(cluster, type, shard) ?? [])
     .filter(({ shard }) => holdersOf(facts.replicas(shardKey(shard))).length > 0)

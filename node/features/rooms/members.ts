@@ -7,7 +7,6 @@
 import { connectionsTimer, isConnectionTimer } from '../../../runtime/durable/room-context.ts'
 import { durableDelayMsMax, timerOf } from '../../../runtime/durable/timers/durable-timer.ts'
 import { rollCallMs } from './room-protocol.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { Disconnection } from '../../../runtime/connections.ts'
 import type { TimerChange } from '../../../runtime/contracts/commit.ts'
@@ -111,8 +110,6 @@ export class Members {
 
   /** The timer changes that keep how these members were closed. A socket of another protocol never returns. */
   closures(members: readonly Member[], payload: Closure): TimerChange[] {
-    const { host } = this.#cell
-    if (host.formatLevel() < formatLevels.seatClosures) return []
     const seats = members.filter((member) => !member.isRaw && !hasEnded(member))
     return Array.from(seats, ({ id }) => ({
       ...this.#timerAfter(this.#graceMs),

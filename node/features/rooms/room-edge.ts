@@ -2,7 +2,6 @@
 import { outOfContext } from '../../../runtime/context.ts'
 import { defineActor } from '../../../runtime/definition.ts'
 import { withoutMessageContext } from '../../../runtime/lifecycle/hook.ts'
-import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import { reportGone } from './edge-channel.ts'
@@ -19,13 +18,12 @@ const silenceMs = 2 * beatMs
 /** A check of silence that is this late waits as long again. */
 const catchUpMs = 100
 
-type EdgeNode = Pick<NodeAccess, 'spawn' | 'formatLevel'> & { readonly runtime: { readonly host: Host } }
+type EdgeNode = Pick<NodeAccess, 'spawn'> & { readonly runtime: { readonly host: Host } }
 
 const edges = new WeakMap<EdgeNode, Promise<RoomEdge>>()
 
-/** @throws {Fault} `cluster-unfinalized`, and those of `spawn` */
+/** @throws {Fault} those of `spawn` */
 export function roomEdgeOf(node: EdgeNode): Promise<RoomEdge> {
-  requireFormatLevel(node, formatLevels.connections, 'use connections or transient state')
   const edge = edges.get(node) ?? outOfContext(() => openEdge(node))
   edges.set(node, edge)
   return edge

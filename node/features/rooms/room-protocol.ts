@@ -79,7 +79,7 @@ export type RoomOutput =
       readonly type: 'patches'
       readonly patches: readonly (readonly [watch: number, members: string | Fault])[]
     }
-  /** `viewVersion` confirms `withViews`, which an earlier release ignores. */
+  /** `viewVersion` confirms `withViews`. */
   | { readonly type: 'synced'; readonly token: number; readonly viewVersion?: number }
 
 /** An output with its place in a session, which lasts while the room runs in one thread. Numbers begin at 0. */

@@ -1,10 +1,9 @@
 // Runs a child workflow as a step of its parent.
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { decodeKey } from '../../../runtime/entity-key.ts'
 import { callOf, parentMetadata } from './history.ts'
-import { countsParents, untilParentsAreKnown } from './waiting-parents.ts'
+import { untilParentsAreKnown } from './waiting-parents.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './steps/step-ask.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
@@ -77,7 +76,7 @@ async function startChild(
   context: StepContext,
   facts: AttemptFacts,
 ): Promise<Ref> {
-  const { entity, log, attempt, node } = context
+  const { entity, log, attempt } = context
   const { stopped, path, history, step } = facts
   const metadata = originOf(facts)
   const ask = <T>(ref: Ref, message: string, payload?: unknown): Promise<T> =>
@@ -111,20 +110,19 @@ async function startChild(
   const isRetried = step.attemptsBefore !== undefined
   if (details.status === 'failed' && isRetried) await ask(child, 'retry')
   const mustJoin = isRetried || (!isStarter && details.endedMs === undefined)
-  if (mustJoin && countsParents(node.formatLevel)) await ask(child, 'join', metadata[parentMetadata])
+  if (mustJoin) await ask(child, 'join', metadata[parentMetadata])
   return child
 }
 
 /** Polls once, and then has the child report its end, so that both runs can passivate. */
 async function runChild(call: ChildCall, context: StepContext, facts: AttemptFacts): Promise<unknown> {
-  const { signal, log, node } = context
+  const { signal, log } = context
   const { stopped, path, history, step } = facts
   const ref = step.child === undefined ? await startChild(call, context, facts) : context.lookup(step.child)
   const insist = <T>(request: () => Promise<T>): Promise<T> => persistently({ ref, log, stopped }, request)
   const willReport = async (): Promise<boolean> => {
     const parent = { path, runId: history.runId, key: step.key, attempts: step.attempts }
-    if (node.formatLevel < formatLevels.workflowParentReports || (await ref.ask('reportTo', parent)) !== true)
-      return false
+    if ((await ref.ask('reportTo', parent)) !== true) return false
     facts.leaveTo(ref.path)
     return true
   }

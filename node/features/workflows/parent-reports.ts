@@ -4,7 +4,6 @@
 // list. Only a window of reports is unacknowledged at a time, which bounds a commit and the outbox.
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { hasEnded, isActive, parentsBesides } from './history.ts'
-import { countsParents } from './waiting-parents.ts'
 import { workflowValueBytesMax } from './run-log.ts'
 import type { Durable } from '../../../runtime/durable/durable.ts'
 import type { ChildReport } from './child.ts'
@@ -23,14 +22,12 @@ const deliveryMs = 4_000
 
 /** The change that makes the run report to this parent. Undefined if the parent must keep asking. */
 export function admissionOf(
-  { state, node }: WorkflowSelf,
+  { state }: WorkflowSelf,
   parent: WaitingParent,
 ): ((log: RunLog) => void) | undefined {
   const others = parentsBesides(state, parent)
-  const takesMany = countsParents(node.formatLevel)
-  if (!isActive(state) || others.length >= (takesMany ? reportedParentsMax : windowLeast)) return undefined
-  return (log) =>
-    takesMany ? log.record('parentAdded', parent) : log.record('parentsChanged', [...others, parent])
+  if (!isActive(state) || others.length >= reportedParentsMax) return undefined
+  return (log) => log.record('parentAdded', parent)
 }
 
 export function hasUnsentReports(history: History): boolean {

@@ -3,7 +3,7 @@ import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import { countsParents, isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
+import { isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
 import { leavingMetadata } from './child.ts'
 import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
 import { uncertainStep } from './compensation.ts'
@@ -23,7 +23,6 @@ import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import type { CancelReply, ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { WorkflowCode } from './driver.ts'
@@ -89,8 +88,8 @@ export class WorkflowRun {
       input: log.copy(input),
       runId: randomId(localRef(self.ref).host.random),
       startedMs: self.now(),
-      ...rulesOfNewRun(self.node),
-      ...(countsParents(self.node.formatLevel) && { copiesInputs: true }),
+      countsByEntity: true,
+      copiesInputs: true,
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))
@@ -122,7 +121,7 @@ export class WorkflowRun {
   }
 
   async cancel(reason: unknown): Promise<CancelReply> {
-    const { state, path, metadata, node } = this.#self
+    const { state, path, metadata } = this.#self
     const { log, steps } = this.#driver
     const fault = new Fault('workflow-cancelled', `Workflow "${path}" was cancelled${suffixOf(reason)}`, {
       hint: 'Start a new run under another key.',
@@ -132,11 +131,8 @@ export class WorkflowRun {
     if (!isActive(state) || state.abort?.isCancelled === true) return this.status()
     const call = metadata[parentMetadata]
     const isShared =
-      call !== undefined &&
-      metadata[leavingMetadata] !== undefined &&
-      isAwaitedByOthers(state, call, node.formatLevel)
-    if (isShared)
-      return { ...(await this.#change(() => recordLeaving(log, call, node.formatLevel))), isShared }
+      call !== undefined && metadata[leavingMetadata] !== undefined && isAwaitedByOthers(state, call)
+    if (isShared) return { ...(await this.#change(() => recordLeaving(log, call))), isShared }
     return await this.#change(async () => {
       // A run that has failed keeps its fault, and lets its plain steps and compensations finish.
       if (state.abort !== undefined)
@@ -237,8 +233,7 @@ export class WorkflowRun {
   }
 
   async join(call: string): Promise<void> {
-    const { state, node } = this.#self
-    if (mustJoin(state, call, node.formatLevel))
+    if (mustJoin(this.#self.state, call))
       await this.advance(() => this.#driver.log.record('parentJoined', call))
   }
 
@@ -394,13 +389,6 @@ export class WorkflowRun {
     if (!isActive(state))
       throw hasEnded(state) ? workflowEnded(attempt, path, state.status) : workflowUnknown(path)
   }
-}
-
-/** Without either field, every release replays a run as one of 0.3.0. */
-function rulesOfNewRun({
-  formatLevel,
-}: WorkflowSelf['node']): Pick<History, 'countsByEntity' | 'mayRefuseDelays'> {
-  return formatLevel >= formatLevels.stepTransactionsByEntity ? { countsByEntity: true } : {}
 }
 
 /** No message is answered with this failure, so a canary would not see it otherwise. */

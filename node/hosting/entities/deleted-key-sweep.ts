@@ -1,7 +1,6 @@
 // Finds the entities that were forgotten before their keys had an expiry timer, and has them set one. It runs once for
 // a journal, slowly, and goes on after a restart.
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { pingName } from '../../../runtime/durable/system-messages.ts'
@@ -50,7 +49,6 @@ export class DeletedKeySweep {
   async step(): Promise<boolean> {
     const { host, warn } = this.#deps
     if (host.clock.now() < this.#nextMs || this.#progress?.isDone === true) return false
-    if (host.formatLevel() < formatLevels.markedRewrites) return false
     this.#nextMs = Infinity
     try {
       await this.#sweepPage()

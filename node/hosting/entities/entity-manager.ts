@@ -94,9 +94,4 @@ export class EntityManager {
     const { register, activations, cooldowns, waiting } = this
     return new LocalActivator({ runtime: this.#runtime, register, activations, cooldowns, waiting })
   }
-
-  /** @deprecated Use `activations`. */
-  get residents(): ActivationTable {
-    return this.activations
-  }
 }

@@ -61,9 +61,7 @@ function isCounts(value: unknown): boolean {
   const { accepted, handled, restarts, faults, goodBelow, failedBelow, dead, refused } = fieldsOf(value)
   const isTally = (pair: unknown): boolean => Array.isArray(pair) && isText(pair[0]) && isWhole(pair[1])
   return (
-    [accepted, handled, restarts].every(isWhole) &&
-    // Optional, because older nodes omit these during a rolling upgrade.
-    [faults, goodBelow, failedBelow].every((count) => count === undefined || isWhole(count)) &&
+    [accepted, handled, restarts, faults, goodBelow, failedBelow].every(isWhole) &&
     [dead, refused].every((one) => isListOf(one, isTally))
   )
 }

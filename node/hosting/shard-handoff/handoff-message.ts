@@ -22,7 +22,7 @@ export interface HandoffMessage {
   readonly from: string | undefined
   readonly isFromPeer: boolean
   readonly ask: CarriedAsk | undefined
-  /** The handoff that must complete before the message is delivered. Absent between threads, and below level 7. */
+  /** The handoff that must complete before the message is delivered. Absent between threads. */
   readonly handoff?: ShardMark | undefined
 }
 

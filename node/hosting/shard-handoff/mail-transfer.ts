@@ -1,7 +1,6 @@
 // Carries handoff mail between nodes. The council can cancel a handoff until it commits, so both nodes hold the mail
 // until then. The new owner delivers it after a commit, and the previous owner after a cancellation.
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { CarriedAsks } from '../root-moves/carried-asks.ts'
 import { introduceSuccessor } from '../root-moves/direct-replies.ts'
 import { HandoffOutcomes } from './handoff-outcomes.ts'
@@ -60,25 +59,21 @@ export class MailTransfer {
     const target = -shard.owner
     const mail = handoffMail.take(entity)
     const asks = new CarriedAsks(endpoint, target)
-    // An earlier release does not wait for the outcome, so the mail is its own from the start.
-    const isKept = facts.formatLevel >= formatLevels.keptHandoffMail
-    const handoff = isKept ? { shard: shard.shard, epoch: shard.epoch } : undefined
-    let outcome: HandoffOutcome | undefined = isKept ? undefined : 'completed'
+    const handoff = { shard: shard.shard, epoch: shard.epoch }
+    let outcome: HandoffOutcome | undefined = undefined
     const unlessCancelled = (run: () => void): void => {
       if (outcome === undefined) this.#outcomes.whenEnded(shard, (end) => end === 'cancelled' || run())
       else if (outcome !== 'cancelled') run()
     }
-    if (isKept)
-      this.#outcomes.whenEnded(shard, (end) => {
-        outcome = end
-        if (end === 'unknown') this.#warnIfEnded(shard.from, entity, mail.length)
-        if (end !== 'cancelled') return
-        asks.rollBack()
-        handoffMail.restore(entity, mail)
-      })
+    this.#outcomes.whenEnded(shard, (end) => {
+      outcome = end
+      if (end === 'unknown') this.#warnIfEnded(shard.from, entity, mail.length)
+      if (end !== 'cancelled') return
+      asks.rollBack()
+      handoffMail.restore(entity, mail)
+    })
 
-    const isLeaving =
-      facts.formatLevel >= formatLevels.servingHandoffs && facts.member(shard.from)?.status === 'draining'
+    const isLeaving = facts.member(shard.from)?.status === 'draining'
     const origins = mail.map(({ origin }) => origin)
     const dropProxy = (id: number): void => unlessCancelled(() => endpoint.replies.delete(id))
     const direct = isLeaving ? await introduceSuccessor(endpoint, target, origins, dropProxy) : undefined

@@ -43,7 +43,7 @@ export interface ShardHandoffDeps {
   /** Stops an entity that cannot be passivated. */
   stop(path: string): void
   /** Without them, a shard closes at once, and its idle entities wait for the busy ones. */
-  pauses?(): ShardPauses | undefined
+  readonly pauses?: ShardPauses
   isSick?(): boolean
 }
 
@@ -127,7 +127,7 @@ export class ShardHandoff {
 
   async #tryToClose(): Promise<void> {
     const isForced = this.#forcedFromMs !== undefined && this.#deps.clock.now() >= this.#forcedFromMs
-    const pauses = isForced ? undefined : this.#deps.pauses?.()
+    const pauses = isForced ? undefined : this.#deps.pauses
     if (pauses === undefined) return this.#apply(this.#inPhase('pausing', 'serving'), () => 'close')
     await this.#checkIndexes(pauses)
     const open = this.#readyToPause()

@@ -318,16 +318,6 @@ export class RootHost {
     // Passivation is not an exit. The other kinds carry the exit as their detail.
     return last === undefined || last.kind === 'passivated' ? NEVER_EXISTED : (last.detail as Exit)
   }
-
-  /** @deprecated Use `endpoint`. */
-  get station(): Endpoint {
-    return this.endpoint
-  }
-
-  /** @deprecated Use `activations`. */
-  get residents(): ActivationTable {
-    return this.activations
-  }
 }
 
 /** An anonymous root keeps its generated name across nodes. */

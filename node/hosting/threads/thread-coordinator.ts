@@ -398,24 +398,4 @@ export class ThreadCoordinator {
     const { fault } = input as ThreadNotifications['ready']
     this.workerPool.ready(thread, fault === null ? undefined : Fault.from(fault))
   }
-
-  /** @deprecated Use `directory`. */
-  get office(): NodeDirectory {
-    return this.directory
-  }
-
-  /** @deprecated Use `rootHost`. */
-  get resident(): RootHost {
-    return this.rootHost
-  }
-
-  /** @deprecated Use `workerPool`. */
-  get crew(): WorkerPool {
-    return this.workerPool
-  }
-
-  /** @deprecated Use `threadMoves`. */
-  get journeys(): ThreadMoves {
-    return this.threadMoves
-  }
 }

@@ -44,7 +44,7 @@ export class OtherBuilds {
     peers.provide('read-file', (path: string) => this.#read(path))
     peers.provide('fetch-files', (from: string) => this.#fetchFrom(from))
     this.#context.every(refreshMs, 'refresh the files of other builds', () => this.#refresh())
-    // Nodes of an older release and nodes without a front end lack these methods.
+    // Nodes without a front end lack these methods.
     const given = peers.names.map((name) => peers.call(name, 'fetch-files', node.name))
     const all = Promise.allSettled([this.#fetchFromAll(), ...given])
     if ((await within(node.runtime.host.clock, { ms: exchangeMs }, all)) === expired)

@@ -153,7 +153,7 @@ export function diagnose({
   return [...findings, ...mailboxFindings(threads, mostWaiting)]
 }
 
-/** A thread of an earlier release does not say which actors fail, and a full list may leave some out. */
+/** A full list may leave some out. */
 function hasRecovered(threads: readonly ThreadStatistics[], path: string): boolean {
   return threads.every(
     ({ failing }) =>

@@ -1,5 +1,4 @@
 // Reports the shards and stopped actors that lack their copies, and what restores them.
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { inSyncMembers } from '../../../runtime/cluster/state/replica-set.ts'
 import { stoppedRootsOf } from '../../../runtime/cluster/state/stopped-roots.ts'
 import { acceptLossCommands } from '../../hosting/thread-rpc/unavailable.ts'
@@ -38,9 +37,7 @@ export function* copyFindings({ cluster }: Node): Generator<Finding> {
     yield problem(
       'copies',
       `${stopped.unprotected} stopped actors have stayed on one disk`,
-      facts.formatLevel < formatLevels.copiesOfStoppedActors
-        ? 'Run "cluster finalize", after which they are copied.'
-        : 'Start or add a node.',
+      'Start or add a node.',
     )
   const undecided = (shards[0] ?? 0) - unavailable + (stopped.roots[0] ?? 0) - stopped.unavailable
   if (undecided > 0)

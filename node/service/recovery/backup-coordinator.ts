@@ -10,7 +10,6 @@ import { withCut } from '../../stores/backup/cut.ts'
 import { watchPlacement } from '../../stores/backup/placement.ts'
 import { settleAll } from '../../stores/backup/write-backup.ts'
 import { missingText } from '../../stores/backup/missing-data.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { keptVersionsWarning } from '../../stores/backup/continuous/stores/contract.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { ArchiveAccess } from '../../stores/backup/continuous/archive-access.ts'
@@ -32,7 +31,7 @@ const olderReads = { first: 100, later: 5, perCut: 4 }
 
 export interface ShipRequest extends Shipment {
   readonly parts: readonly Pick<CutPart, 'id' | 'kind'>[]
-  /** Shows the other nodes that the passphrase has changed. Absent in a request of version 0.3.0. */
+  /** Shows the other nodes that the passphrase has changed. */
   readonly header?: string
 }
 
@@ -68,7 +67,7 @@ export class BackupCoordinator {
       clock: node.runtime.host.clock,
       signal: app.signal,
       placement: cluster === undefined ? () => Promise.resolve(alone) : watchPlacement(cluster),
-      mayLackRoots: () => node.formatLevel >= formatLevels.partialCuts,
+      mayLackRoots: true,
       request: (member, request) =>
         parts.health.waitFor(member.name, app.peers.call(member.name, 'backup', request)),
     }
@@ -153,7 +152,7 @@ export class BackupCoordinator {
 
   async #noteLogDamage(parts: readonly CutPart[]): Promise<void> {
     const asked = Array.from(new Set(parts.map(({ member }) => member.name)), async (name) => {
-      // An earlier release cannot tell.
+      // A node that has just been lost cannot tell.
       const files = await this.#app.peers.call<string[]>(name, 'backup-log-damage').catch(() => [])
       return files.map((file) => `${file} of "${name}"`)
     })

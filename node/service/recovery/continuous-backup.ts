@@ -1,7 +1,6 @@
 // `troupe serve --backup`: each trusted node uploads its own files, and the oldest of them coordinates.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { BackupServer } from '../../stores/backup/backup-server.ts'
 import { ArchiveAccess } from '../../stores/backup/continuous/archive-access.ts'
@@ -60,8 +59,6 @@ export async function startBackup(
       },
     )
   }
-  if (previousPassphraseFile !== undefined)
-    requireFormatLevel(node, formatLevels.backupPassphraseChange, "change the backup's passphrase")
   if (to.startsWith('s3://')) await loadSigner()
   const link = new BackupLink(folder)
   const access = new ArchiveAccess({
@@ -266,8 +263,6 @@ export class ContinuousBackup {
       return await server.handle(request)
     })
     peers.provide('backup-ship', (request: ShipRequest) => {
-      // A coordinator of version 0.3.0 reports no status.
-      if (request.header === undefined) this.#health.sawCut(request.previousMs)
       const sources = request.parts.map(({ id, kind }) => ({
         node: name,
         kind,

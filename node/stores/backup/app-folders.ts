@@ -1,7 +1,6 @@
 // The folders in which apps keep changing files outside the journal. An app declares each one in the journal's
 // `files/APP/folders/NAME.json`. A backup has its files under `files/APP/folders/NAME/`, and a restore leaves them
 // there, until the app declares where the folder is now.
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { createReadStream, existsSync } from 'node:fs'
 import { glob, readdir, readFile, rename, rm, stat, utimes } from 'node:fs/promises'
 import { dirname, join, relative, resolve, sep } from 'node:path'
@@ -48,12 +47,10 @@ export interface AppFolderListing {
 export async function declareFolder(
   filesDir: string,
   folder: AppFolder,
-  node: { readonly formatLevel: number; readonly cluster: unknown },
+  node: { readonly cluster: unknown },
 ): Promise<void> {
   const { name, path, isIncluded = true } = folder
-  let leftOut = isIncluded ? undefined : folder.leftOut
-  if (node.formatLevel < formatLevels.appFoldersInBackups)
-    leftOut ??= `${path}; restart after "troupe cluster finalize" to include it`
+  const leftOut = isIncluded ? undefined : folder.leftOut
   const home = join(filesDir, 'folders', name)
   if (existsSync(home)) await finishRestore(home, resolve(path), node.cluster !== undefined)
   // A relative path stays right when the whole data folder is moved.

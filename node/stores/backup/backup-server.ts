@@ -19,7 +19,7 @@ export type OpenedSnapshot = {
   readonly id: string
   readonly files: readonly SnapshotFile[]
   readonly leftOut?: readonly string[] | undefined
-  /** Absent in the response of version 0.2.0. */
+  /** A backup of 0.8.0 pauses only the nodes that say so. */
   readonly canPause?: boolean
 } | null
 

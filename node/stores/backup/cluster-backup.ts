@@ -28,9 +28,9 @@ export async function backUpCluster(
     placement: async () => (await control.json(entry, { type: 'placement' })) as Placement,
     request: (member, request) => control.json(member, request).catch(failureOf(member)),
   }
-  return await withCut(deps, async (parts, { missing, others }, unpaused) => {
+  return await withCut(deps, async (parts, { missing, others }) => {
     const sources = parts.map((part) => remoteSource(control, part))
-    return { ...(await writeBackup(sources, options, { missing, unpaused })), skipped: others }
+    return { ...(await writeBackup(sources, options, { missing })), skipped: others }
   })
 }
 

@@ -1,5 +1,4 @@
 // Takes snapshots of all nodes that together equal one power failure.
-import { isDeepStrictEqual } from 'node:util'
 import { Fault } from '../../../runtime/fault.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { missingText } from './missing-data.ts'
@@ -27,7 +26,7 @@ export interface CutDeps {
   readonly signal?: AbortSignal | undefined
   readonly allowPartial?: boolean
   /** Whether a cut may lack roots, provided that it has every shard. */
-  mayLackRoots?(): boolean
+  readonly mayLackRoots?: boolean
   placement(): Promise<Placement>
   /** Reaches the member's `BackupServer`. */
   request(member: CutMember, request: ControlRequest): Promise<unknown>
@@ -36,20 +35,18 @@ export interface CutDeps {
 /**
  * No journal resumes before all have paused, so no receiver is ahead of its sender. The cut is retaken if a node
  * resumed by itself, or if data changed hands.
- * @param use `unpaused` names the nodes that cannot pause and wrote meanwhile, so that the cut is not consistent
  * @throws {Fault} `backup-incomplete` `backup-failed`
  */
 export async function withCut<T>(
   deps: CutDeps,
-  use: (parts: CutPart[], placement: Placement, unpaused: string[]) => Promise<T>,
+  use: (parts: CutPart[], placement: Placement) => Promise<T>,
 ): Promise<T> {
   let ms = firstPauseMs
   let cause = dataMoved
   for (let attempt = 0; attempt < backupAttemptsMax && deps.signal?.aborted !== true; attempt++) {
     const placement = await deps.placement()
     const lacksShards = placement.missing?.some(({ shards }) => shards.length > 0) === true
-    if (deps.allowPartial !== true && (lacksShards || deps.mayLackRoots?.() !== true))
-      requireComplete(placement)
+    if (deps.allowPartial !== true && (lacksShards || deps.mayLackRoots !== true)) requireComplete(placement)
     const parts: CutPart[] = []
     const open = async (member: CutMember, kind: FolderKind): Promise<void> => {
       const opened = (await deps.request(member, { type: 'backup-open', kind })) as OpenedSnapshot
@@ -59,19 +56,16 @@ export async function withCut<T>(
       settleAll(some.map(({ member, id }) => deps.request(member, { ...request, id })))
     try {
       await settleAll(placement.trusted.map((member) => open(member, 'journal')))
-      const pausing = parts.filter(({ canPause }) => canPause === true)
-      const slowest = await pauseAll(deps, pausing, ms)
-      const cut = (await askAll(pausing, { type: 'backup-resume' })) as OpenedSnapshot[]
+      const slowest = await pauseAll(deps, parts, ms)
+      const cut = (await askAll(parts, { type: 'backup-resume' })) as OpenedSnapshot[]
       cause = cut.includes(null)
         ? `the nodes did not pause together, and "${slowest}" was the slowest${parts.some(hasAppFolders) ? ', or an app kept changing its files' : ''}`
         : dataMoved
       if (cut.includes(null)) ms = Math.min(ms * 2, cutPauseMsMax)
       else {
-        for (const [index, part] of pausing.entries()) Object.assign(part, cut[index])
-        const unpaused = await unpausedWriters(deps, parts)
+        for (const [index, part] of parts.entries()) Object.assign(part, cut[index])
         await settleAll(placement.trusted.map((member) => open(member, 'cluster')))
-        if ((await deps.placement()).version === placement.version)
-          return await use(parts, placement, unpaused)
+        if ((await deps.placement()).version === placement.version) return await use(parts, placement)
       }
     } finally {
       // A node closes an abandoned snapshot by itself.
@@ -93,17 +87,6 @@ async function pauseAll(deps: CutDeps, parts: readonly CutPart[], ms: number): P
   })
   await settleAll(pauses)
   return slowest
-}
-
-/** A journal that has not grown since before the others paused is as good as paused. */
-async function unpausedWriters(deps: CutDeps, parts: readonly CutPart[]): Promise<string[]> {
-  const checks = parts.map(async ({ member, kind, files, canPause }) => {
-    if (canPause === true) return []
-    const again = (await deps.request(member, { type: 'backup-open', kind })) as OpenedSnapshot
-    await deps.request(member, { type: 'backup-close', id: again?.id })
-    return isDeepStrictEqual(again?.files, files) ? [] : [member.name]
-  })
-  return (await settleAll(checks)).flat().toSorted()
 }
 
 function requireComplete({ missing = [] }: Placement): void {

@@ -14,7 +14,6 @@ export interface Placement {
   readonly trusted: readonly Pick<Member, 'name' | 'peer' | 'addresses'>[]
   /** Names of untrusted members, and of voters that are down. */
   readonly others: readonly string[]
-  /** Absent in the response of an older release. */
   readonly missing?: readonly MissingData[]
 }
 

@@ -97,7 +97,7 @@ async function attemptBackup(folders: NodeFolders, options: BackupOptions): Prom
 export async function writeBackup(
   sources: readonly BackupSource[],
   options: BackupOptions,
-  { missing = [], unpaused = [] }: Pick<Manifest, 'missing' | 'unpaused'> = {},
+  { missing = [] }: Pick<Manifest, 'missing'> = {},
 ): Promise<BackupSummary> {
   const { backup, clock, identityKey } = options
   const at = new Date(clock.wall()).toISOString()
@@ -120,7 +120,6 @@ export async function writeBackup(
     identityKey,
     ...(leftOut.length > 0 && { leftOut }),
     ...(missing.length > 0 && { missing }),
-    ...(unpaused.length > 0 && { unpaused }),
   }
   const bytes = Buffer.from(`${JSON.stringify(manifest, undefined, 1)}\n`)
   if (bytes.length > manifestBytesMax) {

@@ -1,7 +1,7 @@
 // Command handlers for claiming, releasing and moving roots. Each validates before it mutates.
 import { homeBytes, homesBytesMax, homesMax, isMirrored } from '../state/home.ts'
 import { memberUnknown, refused, siteOf } from './result.ts'
-import { formatLevels } from '../../format-level.ts'
+import { councilLevels } from '../state/council-levels.ts'
 import { hasRejoinedDrained } from '../state/kept-drain.ts'
 import { noReplicas } from '../state/replica-set.ts'
 import type { CommandResult, ClaimResult, Refusal } from './result.ts'
@@ -100,7 +100,7 @@ export function assignHome(
 export function releaseHome(tables: StateTables, home: Home, cause: 'released' | 'stopped'): void {
   tables.homes.remove(home)
   const set = tables.replicas.replicas(home.top)
-  const copiesStopped = tables.formatLevel >= formatLevels.copiesOfStoppedActors
+  const copiesStopped = tables.formatLevel >= councilLevels.copiesOfStoppedActors
   // A copy that began before this run of the root must not count.
   if (set !== noReplicas && copiesStopped) tables.replicas.put(home.top, { ...set, version: set.version + 1 })
   tables.replicas.rootStopped(home.top, copiesStopped && !isMirrored(home))

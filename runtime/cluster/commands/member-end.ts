@@ -1,5 +1,5 @@
 // Atomically removes a member and reassigns or releases its roots, leases and shards.
-import { formatLevels } from '../../format-level.ts'
+import { councilLevels } from '../state/council-levels.ts'
 import { isOpen, isVisitor } from '../state/member.ts'
 import { hosting } from '../placement/hosting.ts'
 import { Spread } from '../placement/spread.ts'
@@ -34,7 +34,7 @@ export function endMember(
   else beginHold(tables, member)
   tables.expectedBack.delete(number)
   members.remove(member)
-  const endsVisit = isVisitor(member) && tables.formatLevel >= formatLevels.visitorEnds
+  const endsVisit = isVisitor(member) && tables.formatLevel >= councilLevels.visitorEnds
   const retires = isRetired(tables, member)
   // No root may wait for a node that cannot return.
   const { ending = [], others = [] } = Object.groupBy(homes.of(number), (home) =>
@@ -113,8 +113,8 @@ export function rebalanceShards(tables: StateTables): void {
   }
   const previous = shards.all()
   const placed: Shard[] = []
-  const keepsRecipients = tables.formatLevel >= formatLevels.servingHandoffs
-  const recordsWriters = tables.formatLevel >= formatLevels.keptHandoffMail
+  const keepsRecipients = tables.formatLevel >= councilLevels.servingHandoffs
+  const recordsWriters = tables.formatLevel >= councilLevels.keptHandoffMail
   while (placed.length < previous.length) {
     const group = previous.slice(placed.length, placed.length + shardCount)
     const hosts = groupHosts(tables, groupOf(placed.length))

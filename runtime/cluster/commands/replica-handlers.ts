@@ -6,7 +6,7 @@ import { inSyncMembers, missingHolders, shardIn, shardKey, writerOf } from '../s
 import { isTrusted } from '../state/member.ts'
 import { memberUnknown, refused } from './result.ts'
 import { endHold } from './placement-hold.ts'
-import { formatLevels } from '../../format-level.ts'
+import { councilLevels } from '../state/council-levels.ts'
 import { isMirrored } from '../state/home.ts'
 import { isRetired } from '../state/kept-drain.ts'
 import { stoppedEpochOf } from '../state/stopped-roots.ts'
@@ -65,7 +65,7 @@ function admitJournal(
   const isShorter = position < known.position && condition !== 'restored'
   // The original journal may be back after a start with the wrong folder, without the records written meanwhile.
   // A node calls its journal intact only if that has the replacement's marker.
-  const isReplacement = condition === 'intact' && tables.formatLevel >= formatLevels.retiredNodes
+  const isReplacement = condition === 'intact' && tables.formatLevel >= councilLevels.retiredNodes
   const mayBeOriginal = known.lostPosition > 0 && position >= known.lostPosition && !isReplacement
   const stillLost = mayBeOriginal ? 0 : known.lostPosition
   const lostPosition = isShorter ? known.position : stillLost
@@ -133,7 +133,7 @@ export function updateReplicas(tables: StateTables, { member, updates }: UpdateR
   const isRetiredMember = (number: number): boolean => isRetired(tables, members.get(number) ?? { peer: '' })
   const mayCopyStopped = members.get(member)?.status === 'up' && replicas.journalOf(owner)?.isTrusted === true
   const isStopped = ({ key, epoch, version }: ReplicaUpdate): boolean =>
-    tables.formatLevel >= formatLevels.copiesOfStoppedActors &&
+    tables.formatLevel >= councilLevels.copiesOfStoppedActors &&
     version > 0 &&
     replicas.replicas(key).version === version &&
     stoppedEpochOf(key, tables.homes.get(key)) === epoch
@@ -156,7 +156,7 @@ export function updateReplicas(tables: StateTables, { member, updates }: UpdateR
 function splitCopyOf(tables: StateTables, key: string, owner: string): SplitCopy | undefined {
   const { members, replicas, homes } = tables
   const home = homes.get(key)
-  if (tables.formatLevel < formatLevels.splitCopies || (home !== undefined && !isMirrored(home)))
+  if (tables.formatLevel < councilLevels.splitCopies || (home !== undefined && !isMirrored(home)))
     return undefined
   const { inSync } = replicas.replicas(key)
   const former = inSync.find((node) => node !== owner && replicas.journalOf(node)?.isTrusted === true)

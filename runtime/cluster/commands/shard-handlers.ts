@@ -1,6 +1,6 @@
 // Command handlers for shards: the group of an entity type, handoffs and shifts between releases.
 import { groupFor, releaseOf, shardGroupsVersion, typesIn } from '../placement/shard-hosts.ts'
-import { formatLevels } from '../../format-level.ts'
+import { councilLevels } from '../state/council-levels.ts'
 import { groupOf } from '../placement/shard-of.ts'
 import { entityNameIn } from '../state/entity-setting.ts'
 import { shardKey } from '../state/replica-set.ts'
@@ -39,7 +39,7 @@ export function migrateEntityTypes(
 export function shed(tables: StateTables, { member, shards: marks }: Shed): CommandResult {
   const { members, shards } = tables
   if (members.get(member) === undefined) return memberUnknown(member)
-  const recordsWriters = tables.formatLevel >= formatLevels.keptHandoffMail
+  const recordsWriters = tables.formatLevel >= councilLevels.keptHandoffMail
   const changed = shards.change(marks, (shard) => {
     if (shard.from !== member) return shard
     const owner = members.get(shard.owner)
@@ -52,7 +52,7 @@ export function shed(tables: StateTables, { member, shards: marks }: Shed): Comm
   noteShards(tables, changed)
   // A shard whose target changed during the handoff moves on now.
   if (
-    tables.formatLevel >= formatLevels.servingHandoffs &&
+    tables.formatLevel >= councilLevels.servingHandoffs &&
     changed.some(({ target }) => target !== undefined)
   )
     rebalanceShards(tables)

@@ -96,7 +96,7 @@ function inNewDomains(primary: MirrorMember, candidates: readonly MirrorMember[]
   for (const kind of domainKinds) {
     for (const candidate of candidates) {
       const domain = domainOf(candidate, kind)
-      // A node of an older release has no host label, which is no reason to copy its data elsewhere.
+      // A missing host label is no reason to copy its data elsewhere.
       const isNew =
         domain === undefined ? kind === 'host' : holders.every((one) => domainOf(one, kind) !== domain)
       if (isNew && holders.length <= count && !holders.includes(candidate)) holders.push(candidate)

@@ -1,5 +1,5 @@
 // The cluster version, which users know as the format level: the commands and stored formats that all members support.
-import { newestFormatLevel, oldestFormatLevel } from '../../format-level.ts'
+import { newestFormatLevel } from '../../format-level.ts'
 import type { Command, Join } from '../commands/command.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Member } from './member.ts'
@@ -7,6 +7,9 @@ import type { StateTables } from './state-tables.ts'
 
 /** A changed command handler must keep its old behaviour while `StateTables.formatLevel` is lower. */
 export const supportedClusterVersion: number = newestFormatLevel
+
+/** Up to this version, that of 0.2.0, joins alone raise the version, and migrate the state. */
+export const joinedLevelMax = 3
 
 /** The version that introduced each command; default 1. */
 const since: Readonly<Partial<Record<Command['type'], number>>> = {
@@ -44,7 +47,7 @@ export function raiseClusterVersion(tables: StateTables): void {
 /** A node declares no more than its cluster uses, because the last join would otherwise end the chance to roll back. */
 export function declaredVersion({ formatLevel, lastMember }: ClusterFacts): number {
   if (lastMember === 0) return supportedClusterVersion
-  return Math.min(supportedClusterVersion, Math.max(oldestFormatLevel, formatLevel))
+  return Math.min(supportedClusterVersion, Math.max(joinedLevelMax, formatLevel))
 }
 
 const fencePrefix = 'fence-'

@@ -71,9 +71,6 @@ export function acceptsRequestedRoots(member: Pick<Member, 'status' | 'labels'>)
   return member.status === (isVisitor(member) ? 'joining' : 'up')
 }
 
-/** From this cluster version on, members yield in a partition, and leaders respect each member's own lease. */
-export const selfCheckVersion = 3
-
 const leasePrefix = 'lease-ms:'
 
 /** Publishes a lease that is longer than the default. */

@@ -2,7 +2,7 @@
 import { describeThrown } from '../../faults/thrown.ts'
 import { Fault } from '../../fault.ts'
 import { invariant } from '../../invariant.ts'
-import { formatLevels } from '../../format-level.ts'
+import { councilLevels } from './council-levels.ts'
 import { leasesMax, settingsMax } from '../commands/coordination-handlers.ts'
 import { ClusterState } from './cluster-state.ts'
 import { decisionsMax } from './decision.ts'
@@ -118,10 +118,10 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
 function formatAt(formatLevel: number): keyof typeof schemas {
   if (formatLevel < replicaSetsVersion) return formats.withoutReplicas
   if (formatLevel < shardGroupsVersion) return formats.withoutGroups
-  if (formatLevel < formatLevels.pinnedShards) return formats.withoutPins
-  if (formatLevel < formatLevels.baselines) return formats.withoutBaselines
-  if (formatLevel < formatLevels.splitCopies) return formats.withoutSplits
-  return formatLevel < formatLevels.retiredNodes ? formats.withoutKeptDrains : formats.current
+  if (formatLevel < councilLevels.pinnedShards) return formats.withoutPins
+  if (formatLevel < councilLevels.baselines) return formats.withoutBaselines
+  if (formatLevel < councilLevels.splitCopies) return formats.withoutSplits
+  return formatLevel < councilLevels.retiredNodes ? formats.withoutKeptDrains : formats.current
 }
 
 /** @throws {Fault} `snapshot-malformed` */

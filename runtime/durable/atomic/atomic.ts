@@ -16,7 +16,6 @@ import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
 import { isSystemTimer } from '../timers/durable-timer.ts'
 import { reopenAfterUndo } from '../../lifecycle/resources.ts'
-import { formatLevels } from '../../format-level.ts'
 import { entityUnknown, isMissing } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
 import { warnOfLargeState } from './size-warning.ts'
@@ -406,8 +405,7 @@ export class Atomic implements AtomicContext, WriteMode {
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const deliveryState = log.staging.deliveryStateAfter(staged) ?? {}
     const hasDeliveryState = Object.keys(deliveryState).length > 0
-    if (!hasState && !forgets && this.#cell.host.formatLevel() >= formatLevels.markedRewrites)
-      cause = rewriteCause
+    if (!hasState && !forgets) cause = rewriteCause
     const commit = hasState ? { state: stored.current(), ...deliveryState } : deliveryState
     const kind = hasState || hasDeliveryState ? 'whole' : 'end'
     this.write({ kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause }, undefined, change)
@@ -417,7 +415,6 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   #cause(): Commit['cause'] {
-    if (this.#cell.host.formatLevel() < formatLevels.commitCauses) return undefined
     const {
       envelope: { name, call },
       enlisted,

@@ -7,7 +7,6 @@
 // without `retry` then overtake those asks. So a shard's handoff takes the positions along, and an entity keeps them through
 // a restart, unless that has lost a write or interrupted an ask.
 import { Fault } from '../../fault.ts'
-import { formatLevels } from '../../format-level.ts'
 import { carriedBytesMost, keptRefusal, resultBytes } from './kept-results.ts'
 import { keyId } from './key-lookup.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -174,8 +173,7 @@ export function positionOf(cell: Cell, { client }: Pick<AskOrder, 'client'>): Cl
 export function capturePositions(cell: Cell): CarriedPositions {
   const { host } = cell
   const [generation, durable] = [generations.get(host), cell.extrasIfAny?.durable]
-  if (generation === undefined || durable === undefined || host.formatLevel() < formatLevels.carriedPositions)
-    return []
+  if (generation === undefined || durable === undefined) return []
   const byClient = new Map([
     ...(generation.previous?.get(cell) ?? []),
     ...(generation.positions.get(cell) ?? []),

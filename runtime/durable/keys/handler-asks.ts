@@ -1,15 +1,12 @@
 // Gives the asks of a handler that may run again their idempotency keys.
 //
 // A key is derived from the ask's receiver, message and payload, so a repeated ask is recognized in any order. An ask
-// with the time or a random value in it, though, would take effect at every retry. So the keys are stored: with
-// `recordsAsks` before each ask leaves, and otherwise after an attempt that has met a bug.
+// with the time or a random value in it, though, would take effect at every retry. So each key is stored before its ask leaves.
 //
-// A changed payload gets the earlier key, so its receiver refuses it if that has had an effect. With `recordsAsks`, any
-// other ask that would leave the path of the earlier attempts first checks that no effect lies on the rest of that path.
+// A changed payload gets the earlier key, so its receiver refuses it if that has had an effect. Any other ask that would
+// leave the path of the earlier attempts first checks that no effect lies on the rest of that path.
 import { thrownLine } from '../../diagnostics/stack-head.ts'
-import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { Fault } from '../../fault.ts'
-import { formatLevels } from '../../format-level.ts'
 import { isOutage } from '../../messaging/outage.ts'
 import { briefKeyMsMax, briefKeySuffix } from '../../messaging/retry.ts'
 import { reportsBug } from '../failure-kind.ts'
@@ -94,7 +91,6 @@ export class HandlerAsks {
 
   /** Call after the message has met a bug and has been undone. */
   async store(durable: DurableContext, error: unknown): Promise<void> {
-    if (this.#cell.host.formatLevel() < formatLevels.briefKeys) return
     // A handler that rethrows a refusal still needs that ask, so a retry makes it again.
     const last = this.#lastFailure
     if (last !== undefined && [error, (error as Error | undefined)?.cause].includes(last.error))
@@ -129,11 +125,6 @@ export class HandlerAsks {
     void Promise.resolve().then(() => this.endRound())
   }
 
-  get #recordsFirst(): boolean {
-    const { host } = this.#cell
-    return host.formatLevel() >= formatLevels.recordedAsks
-  }
-
   #ignoresKeys({ path, name }: HandlerAsk): boolean {
     const definition = knownTypes.get(this.#cell.host)?.get(path.slice(0, path.indexOf('/')))
     return definition !== undefined && (!definition.isAtomic || definition.readOnly.has(name))
@@ -141,7 +132,6 @@ export class HandlerAsks {
 
   #send({ place, key, own }: KeyedAsk, sendWith: (retryKey: string) => Promise<unknown>): Promise<unknown> {
     if (!this.#earlier.keys.has(key)) this.#stored.add(place, key)
-    if (!this.#recordsFirst) return sendWith(key + this.#keySuffix)
     this.#stored.restore(key)
     for (const [refusedKey, refusal] of this.#refusals) this.#stored.passOver(refusedKey, refusal)
     this.#refusals.clear()
@@ -154,7 +144,7 @@ export class HandlerAsks {
   }
 
   #track(answer: Promise<unknown>): Promise<unknown> {
-    return this.#earlier.keys.size > 0 && this.#recordsFirst ? this.#earlier.track(answer) : answer
+    return this.#earlier.keys.size > 0 ? this.#earlier.track(answer) : answer
   }
 
   /** An ask that was refused gets that refusal again if what followed it has taken effect, so the handler repeats that. */
@@ -163,14 +153,6 @@ export class HandlerAsks {
     { key, own, line }: Omit<KeyedAsk, 'place'> & { line: string | undefined },
     proceed: () => Promise<unknown>,
   ): Promise<unknown> {
-    if (!this.#recordsFirst) {
-      if (this.#earlier.unrepeated().some(({ path, name }) => name === ask.name && path !== ask.path))
-        warnOnce(
-          this.#cell,
-          `A retry has asked another entity for "${ask.name}" than its earlier attempt did, so both asks may take effect. Make ids with self.uuid(). With compatibility '0.5', such a retry is stuck instead.`,
-        )
-      return proceed()
-    }
     const passed = this.#stored.passedOver(key)
     const refusal = passed?.own === own ? passed.fault : undefined
     const check = async (): Promise<unknown> => {

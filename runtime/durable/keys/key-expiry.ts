@@ -1,5 +1,4 @@
 // Deletes idempotency keys that nobody will repeat, with their replies, even if their entity is never used again.
-import { formatLevels } from '../../format-level.ts'
 import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { parseOnce, parseReminder } from '../system-messages.ts'
 import { encryptReply, forgetSecret, isEncrypted, mayHaveText } from './encrypted-replies.ts'
@@ -29,7 +28,7 @@ export function briefExpiry(
   durable: DurableContext,
 ): { isBrief: true; expiresMs: number } | undefined {
   const { host, definition } = cell
-  if (!definition.isAtomic || host.formatLevel() < formatLevels.briefKeys) return undefined
+  if (!definition.isAtomic) return undefined
   const expiresMs = host.clock.wall() + briefKeyMsMax
   if (
     !durable.deliveryState.timers.has(expiryTimer) &&
@@ -68,7 +67,7 @@ export function encryptKeptReplies(cell: Cell, { replies = [] }: Commit): void {
       ? { key: row[0], entry, expiresMs: entry.expiresMs }
       : []
   })
-  if (durable === undefined || plain.length === 0 || cell.host.formatLevel() < formatLevels.briefKeys) return
+  if (durable === undefined || plain.length === 0) return
   // A step's released key is brief, and has its timer already.
   const byStream = Map.groupBy(plain, ({ entry }) => (entry.isBrief === true ? 'brief' : 'timed'))
   if (byStream.has('timed')) stageTimedExpiry(cell, { replies })

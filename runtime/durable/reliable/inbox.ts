@@ -1,5 +1,4 @@
 // Receives reliable messages: deduplication, ordering and batched acknowledgements.
-import { formatLevels } from '../../format-level.ts'
 import { formerPeers, recentPeersMax } from '../delivery-state.ts'
 import { KeyArchive } from '../keys/key-archive.ts'
 import { messageName } from '../../messaging/call-message.ts'
@@ -186,9 +185,7 @@ export function receiveReliable(cell: Cell, outer: Envelope): Envelope | Postpon
     prefetched.marks.delete(message.from)
     return receiveInOrder(cell, outer, message, known ?? former)
   }
-  const isFull =
-    marks.size + (durable?.ahead.length ?? 0) >= recentPeersMax &&
-    cell.host.formatLevel() >= formatLevels.archivedPeers
+  const isFull = marks.size + (durable?.ahead.length ?? 0) >= recentPeersMax
   if (known === undefined && durable !== undefined && (isFull || marks.has(formerPeers)))
     return findFormer(cell, durable, message.from).then(
       (former) => () => receiveInOrder(cell, outer, message, former),

@@ -1,5 +1,4 @@
 // A transactional outbox: retries a durable actor's reliable messages until they are acknowledged.
-import { formatLevels } from '../../format-level.ts'
 import { parseAck, arrivedName, reliableName } from '../system-messages.ts'
 import { detached, closed, down, ended } from '../../cell-flags.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
@@ -96,8 +95,7 @@ export class Outbox implements ReliableOutbox {
       sendWindow.stop()
       this.#windows.delete(to)
     }
-    if (this.#cell.host.formatLevel() >= formatLevels.archivedPeers)
-      this.#durable.deliveryState.dropIdleReceivers()
+    this.#durable.deliveryState.dropIdleReceivers()
     const receivers = new Set(sent?.map(({ to }) => to))
     for (const to of receivers) this.#windowFor(to).push()
   }

@@ -4,7 +4,7 @@ import type { Cell } from '../../cell.ts'
 import type { Envelope, Postponed } from '../../messaging/envelope.ts'
 import type { Durable } from '../durable.ts'
 
-/** An activation converts too, so there is work only for a redo, or for an entity that is older than the format level. */
+/** An activation converts too, so there is work only for a redo. */
 export async function convert(cell: Cell, durable: Durable, { payload, origin }: Envelope): Postponed {
   const { isRedo, version } = Object(payload) as { isRedo: boolean; version: number }
   const attempt = `Cannot convert "${cell.path}"`

@@ -1,6 +1,5 @@
 // Gives a durable actor an earlier state. Its timers, keys and message numbers stay as they are.
 import { Fault } from '../../fault.ts'
-import { formatLevels, requireFormatLevel } from '../../format-level.ts'
 import { revertedEvent } from '../system-messages.ts'
 import { copyData } from './copy-data.ts'
 import { currentState } from './replay.ts'
@@ -22,9 +21,8 @@ export async function revert(
   durable: DurableContext,
   { payload, origin }: Envelope,
 ): Promise<() => 'taken'> {
-  const { host, definition, path: id, args } = cell
+  const { definition, path: id, args } = cell
   try {
-    requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.revert, `revert "${id}"`)
     const { state, to } = copyData(payload) as RevertRequest
     restoreSharedObjects(state.data, state.shared)
     const earlier = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, state)

@@ -1,6 +1,5 @@
 // Decides in which form an actor's state is stored: the initial state, whole states, snapshots and index fields.
 import { Fault } from '../../fault.ts'
-import { formatLevels } from '../../format-level.ts'
 import { copyData } from './copy-data.ts'
 import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
@@ -98,8 +97,7 @@ export class StoredState {
   /** The record that keeps the state in memory as a conversion, if it can be stored. */
   conversion(): NewRecord | undefined {
     const { host, definition, state } = this.#cell
-    if (host.formatLevel() < formatLevels.storedConversions || !storesConversions(definition))
-      return undefined
+    if (!storesConversions(definition)) return undefined
     if (
       this.log.willHaveData === false ||
       this.snapshotSeq === 'forgotten' ||
@@ -113,11 +111,9 @@ export class StoredState {
   /** The first events are stored with the state that they apply to, so that a later factory cannot change it. */
   withEvents(events: readonly JournalEvent[], staged: Staged | undefined): NewRecord {
     const { host, definition } = this.#cell
-    if (definition.spec.checksEvents !== true && host.formatLevel() >= formatLevels.sharedObjectsInEvents)
-      events = events.map(withSharedObjects)
+    if (definition.spec.checksEvents !== true) events = events.map(withSharedObjects)
     const record = { kind: 'commit', commit: { events, ...staged }, staged } as const
     if (this.log.willHaveData !== false || definition.spec.checksEvents === true) return record
-    if (host.formatLevel() < formatLevels.initialStates) return record
     const data = this.#initial?.state ?? this.initialState()
     // An actor whose state cannot be stored works without snapshots too.
     if (data === undefined || host.findPayloadProblem(data) !== undefined) return record
@@ -127,8 +123,6 @@ export class StoredState {
   /** Whether the next record of an entity without events should replace all earlier ones. */
   isWholeDue(saved: Uint8Array | undefined, staged: Staged | undefined): boolean {
     const { owner, staging, appendedSeq } = this.log
-    // Version 0.2.0 expects a saved state in the last record.
-    if (this.#cell.host.formatLevel() < formatLevels.statesInCommits) return true
     if (owner.deliveryState.isEmpty && staged === undefined && staging.ahead.length === 0) return true
     const records = this.#recordsSinceSnapshot(appendedSeq + 1)
     const replacedBytes = records * (saved?.byteLength ?? 0)

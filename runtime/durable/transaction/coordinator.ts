@@ -9,7 +9,6 @@ import { retryOn } from '../../messaging/retry.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
 import { isSlowTransaction } from '../failure-kind.ts'
 import { lockName, stepName, transactionAborted, transactionInvalid, transactionMsMax } from './protocol.ts'
-import { formatLevels } from '../../format-level.ts'
 import { mayRetry } from '../../messaging/outage.ts'
 import type { Host } from '../../cell.ts'
 import type { Errand } from '../../context.ts'
@@ -99,7 +98,7 @@ export class Coordinator {
 
   /** @returns the stored result, if the key is known */
   async #lockAll(): Promise<StoredResult | undefined> {
-    const { clock, timers, operations, formatLevel } = this.#host
+    const { clock, timers, operations } = this.#host
     const waiting = new Operation(operations, meteredAs, 'lock', this.#startMs)
     const missing = [...this.#refs]
     const held: LocalRef[] = []
@@ -111,8 +110,7 @@ export class Coordinator {
     try {
       for (let ref = missing.shift(); ref !== undefined; ref = missing.shift()) {
         const [isRetaken, heldBefore] = [this.#requested.has(ref), held.length]
-        if (heldBefore > 0 && formatLevel() >= formatLevels.transactionReservations)
-          timers.add(impatience, clock.now() + waitMs)
+        if (heldBefore > 0) timers.add(impatience, clock.now() + waitMs)
         const known = await this.#lock(ref)
         timers.remove(impatience)
         if (known !== undefined) return known

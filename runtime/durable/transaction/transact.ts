@@ -9,7 +9,6 @@ import {
 } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
-import { formatLevels, requireFormatLevel } from '../../format-level.ts'
 import { mergeMetadata, taskName } from '../../messaging/call-message.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
 import { isRef, keepsKeys } from '../../messaging/ref.ts'
@@ -42,7 +41,6 @@ async function transact(
     )
   const metadata = mergeMetadata(inheritedMetadata(cause), options.metadata)
   const refs = checked(entities, body, options)
-  requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.transactions, 'run a transaction')
   const { retry, idempotencyKey } = options
   const key =
     idempotencyKey ?? (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))

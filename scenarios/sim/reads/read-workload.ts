@@ -1,6 +1,6 @@
 // The simulator's workload for reads: every node writes, erases, queries and gets, with one mirror or with two.
 import { Fault } from '../../../runtime/fault.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
+import { newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { clusterFinalize } from '../../../node/commands/built-in/cluster/releases/cluster-finalize.ts'
@@ -53,7 +53,7 @@ export class ReadWorkload implements Story {
   readonly load: readonly string[] = [new URL('shelves-1.ts', import.meta.url).href]
   readonly newer: readonly string[] = [new URL('shelves-2.ts', import.meta.url).href]
   readonly #mirrors: number
-  /** Whether the cluster starts at the format level before local reads, and is finalized during the faults. */
+  /** Whether the cluster starts at the previous format level, and is finalized during the faults. */
   readonly #startsUnfinalized: boolean
   readonly #stored = new StoredItems()
   readonly #nodes = new Map<string, ClusterNode>()
@@ -66,7 +66,7 @@ export class ReadWorkload implements Story {
   }
 
   nodeOptions(): ClusterNodeOptions {
-    const earlier = { foundingLevel: formatLevels.replicaReads - 1 }
+    const earlier = { foundingLevel: oldestFormatLevel }
     return { mirrors: this.#mirrors, ...(this.#startsUnfinalized && earlier) }
   }
 
@@ -156,10 +156,7 @@ export class ReadWorkload implements Story {
 
   async #finalize(arena: Arena): Promise<void> {
     await arena.sleep(arena.random.integer(troubleMs / 2))
-    while (
-      !arena.isCalm &&
-      arena.able.some(({ cluster }) => cluster.facts.formatLevel < formatLevels.replicaReads)
-    ) {
+    while (!arena.isCalm && arena.able.some(({ cluster }) => cluster.facts.formatLevel < newestFormatLevel)) {
       // It fails while a node is away, and never ends if its own node is killed.
       const context = { node: arena.able[0]?.node, signal: new AbortController().signal }
       Promise.resolve(clusterFinalize.run({}, context as never)).catch(() => undefined)

@@ -1,7 +1,6 @@
 // Keeps the baselines with in-sync replicas recent, so that a catch-up after a restart has little to compare.
 // The same comparison matches a copy for the reads of its node, which ask for it with `matchSoon`.
 import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
 import { wantedCopiesOf } from '../ownership.ts'
 import { MatchedCopies } from './matched-copies.ts'
@@ -107,8 +106,8 @@ export class BaselineRenewal {
   }
 
   #isDue(): boolean {
-    const { clock, facts, journal, member } = this.#deps
-    if (member() === 0 || facts().formatLevel < formatLevels.baselines) return false
+    const { clock, journal, member } = this.#deps
+    if (member() === 0) return false
     const [records, passedMs] = [journal.tip - this.#last.tip, clock.now() - this.#last.atMs]
     if (this.#last.hasFailed) return passedMs >= retryMs
     // A catch-up's baseline precedes all that it has copied. After a failover, reads would wait until that is committed again.

@@ -9,7 +9,6 @@
 // Invariant: a unit is served from one rolled-back disk only if no other holder has answered.
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { replicaUpdatesMax } from '../../../../runtime/cluster/commands/command.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
@@ -33,7 +32,7 @@ const pollMs = 50
 export async function checkReturn(context: ReplicationContext): Promise<void> {
   const { clock, facts, member, warn } = context
   const self = facts().member(member())
-  if (self === undefined || !isTrusted(self) || facts().formatLevel < formatLevels.returnChecks) return
+  if (self === undefined || !isTrusted(self)) return
   const untilMs = clock.now() + holderWaitMsMax
   const checks = Array.from(sharedUnits(facts(), self.name), async ([node, keys]) => {
     let problem = 'it is away'

@@ -11,7 +11,6 @@
 import { endMark, listStreams, markOf, unknownMark } from './stream-listing.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { scanGroups } from '../list-records.ts'
@@ -69,7 +68,6 @@ export class ShardComparison {
     const { keys, peer } = this.#request
     const epochs = keys.map((key) => [key, ownership.ofKey(key)?.epoch ?? 0] as const)
     await inherited.late.ended(epochs)
-    if (facts().formatLevel < formatLevels.baselines) return await this.#visitAll('own')
     const owner = { member: member(), position: journal.tip }
     const shards = epochs.map(([key, epoch]) => ({ key, epoch, version: facts().replicas(key).version }))
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])

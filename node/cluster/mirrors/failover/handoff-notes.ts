@@ -3,7 +3,6 @@
 //
 // The owner can speak for the successor's copy only after it has compared the two, because that copy could have records of
 // an earlier owner. A note that is missing or lost only costs the listing.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { firstEpochOf } from '../ownership.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Unit } from '../ownership.ts'
@@ -43,9 +42,8 @@ export class HandoffNotes {
   }
 
   send(member: number, notes: readonly HandoffNote[]): void {
-    const { call, facts } = this.#deps
-    if (notes.length > 0 && (facts().member(member)?.supportedLevel ?? 0) >= formatLevels.replicaReads)
-      call(member, 'handoff-notes', notes).catch(() => undefined)
+    const { call } = this.#deps
+    if (notes.length > 0) call(member, 'handoff-notes', notes).catch(() => undefined)
   }
 
   receive(notes: readonly HandoffNote[]): void {

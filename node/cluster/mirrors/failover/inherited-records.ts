@@ -7,7 +7,6 @@
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { holdersOf, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
 import { listStreams, versionIn } from '../catch-up/stream-listing.ts'
 import { HandoffNotes } from './handoff-notes.ts'
@@ -219,7 +218,6 @@ export class InheritedRecords {
   #unlisted(): Unit[] {
     const { member, ownership } = this.#deps
     const facts = this.#deps.facts()
-    if (facts.formatLevel < formatLevels.baselines) return []
     const name = facts.member(member())?.name ?? ''
     return ownership
       .shardKeys()

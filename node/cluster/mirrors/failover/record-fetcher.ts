@@ -10,7 +10,6 @@ import {
   holdersOf,
   inSyncMembers,
   missingHolders,
-  replicaSetsVersion,
   shardIn,
   splitMembers,
 } from '../../../../runtime/cluster/state/replica-set.ts'
@@ -118,7 +117,6 @@ export class RecordFetcher {
       if (fault !== undefined) throw fault
       try {
         await (this.#running.get(unit.key) ?? this.#start(this.#batchOf(unit.key)))
-        if (facts().formatLevel < replicaSetsVersion) return
       } catch (error) {
         if (++failures >= fetchAttemptsMax) throw error
         await pause(clock, fetchRetryMs)
@@ -192,7 +190,7 @@ export class RecordFetcher {
   }
 
   async #fetch(fetches: readonly Fetch[]): Promise<void> {
-    const { facts, inherited, sets, updates } = this.#deps
+    const { inherited, sets, updates } = this.#deps
     const pulls = await Promise.all(
       fetches.map(async (fetch) =>
         (await this.#sourcesOf(fetch)).map((source) => ({ source, key: fetch.key })),
@@ -204,7 +202,6 @@ export class RecordFetcher {
         source,
         some.map(({ key }) => key),
       )
-    if (facts().formatLevel < replicaSetsVersion) return
     const submitted = fetches.map((fetch) => {
       const { key, epoch, set } = fetch
       // An unused shard has no records, so the mirrors are in sync already.

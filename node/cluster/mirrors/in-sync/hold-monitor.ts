@@ -1,5 +1,4 @@
 // Tells the council whether to wait for this node's return, and ends a hold that is complete or has lasted too long.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import {
   hasAllCopies,
   heldNodesOf,
@@ -35,8 +34,7 @@ export class HoldMonitor {
     const { clock, member } = this.#context
     const facts = this.#context.facts()
     const self = facts.member(member())
-    if (self === undefined || !isTrusted(self) || facts.formatLevel < formatLevels.heldPlacement)
-      return undefined
+    if (self === undefined || !isTrusted(self)) return undefined
     if (!facts.isExpectedBack(self.number))
       return { type: 'expect-back', member: self.number, isExpected: true }
     const held = facts.heldPlacement

@@ -1,10 +1,9 @@
 // Reports this node's journal to the council, so that a wiped, damaged or outdated one does not count as a replica.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { entityKey } from '../../../../runtime/cluster/state/entity-setting.ts'
 import { headsBelow } from '../../../journal/heads-below.ts'
 import { refusalFault } from '../../consensus/refusal-fault.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { importedTypesMax, replicaSetsVersion } from '../../../../runtime/cluster/state/replica-set.ts'
+import { importedTypesMax } from '../../../../runtime/cluster/state/replica-set.ts'
 import { missingLossMarker, writeLossMarker } from './loss-marker.ts'
 import { checkReturn } from '../catch-up/return-check.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -40,10 +39,10 @@ export class JournalRegistration {
     this.#unsubscribe = journal.onTip(() => this.#scheduleReport())
   }
 
-  /** Registers once per membership, if the cluster version allows. @throws {Fault} `journal-foreign` `name-taken` */
+  /** Registers once per membership. @throws {Fault} `journal-foreign` `name-taken` */
   async register(): Promise<void> {
     const member = this.#context.member()
-    if (member === 0 || this.#context.facts().formatLevel < replicaSetsVersion) return
+    if (member === 0) return
     if (this.#registration?.member !== member) this.#registration = { member, done: this.#register(member) }
     await this.#registration.done
   }
@@ -68,7 +67,8 @@ export class JournalRegistration {
     const importedTypes = isFirstJoin ? await this.#storedTypes() : []
     if (this.#opened !== undefined && this.#isFromBackup(this.#opened))
       this.#opened = { ...this.#opened, condition: 'backup' }
-    if (this.#opened?.condition === 'suspect' && this.#trustsTornTail)
+    // A torn write was never acknowledged. If the disk tore a synced one instead, the return check finds it on a peer.
+    if (this.#opened?.condition === 'suspect' && this.#isOnlyTorn)
       this.#opened = { ...this.#opened, condition: 'intact' }
     if (this.#opened?.condition === 'intact' && (await missingLossMarker(this.#context, name)) !== undefined)
       this.#opened = { ...this.#opened, condition: 'suspect' }
@@ -95,19 +95,9 @@ export class JournalRegistration {
     }
   }
 
-  /** A torn write was never acknowledged. If the disk tore a synced one instead, the return check finds it on a peer. */
-  get #trustsTornTail(): boolean {
-    const { facts } = this.#context
-    return this.#isOnlyTorn && facts().formatLevel >= formatLevels.returnChecks
-  }
-
   /** Positions are reported too rarely to show that a backup of the last seconds is outdated. */
   #isFromBackup({ condition }: JournalState): boolean {
-    return (
-      this.#isUnregisteredBackup &&
-      (condition === 'intact' || condition === 'suspect') &&
-      this.#context.facts().formatLevel >= formatLevels.backupJournals
-    )
+    return this.#isUnregisteredBackup && (condition === 'intact' || condition === 'suspect')
   }
 
   /** Only for a journal that the council would trust, and that has been out of this process's hands. */
@@ -124,7 +114,6 @@ export class JournalRegistration {
   async #dropNodesNotRestored(): Promise<void> {
     const { facts, propose, restoredNodes } = this.#context
     if (restoredNodes === undefined || this.#opened === undefined) return
-    if (facts().formatLevel < formatLevels.retiredNodes) return
     const holders = new Set(Iterator.from(facts().replicaSets()).flatMap(([, { inSync }]) => inSync))
     const nodes = [...holders].filter(
       (node) => !restoredNodes.includes(node) && facts().memberByName(node) === undefined,

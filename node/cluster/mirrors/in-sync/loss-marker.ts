@@ -1,7 +1,6 @@
 // Marks the journal that has replaced a lost one. Both count their positions from the same start, so an image of the lost
 // journal can be longer than its replacement, and would otherwise pass for it.
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 
 /** Not replicated. Its only record is a tombstone with a tag. */
@@ -13,7 +12,7 @@ export async function missingLossMarker(
   node: string,
 ): Promise<string | undefined> {
   const { lostPosition = 0 } = facts().journalOf(node) ?? {}
-  if (lostPosition === 0 || facts().formatLevel < formatLevels.baselines) return undefined
+  if (lostPosition === 0) return undefined
   const tag = `$lost:${lostPosition}`
   return (await journal.find(streamId, tag).catch(() => undefined)) === undefined ? tag : undefined
 }

@@ -30,7 +30,7 @@ interface Drop {
   readonly fromMs: number
 }
 
-type ReadLeasesDeps = Pick<ReplicationContext, 'clock' | 'facts' | 'hasReadLeases'>
+type ReadLeasesDeps = Pick<ReplicationContext, 'clock' | 'facts'>
 
 export class ReadLeases {
   readonly #deps: ReadLeasesDeps
@@ -42,8 +42,6 @@ export class ReadLeases {
   readonly #stopped = new Set<string>()
   /** When the leases of all previous owners have ended. */
   #inheritedUntilMs = 0
-  /** Stays set, because another owner may learn later than this one that the cluster no longer uses leases. */
-  #wereUsed = false
 
   constructor(deps: ReadLeasesDeps) {
     this.#deps = deps
@@ -51,7 +49,6 @@ export class ReadLeases {
 
   /** @param keys shards of this node whose sets have the node @returns false if it is about to be dropped from one */
   grant(node: string, keys: ReadonlySet<string>): boolean {
-    if (this.#deps.hasReadLeases?.() !== true) return false
     for (const { nodes } of this.#drops.values()) if (nodes.includes(node)) return false
     const nowMs = this.#deps.clock.now()
     const others =
@@ -88,9 +85,8 @@ export class ReadLeases {
 
   /** Call while a change is applied. Without one, a snapshot has skipped any number of them. */
   changed(change?: ClusterChange): void {
-    this.#wereUsed ||= this.#deps.hasReadLeases?.() === true
     if (change === undefined) this.#stopped.clear()
-    if (this.#wereUsed && (change === undefined || change.type === 'shard-changed'))
+    if (change === undefined || change.type === 'shard-changed')
       this.#inheritedUntilMs = this.#deps.clock.now() + promisedMs
     if (change?.type === 'member-joined') this.#stopped.delete(change.member.name)
     // A process that was superseded or revoked may still be running with its lease.

@@ -9,7 +9,6 @@ import { replicasToDrop } from './replica-policy.ts'
 import {
   holdersOf,
   inSyncMembers,
-  replicaSetsVersion,
   shardIn,
   splitMembers,
 } from '../../../../runtime/cluster/state/replica-set.ts'
@@ -92,7 +91,6 @@ export class ReplicaSets {
     const facts = this.#deps.facts()
     const { key } = unit
     const mirrors = isNew ? this.mirrorsOf(unit) : []
-    if (facts.formatLevel < replicaSetsVersion) return { members: this.mirrorsOf(unit), isBlocked: false }
     const set = facts.replicas(key)
     const inSync = inSyncMembers(facts, set).map(({ number }) => number)
     if (!inSync.includes(unit.member)) return { members: [], isBlocked: true }

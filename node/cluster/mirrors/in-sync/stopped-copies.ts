@@ -4,7 +4,6 @@
 // the one from before the pass. That version rises when the root stops, and the update is refused while it runs.
 import { nextCopyOf, stoppedRootsOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { transfersAtOnceMax } from '../transfer-records.ts'
 import type { RecordFetcher } from '../failover/record-fetcher.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -41,7 +40,6 @@ export class StoppedCopies {
     const isHeld = facts().heldPlacement !== undefined
     if (this.#wasHeld && !isHeld) this.review()
     this.#wasHeld = isHeld
-    if (facts().formatLevel < formatLevels.copiesOfStoppedActors) return this.review()
     if (this.#isRunning || clock.now() < this.#nextRunMs) return
     const keys = [...(this.#due === 'all' ? stoppedRootsOf(facts()) : this.#due)]
     this.#due = new Set()

@@ -36,11 +36,10 @@ export function parseNodeStats(value: unknown): NodeStats | undefined {
   const { isFrozen, actors, takingOver, release } = Object(value) as Partial<Record<keyof NodeStats, unknown>>
   if (typeof isFrozen !== 'boolean' || typeof actors !== 'number' || typeof takingOver !== 'number')
     return undefined
-  // Of the releases that can be in a cluster with this one, only 0.2.0 does not name itself.
   return {
     isFrozen,
     actors,
     takingOver,
-    release: typeof release === 'string' ? release.slice(0, 40) : '0.2.0',
+    release: typeof release === 'string' ? release.slice(0, 40) : 'unknown',
   }
 }

@@ -45,9 +45,9 @@ export interface ThreadStatistics extends MessageCounters {
     readonly total: number
     readonly actors: readonly { readonly path: string; readonly message: string }[]
   }
-  /** Its longest mailboxes, with the age of their oldest message. Absent from a node before version 0.8.0. */
+  /** Its longest mailboxes, with the age of their oldest message. */
   readonly backlogs?: readonly { readonly path: string; readonly waiting: number; readonly ageMs: number }[]
-  /** Up to five actors that wait for a backoff after a failure, or keep failing. Absent from a node before version 0.8.0. */
+  /** Up to five actors that wait for a backoff after a failure, or keep failing. */
   readonly failing?: readonly { readonly path: string; readonly restarts: number; readonly message: string }[]
   readonly deadReasons: Readonly<Record<string, number>>
   readonly definitions: readonly Readonly<DefinitionStatistics>[]
@@ -68,19 +68,19 @@ export interface NodeStatistics extends MessageCounters {
   /** Slots of the threads that did not respond. */
   readonly silentThreads: readonly number[]
   readonly threadsReplaced: number
-  /** Stored work that waits for the fix of a bug. Absent from a node before version 0.4.0. */
+  /** Stored work that waits for the fix of a bug. */
   readonly stuckItems?: number
   /** The faults of the projections that have failed or cannot save. */
   readonly failedProjections?: readonly { readonly message: string; readonly hint: string }[]
-  /** How many handlers and steps are hung, and the five oldest. Absent from a node before version 0.8.0. */
+  /** How many handlers and steps are hung, and the five oldest. */
   readonly hung?: { readonly total: number; readonly items: readonly HungItem[] }
   /** The first hung steps that hold a slot of a queue. */
   readonly blockingSteps?: readonly HungItem[]
-  /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */
+  /** Entities that cannot be indexed, as of an earlier reading. */
   readonly unindexed?: number
-  /** Entities whose stored data the app has failed to read in the last ten minutes. Absent from a node before version 0.6.0. */
+  /** Entities whose stored data the app has failed to read in the last ten minutes. */
   readonly unreadable?: number
-  /** In an embedded cluster, from version 0.7.0. */
+  /** In an embedded cluster. */
   readonly copies?: CopyStatistics
   /** Payload bytes by the node that has sent them, since its connection opened. */
   readonly receivedBytes?: Readonly<Record<string, number>>
@@ -124,7 +124,6 @@ export interface NodeLatencies {
   readonly startedAtMs: number
   /** Those that have handled a message. Empty unless the node has the option `latencies`. */
   readonly definitions: readonly DefinitionLatency[]
-  /** Absent from a node of version 0.2.0. */
   readonly operations?: readonly OperationStatistics[]
   /** The version of each loaded definition. */
   readonly versions: Readonly<Record<string, number>>

@@ -1,7 +1,6 @@
 // Names the operator of `ask` and `tell`, so that an entity's history shows who has changed it by hand.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { system } from '../../framework/access.ts'
-import type { Cell, Host } from '../../../../runtime/cell.ts'
+import type { Cell } from '../../../../runtime/cell.ts'
 import type { Caller } from '../../framework/access.ts'
 
 /** This is no parameter: the node that has authenticated the caller adds it to the validated input. */
@@ -9,10 +8,9 @@ export interface SentBy {
   readonly sentBy?: string
 }
 
-export function withSender(host: Host, command: string, input: unknown, caller: Caller): unknown {
+export function withSender(command: string, input: unknown, caller: Caller): unknown {
   if ((command !== 'ask' && command !== 'tell') || caller === system) return input
-  // A node of an earlier release refuses a field that it does not know.
-  return host.formatLevel() < formatLevels.commitCauses ? input : { ...(input as object), sentBy: caller.id }
+  return { ...(input as object), sentBy: caller.id }
 }
 
 /** The operator is not the message's `caller`, because apps trust a message that has none. */

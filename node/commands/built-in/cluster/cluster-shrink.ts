@@ -17,7 +17,6 @@ import { missingHolders, shardIn } from '../../../../runtime/cluster/state/repli
 import { lastMemberOf } from '../../../../runtime/cluster/state/kept-drain.ts'
 import { fateOf } from '../../../../runtime/cluster/state/retirement.ts'
 import { nextCopyOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import type { Command } from '../../framework/define.ts'
 import type { MainContext } from '../../framework/context.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
@@ -60,12 +59,11 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
     const nodes = input.nodes.split(',').map((name) => name.trim())
     const cluster = requireCluster(context.node, 'cluster shrink')
     const { facts } = cluster
-    const isFinal = facts.formatLevel >= formatLevels.retiredNodes
     // A node that is away is still known by its journal. On PostgreSQL it has none.
     const isKnown = (name: string): boolean =>
       facts.journalOf(name) !== undefined ||
       [...facts.keptDrains()].some(({ node }) => node === name) ||
-      (isFinal && lastMemberOf(facts, name) !== undefined)
+      lastMemberOf(facts, name) !== undefined
     for (const name of nodes) if (!isKnown(name)) requireMember(facts, name, 'cluster shrink')
     const remaining = [...facts.members()]
       .filter((one) => isOpen(one) && keepsJournal(one) && !nodes.includes(one.name))
@@ -78,9 +76,9 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
           hint: 'Name fewer nodes. "nodes" lists them all.',
         },
       )
-    const shrink = { nodes, isFinal, endsFloor: remaining.length < floorVoters }
+    const shrink = { nodes, endsFloor: remaining.length < floorVoters }
     // All are marked first, so that none gets the actors of another.
-    for (const node of nodes) await orderDrain(cluster, node, isFinal ? 'undo' : 'restart')
+    for (const node of nodes) await orderDrain(cluster, node, 'undo')
     const stored = departureOf(cluster.facts, nodes, context).ownRoots
     const waitingFor = await advance(shrink, context)
     // On PostgreSQL, a node gets new keys at each start, and the database has all records and decides alone.
@@ -90,7 +88,7 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
     return {
       remaining,
       waitingFor,
-      isRetired: isFinal && waitingFor === null && !usesStore,
+      isRetired: waitingFor === null && !usesStore,
       endingRoots,
       uncopiedRoots: endingRoots.filter((key) =>
         cluster.facts.replicas(key).inSync.every((node) => nodes.includes(node)),
@@ -102,17 +100,16 @@ export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({
 
 interface Shrink {
   readonly nodes: readonly string[]
-  readonly isFinal: boolean
   readonly endsFloor: boolean
 }
 
 /** @returns what the shrink still waits for, or null */
-async function advance({ nodes, isFinal, endsFloor }: Shrink, context: MainContext): Promise<string | null> {
+async function advance({ nodes, endsFloor }: Shrink, context: MainContext): Promise<string | null> {
   const cluster = requireCluster(context.node, 'cluster shrink')
   for (const node of nodes) {
     if (cluster.facts.memberByName(node) === undefined) continue
     const { roots } = await runDrain(
-      { node, undo: false, noMove: false, dryRun: false, untilRestart: !isFinal },
+      { node, undo: false, noMove: false, dryRun: false, untilRestart: false },
       context,
     )
     if (roots > 0) return `${roots} roots on ${node}, which "drain ${node}" lists`
@@ -123,8 +120,7 @@ async function advance({ nodes, isFinal, endsFloor }: Shrink, context: MainConte
     await awaitCopies(clock, context.signal, untilMs - clock.now(), isSo)
     return isSo()
   }
-  const uncopied = (): string[] =>
-    uncopiedUnits(cluster.facts, departureOf(cluster.facts, nodes, context), isFinal)
+  const uncopied = (): string[] => uncopiedUnits(cluster.facts, departureOf(cluster.facts, nodes, context))
   if (!(await waitFor(() => uncopied().length === 0))) return describeUncopied(cluster.facts, uncopied())
   const { council, proposals } = cluster.councilClient
   if (hasFloor(cluster.facts) && endsFloor) await proposals.order(setRedundancy('mirrors'))
@@ -141,11 +137,9 @@ async function advance({ nodes, isFinal, endsFloor }: Shrink, context: MainConte
     )
   if (!(await waitFor(() => !isMirrorLeft()))) return 'the mirrors to move'
   const { ownRoots } = departureOf(cluster.facts, nodes, context)
-  const result = await proposals.propose({ type: 'retire', nodes, ownRoots, isFinal })
+  const result = await proposals.propose({ type: 'retire', nodes, ownRoots, isFinal: true })
   if (result.type === 'refused') return `a node that has joined meanwhile (${result.why})`
-  return isFinal && result.type === 'counted' && result.count > 0
-    ? describeUncopied(cluster.facts, uncopied())
-    : null
+  return result.type === 'counted' && result.count > 0 ? describeUncopied(cluster.facts, uncopied()) : null
 }
 
 function departureOf(facts: ClusterFacts, nodes: readonly string[], context: MainContext): Departure {
@@ -163,14 +157,13 @@ function departureOf(facts: ClusterFacts, nodes: readonly string[], context: Mai
 }
 
 /** The roots and shards that still depend on the nodes that leave, or lack a copy on those that remain. */
-function uncopiedUnits(facts: ClusterFacts, departure: Departure, isFinal: boolean): string[] {
+function uncopiedUnits(facts: ClusterFacts, departure: Departure): string[] {
   const { nodes: leaving } = departure
   const nameOf = (member: number): string => facts.member(member)?.name ?? ''
-  const copiesStopped = facts.formatLevel >= formatLevels.copiesOfStoppedActors
   const uncopied = [...facts.replicaSets()].filter(([key, set]) => {
     const fate = fateOf(departure, key, set)
-    if (isFinal && fate === 'needs-them') return true
-    if (copiesStopped && fate !== 'unaffected' && nextCopyOf(facts, key) !== undefined) return true
+    if (fate === 'needs-them') return true
+    if (fate !== 'unaffected' && nextCopyOf(facts, key) !== undefined) return true
     const unit = unitAt(facts, key)
     if (unit?.isMirrored !== true || (unit.member === 0 && shardIn(key) === undefined)) return false
     // Such a root belongs to its node, or the drain would have reported it.

@@ -10,7 +10,6 @@ import { perNodeMatcher } from '../../../cluster/roots/per-node.ts'
 import { awaitedNodes } from '../../../../runtime/cluster/state/held-placement.ts'
 import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { nextCopyOf, stoppedRootsOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import type { KeepDrain } from '../../../../runtime/cluster/commands/command.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
@@ -128,23 +127,13 @@ function isAway(facts: ClusterFacts, name: string, undo: boolean): boolean {
   return awaitedNodes(facts.heldPlacement, facts.members()).includes(name)
 }
 
-/** Also ends the wait for a node that is away. Before format level 9, a drain ends with the node's membership. */
+/** Also ends the wait for a node that is away. */
 export async function orderDrain(cluster: Cluster, node: string, until: KeepDrain['until']): Promise<void> {
-  const { facts, councilClient } = cluster
-  const [member, held] = [facts.memberByName(node), facts.heldPlacement]
-  if (facts.formatLevel >= formatLevels.retiredNodes)
-    await councilClient.proposals.order({ type: 'keep-drain', node, until })
-  else if (member !== undefined) await cluster.drain(member.number)
-  else if (held !== undefined && awaitedNodes(held, facts.members()).includes(node))
-    await councilClient.proposals.order({ type: 'end-hold', since: held.since })
+  await cluster.councilClient.proposals.order({ type: 'keep-drain', node, until })
 }
 
-async function orderUndrain({ facts, councilClient }: Cluster, node: string): Promise<void> {
-  await councilClient.proposals.order(
-    facts.formatLevel >= formatLevels.retiredNodes
-      ? { type: 'undrain', node }
-      : { type: 'up', number: requireMember(facts, node, 'drain').number },
-  )
+async function orderUndrain({ councilClient }: Cluster, node: string): Promise<void> {
+  await councilClient.proposals.order({ type: 'undrain', node })
 }
 
 /** A check visits every replica set, so it runs only a few times a second. */
@@ -161,7 +150,6 @@ export async function awaitCopies(
 }
 
 function uncopiedStoppedRoots(facts: ClusterFacts, node: string): number {
-  if (facts.formatLevel < formatLevels.copiesOfStoppedActors) return 0
   const isUncopied = (key: string): boolean =>
     holdersOf(facts.replicas(key)).includes(node) && nextCopyOf(facts, key) !== undefined
   return stoppedRootsOf(facts).filter(isUncopied).toArray().length

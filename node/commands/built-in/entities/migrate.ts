@@ -1,7 +1,6 @@
 // migrate: stores the state of each of a type's entities in the shape of the loaded release.
 import { convertName } from '../../../../runtime/durable/system-messages.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { formatLevels, requireFormatLevel } from '../../../../runtime/format-level.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { defineCommand } from '../../framework/define.ts'
@@ -56,11 +55,6 @@ export const migrate: Command<{ readonly type: string; readonly redo: boolean },
   },
   async run({ type, redo }, { node, signal, progress }) {
     const { host } = node.runtime
-    requireFormatLevel(
-      { formatLevel: host.formatLevel() },
-      formatLevels.storedConversions,
-      `migrate "${type}"`,
-    )
     const result: Migrated = { type, entities: 0, converted: 0, failed: 0, failures: [] }
     async function convert({ path, fault, needsConversion }: WalkedEntity): Promise<void> {
       try {

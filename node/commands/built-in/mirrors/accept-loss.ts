@@ -30,7 +30,7 @@ export interface AcceptLossResult {
   readonly actors: readonly string[]
   /** More are known than `actors` lists. */
   readonly hasMoreActors: boolean
-  /** Live entities that wait for a decider in those shards. Each transaction may take effect in part. Absent from 0.2.0. */
+  /** Live entities that wait for a decider in those shards. Each transaction may take effect in part. */
   readonly transactions?: readonly PreparedTransaction[]
   /** For each entity type and root in `actors`, the newest write that a live node has, or null. Absent before 0.8.0. */
   readonly returnsTo?: readonly { readonly kind: string; readonly at: string | null }[]

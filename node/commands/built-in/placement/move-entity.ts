@@ -4,7 +4,6 @@ import { groupOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { isOpen } from '../../../../runtime/cluster/state/member.ts'
 import { writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { formatLevels, requireFormatLevel } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { notMoved } from './move-result.ts'
 import type { Shard } from '../../../../runtime/cluster/state/cluster-facts.ts'
@@ -23,7 +22,7 @@ export interface EntityMove {
   readonly isDryRun: boolean
 }
 
-/** @throws {Fault} `move-refused` `move-busy` `member-unknown` `cluster-unfinalized` */
+/** @throws {Fault} `move-refused` `move-busy` `member-unknown` */
 export async function moveEntity(
   node: CommandNode,
   cluster: Cluster,
@@ -50,7 +49,6 @@ export async function moveEntity(
   }
   if (move.isDryRun) return plan
   if (obstacle !== undefined) throw obstacle
-  requireFormatLevel(facts, formatLevels.pinnedShards, `move "${path}" to another node`)
 
   const { clock } = node.runtime.host
   const untilMs = clock.now() + move.timeoutMs

@@ -1,6 +1,6 @@
 // The `troupe store` commands: migrate, rotate-secret, token and revoke.
 import { Fault } from '../../../../runtime/fault.ts'
-import { formatLevels, requireFormatLevel } from '../../../../runtime/format-level.ts'
+import { oldestFormatLevel, requireFormatLevel } from '../../../../runtime/format-level.ts'
 import {
   choice,
   duration,
@@ -112,7 +112,7 @@ const rotateSecret = defineCommand<RotateInput, { readonly store: string }>({
     try {
       if (input.identityKey) {
         const { formatLevel } = await readFacts(database)
-        requireFormatLevel({ formatLevel }, formatLevels.identityKeyChange, 'replace the identity key')
+        requireFormatLevel({ formatLevel }, oldestFormatLevel, 'replace the identity key')
       }
       await database.transaction((query) =>
         rotateClusterSecret({ query, schema: database.schema }, secret, next, {

@@ -157,7 +157,7 @@ async function inNode<I, D>(
   thread: number,
 ): Promise<D> {
   const name = node.cluster?.facts.member(-thread)?.name ?? String(-thread)
-  // `yes` is for the caller's console, and nodes of earlier releases reject it.
+  // `yes` is for the caller's console.
   const { yes: _yes, ...forwarded } = input as { readonly yes?: boolean }
   const data = await runRemote({ coordinator, thread, name: command.name, input: forwarded }, context.signal)
   return locatedAt(data as D, name)

@@ -1,7 +1,6 @@
 // Answers queries from this node's own records: from memory if it can, and otherwise from its table.
 //
 // On a node without a cluster, that is all. In an embedded cluster, the caller chooses the shards and confirms the read.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { answerJoin } from '../freshness/join-answers.ts'
 import { JournalCache } from '../freshness/journal-cache.ts'
 import { copyResult, queryText } from '../query-text.ts'
@@ -50,8 +49,7 @@ export class LocalQueries {
   recall(type: string, query: Query, shards: ShardSet): Recalled | undefined {
     const cache = this.cacheOf(type)
     if (cache?.catchUp(shards) !== true) return undefined
-    const mayJoin = this.#context.host.formatLevel() >= formatLevels.richQueries
-    const joined = mayJoin ? answerJoin(cache.rows.memory, type, query, shards) : undefined
+    const joined = answerJoin(cache.rows.memory, type, query, shards)
     if (joined !== undefined) return { result: joined, end: undefined }
     const text = queryText(query)
     if (text === undefined) return undefined

@@ -2,7 +2,6 @@
 //
 // All cursors and caches belong to one shard layout. When the layout changes or a check fails, they are all dropped.
 // A check of an owner whose mirror this node is also confirms the reads from its copy; see `HeldCopies`.
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { HeldCopies } from '../replica-reads/held-copies.ts'
 import { typeOf } from './change-follower.ts'
 import { writesOf } from './record-writes.ts'
@@ -51,8 +50,6 @@ export interface Replica {
   readonly journal: MirroredJournal
   readonly grants: CopyGrants
   readonly rows: CommittedRows
-  /** Otherwise each node reads only its own shards, and sends no rows. */
-  areCopiesRead(): boolean
   /** Two nodes index a type in the same way if its signatures are equal. */
   signatureOf(type: string): string
 }
@@ -216,7 +213,7 @@ export class OwnerFollower implements ChangeFollower {
 
   #currentView(): View | undefined {
     const { cluster } = this.#deps
-    if (!cluster.mayAct || cluster.facts.formatLevel < formatLevels.ownerChecks) return undefined
+    if (!cluster.mayAct) return undefined
     const { applied } = cluster.councilClient.council
     if (applied !== this.#viewedIndex) {
       this.#viewedIndex = applied
@@ -235,7 +232,6 @@ export class OwnerFollower implements ChangeFollower {
         cluster,
         layout,
         journal: replica.journal,
-        areCopiesRead: replica.areCopiesRead,
         signatureOf: replica.signatureOf,
         check: (member) => this.#checkOf(view, member).wait(),
         isCurrent: () => this.#currentView() === view,

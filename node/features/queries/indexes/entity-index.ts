@@ -33,8 +33,6 @@ export interface EntityIndexDeps extends IndexStore {
   readonly random: Random
   readonly pace: BuildPace
   warn(message: string): void
-  /** Whether a release before 0.6.0 may be writing the same tables. */
-  mayHaveOldWriters(): boolean
   dropCachedResults(type: string): void
 }
 
@@ -56,7 +54,7 @@ export interface TableSource {
 /** The entities that a table does not reflect yet. */
 export interface Backlog {
   readonly waiting: number
-  /** How many of them cannot be indexed. A node of version 0.2.0 leaves this out. */
+  /** How many of them cannot be indexed. */
   readonly failed?: number
   /** The first of those. */
   readonly failedPaths?: readonly string[]

@@ -1,7 +1,6 @@
 // Before a planned handoff in an embedded cluster, the owner asks whether the new owner's indexes have the shards.
 import { groupOf, shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { holdersOf, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { within } from '../../../../runtime/scheduling/timeout.ts'
 import type { Shard } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
@@ -17,7 +16,6 @@ export async function findUnindexed(
   shards: readonly Shard[],
 ): Promise<number[]> {
   const { facts } = cluster
-  if (facts.formatLevel < formatLevels.indexedHandoffs) return []
   const stored = shards.filter(({ shard }) => holdersOf(facts.replicas(shardKey(shard))).length > 0)
   const checks = Array.from(
     Map.groupBy(stored, ({ owner }) => owner),

@@ -20,7 +20,7 @@ export interface Declaration {
   readonly hasSearch: boolean
 }
 
-/** The rows of `query_notes` for one table, each as JSON. Releases before 0.6.0 ignore them. */
+/** The rows of `query_notes` for one table, each as JSON. */
 export interface TableNotes {
   readonly declaration?: Declaration
   /** The `propertyDigest` of the first release that has opened the table. */
@@ -34,7 +34,6 @@ export interface TableNotes {
   /** Fields that are no longer current, because a release without them has written the table. */
   readonly lostFields?: readonly string[]
   /** The last path that each pass of `ItemRepair` has checked; null after the last. */
-  readonly firstRepairTo?: string | null
   readonly finalRepairTo?: string | null
 }
 

@@ -37,7 +37,7 @@ export interface Matches extends Found {
   readonly types?: readonly (readonly string[])[] | undefined
   /** No entity at all is in its index. */
   readonly hasNoRows?: boolean | undefined
-  /** In an embedded cluster, from 0.6.0 on. */
+  /** In an embedded cluster. */
   readonly release?: IndexRelease | undefined
   /** The rows in memory had no part in it, so it shows no uncommitted record of the node's own shards. */
   readonly isFromTable?: boolean | undefined

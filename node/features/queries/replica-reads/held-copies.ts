@@ -34,7 +34,6 @@ export interface HeldCopiesDeps {
   readonly cluster: Cluster
   readonly journal: MirroredJournal
   readonly layout: ShardLayout
-  areCopiesRead(): boolean
   signatureOf(type: string): string
   /** Resolves after a check of the owner that began after the call. Never rejects. */
   check(member: number): Promise<void>
@@ -217,8 +216,8 @@ export class HeldCopies {
 
   /** A read from the owners need not make a check, so nothing else may bring a grant or a confirmation. */
   #askSoon(member: number): void {
-    const { clock, cluster, journal, layout, check, areCopiesRead } = this.#deps
-    if (!areCopiesRead() || cluster.facts.member(member)?.mirrors.includes(cluster.member) !== true) return
+    const { clock, cluster, journal, layout, check } = this.#deps
+    if (cluster.facts.member(member)?.mirrors.includes(cluster.member) !== true) return
     const owner =
       this.#owners.get(member) ??
       new MirroredOwner({ clock, journal, owns: (path) => layout.ownerOf(path) === member })

@@ -1,7 +1,7 @@
 // Finds the rows whose items concurrent writers of releases before 0.6.0 have lost on a shared store.
 //
-// Text without words looks the same, so the search cannot go on until it finds nothing. It makes one pass at once, and a
-// final pass when the format level rules out such writers. The nodes share the position of each pass.
+// Text without words looks the same, so the search cannot go on until it finds nothing. It makes one pass, whose
+// position the nodes share.
 import { notesOf, saveNote } from '../indexes/index-catalog.ts'
 import { isQueried } from '../indexes/index-table.ts'
 import type { EntityIndex, EntityIndexDeps } from '../indexes/entity-index.ts'
@@ -12,7 +12,7 @@ const checkedAtOnce = 2_000
 export class ItemRepair {
   readonly #index: EntityIndex
   readonly #deps: EntityIndexDeps
-  #finished: 'firstRepairTo' | 'finalRepairTo' | undefined = undefined
+  #isFinished = false
 
   constructor(index: EntityIndex, deps: EntityIndexDeps) {
     this.#index = index
@@ -20,24 +20,15 @@ export class ItemRepair {
   }
 
   get isDue(): boolean {
-    return (
-      this.#deps.database.policy.repairsItems &&
-      this.#finished !== 'finalRepairTo' &&
-      this.#finished !== this.#pass
-    )
-  }
-
-  get #pass(): 'firstRepairTo' | 'finalRepairTo' {
-    return this.#deps.mayHaveOldWriters() ? 'firstRepairTo' : 'finalRepairTo'
+    return this.#deps.database.policy.repairsItems && !this.#isFinished
   }
 
   /** Repairs one page. */
   async advance(): Promise<void> {
     const { database } = this.#deps
-    const pass = this.#pass
     const isFinished = await this.#index.withTable(async ({ name, table, items }) => {
-      const { [pass]: afterId = '', finalRepairTo } = await notesOf(database, name)
-      if (afterId === null || finalRepairTo === null) return true
+      const { finalRepairTo: afterId = '' } = await notesOf(database, name)
+      if (afterId === null) return true
       const page = await database.all<DirtyRow & { lacks: boolean }>(
         `select id, wanted, digest is not null and stamp is distinct from (
           select i.seq from ${items} i where i.table_name = $1 and i.id = t.id and i.seq >= t.stamp order by i.seq limit 1
@@ -45,11 +36,11 @@ export class ItemRepair {
         [name, afterId],
       )
       await this.#index.recompute(page.filter(({ lacks }) => lacks))
-      await saveNote(database, name, pass, page[checkedAtOnce - 1]?.id ?? null)
+      await saveNote(database, name, 'finalRepairTo', page[checkedAtOnce - 1]?.id ?? null)
       return page.length < checkedAtOnce
     })
     if (!isFinished) return
-    this.#finished = pass
+    this.#isFinished = true
     // A repair writes no record, so no check reports it, whichever node has made it.
     this.#deps.dropCachedResults(this.#index.definition.name)
   }

@@ -3,20 +3,13 @@
 import type { Ref } from '../../../../runtime/actor.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { releaseName } from '../../../../runtime/durable/system-messages.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 
 /** By thread and by receiver. */
 const batches = new WeakMap<object, Map<string, object[]>>()
 
-export function releasesAllKeys(receiver: Ref): boolean {
-  const { host } = localRef(receiver)
-  return host.formatLevel() >= formatLevels.releaseBatches
-}
-
 export function sendRelease(receiver: Ref, release: object): void {
   const ref = localRef(receiver)
   const { host, path } = ref
-  if (!releasesAllKeys(receiver)) return ref.tellFrom(undefined, releaseName, release)
   const open = batches.get(host) ?? new Map<string, object[]>()
   batches.set(host, open)
   const batch = open.get(path) ?? []

@@ -6,7 +6,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../../platform/app-clock.ts'
-import { flushReleases, releasesAllKeys, sendRelease } from './key-releases.ts'
+import { flushReleases, sendRelease } from './key-releases.ts'
 import type { Log, Ref } from '../../../../runtime/actor.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepRecord, WorkflowSelf } from '../history.ts'
@@ -82,7 +82,7 @@ export function stepAsk(
         (error.code === 'entity-unknown' || creates.has(message))
       )
         keys.wasRefused(() => release({ ifMissing: true }))
-      if (writes && releasesAllKeys(ref)) keys.wasRefused(() => release({ ifRefused: true }))
+      if (writes) keys.wasRefused(() => release({ ifRefused: true }))
       throw error
     }
   }

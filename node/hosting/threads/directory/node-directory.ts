@@ -10,7 +10,6 @@ import { watchOwner } from '../../death-watch/owner-watch.ts'
 import { NODE_LOST } from '../../../../runtime/lifecycle/exit.ts'
 import { NodeWatches } from '../../death-watch/node-watches.ts'
 import { CarriedWatches, watchesIn, watchOverlapMs, watchKey } from '../../death-watch/carried-watches.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { withLastKnownExit } from '../../../../runtime/lifecycle/watches.ts'
 import type { WatchMethod } from '../../death-watch/node-watches.ts'
 import type { Captured } from '../../../../runtime/migration/captured.ts'
@@ -187,13 +186,13 @@ export class NodeDirectory implements DirectoryClient {
 
   /** Ends the watches of a departed subtree, once its new node has had time to register them. */
   #endWatchesOf(captured: Captured): void {
-    const { timers, formatLevel } = this.#rootHost().endpoint.runtime.host
+    const { timers } = this.#rootHost().endpoint.runtime.host
     const watches = watchesIn(captured)
     const end = (): void => {
       for (const { watcher, path } of watches)
         if (!this.#isHere(watcher)) this.watches.unwatch(path, { path: watcher })
     }
-    if (watches.length === 0 || formatLevel() < formatLevels.carriedWatches) end()
+    if (watches.length === 0) end()
     else timers.alarm(timers.now() + watchOverlapMs, end)
   }
 

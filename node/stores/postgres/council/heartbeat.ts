@@ -2,7 +2,6 @@
 import { encodeCommand } from '../../../../runtime/cluster/commands/command-codec.ts'
 import { expulsionSilenceMs } from '../../../../runtime/cluster/failure/timing.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
 import { LeaseObserver } from './lease-observer.ts'
@@ -154,8 +153,7 @@ export class Heartbeat implements StoreLease {
 
   /** Observers count from the latest renewal, so it must cover what remains of the lease that this node relies on. */
   #nextLeaseMs(nowMs: number): number {
-    if (!this.#isTrusted || this.#deps.facts().formatLevel < formatLevels.growingLeases)
-      return this.durationMs
+    if (!this.#isTrusted) return this.durationMs
     const remainingMs = this.#renewed.leaseMs - (nowMs - this.#renewed.sentMs)
     return Math.ceil(Math.max(this.durationMs, this.#times.neededLeaseMs, remainingMs))
   }

@@ -1,6 +1,4 @@
 // Reads the operations of all nodes during an upgrade, and sorts them by the version that received them.
-import { emptyCounts, otherName } from '../../../../../runtime/diagnostics/operations.ts'
-import { nodeEntityOutcomes } from './entity-outcomes.ts'
 import { nodeLatencies } from '../../../admin/statistics/latencies.ts'
 import { queryNodes } from '../../../admin/statistics/node-query.ts'
 import { increaseOf } from './canary-policy.ts'
@@ -48,7 +46,7 @@ export class CanaryOperations {
       const isHeard =
         this.#canaries.has(node) || this.#old.has(node) || (member !== undefined && isTrusted(member))
       if (data === undefined || !isHeard) continue
-      const { startedAtMs, operations: last = await this.#totalsOf(node) } = data
+      const { startedAtMs, operations: last = [] } = data
       const known = this.#byNode.get(node)
       this.#byNode.set(node, {
         startedAtMs,
@@ -64,17 +62,5 @@ export class CanaryOperations {
       old: recent.filter(({ node }) => this.#old.has(node)),
       canary: recent.filter(({ node }) => this.#canaries.has(node)),
     }
-  }
-
-  /** A node of version 0.2.0 has only the totals of its entity types. */
-  async #totalsOf(node: string): Promise<OperationStatistics[]> {
-    const [answer] = await queryNodes(this.#node, nodeEntityOutcomes, null, node)
-    const unknown = { code: otherName, isError: false, excluded: 0, message: '', path: '', sender: null }
-    return Array.from(answer?.data ?? [], ({ type, good, failed }) => ({
-      ...emptyCounts(type, otherName),
-      node,
-      succeeded: good,
-      faults: [{ ...unknown, count: failed }],
-    }))
   }
 }

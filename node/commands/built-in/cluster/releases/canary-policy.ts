@@ -53,9 +53,6 @@ export function compareOperations({ history, old, canary }: Comparison): Operati
   for (const [definition, rows] of Map.groupBy(canary, ({ subject }) => subject)) {
     const whole = baselineOf(({ subject }) => subject === definition)
     const pairs: [Tally, Tally][] = [[tallyOfRows(whole, true), tallyOfRows(rows, true)]]
-    // Version 0.2.0 has totals only.
-    const hasNames = whole.every(({ name, succeeded }) => name !== otherName || succeeded === 0)
-    if (!hasNames) pairs.push([tallyOfRows(whole), tallyOfRows(rows)])
     for (const [name, own] of Map.groupBy(
       rows.filter((row) => row.name !== otherName),
       (row) => row.name,
@@ -63,7 +60,7 @@ export function compareOperations({ history, old, canary }: Comparison): Operati
       const before = baselineOf((row) => row.subject === definition && row.name === name)
       const answers = tallyOfRows(own, true)
       pairs.push([tallyOfRows(before, true), answers])
-      if (hasNames) pairs.push([tallyOfRows(before), tallyOfRows(own)])
+      pairs.push([tallyOfRows(before), tallyOfRows(own)])
       // A wait for a queue depends on the backlog, and not on the release.
       if (name !== '(wait)' && isSlower(latencyOf(before), latencyOf(own)))
         verdict.slower.push(`${definition} ${name}`)

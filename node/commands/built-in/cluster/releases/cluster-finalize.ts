@@ -1,8 +1,8 @@
 // cluster finalize: raises the format level once every node runs this release.
-import { fenceFor } from '../../../../../runtime/cluster/state/cluster-version.ts'
 import { Fault } from '../../../../../runtime/fault.ts'
-import { formatLevels, newestFormatLevel, oldestFormatLevel } from '../../../../../runtime/format-level.ts'
+import { newestFormatLevel } from '../../../../../runtime/format-level.ts'
 import { voterIdOf } from '../../../../cluster/consensus/voter-id.ts'
+import { levelOf } from '../../../../cluster/releases/troupe-upgrade.ts'
 import { defineCommand } from '../../../framework/define.ts'
 import { voterName } from '../status.ts'
 import type { Member } from '../../../../../runtime/cluster/state/member.ts'
@@ -37,18 +37,14 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
       await checkReleases(cluster, members)
       await proposals.order({ type: 'finalize', level: newestFormatLevel, lastMember })
     }
-    // Also when the level has risen already, since an earlier attempt may have been interrupted here.
-    for (const member of members)
-      if (member.supportedLevel < formatLevels.finalizeCommand)
-        await proposals.order(fenceFor(member, newestFormatLevel))
     // The reply tells the operator that the new features work, on whichever node. One that is lost learns it later.
-    await Promise.allSettled(members.map((member) => supportedLevel(cluster, member)))
+    await Promise.allSettled(members.map((member) => levelOf(cluster, member)))
     return { previousLevel, formatLevel: newestFormatLevel }
   },
 })
 
 async function checkReleases(cluster: Cluster, members: readonly Member[]): Promise<void> {
-  const levels = await Promise.all(members.map((member) => supportedLevel(cluster, member)))
+  const levels = await Promise.all(members.map((member) => levelOf(cluster, member)))
   const older = members
     .filter((_, index) => (levels[index] ?? Infinity) < newestFormatLevel)
     .map(({ name }) => name)
@@ -71,19 +67,4 @@ async function checkReleases(cluster: Cluster, members: readonly Member[]): Prom
         hint: 'Nothing was changed. Start those nodes with this release, or wait ten minutes until a lost one is no voter.',
       },
     )
-  if (cluster.facts.formatLevel < oldestFormatLevel)
-    throw new Fault('member-outdated', 'Cannot finalize: the upgrade from 0.1.0 is incomplete', {
-      hint: 'Restart any one node, which completes it.',
-    })
-}
-
-/** Undefined if the member does not answer. */
-async function supportedLevel(cluster: Cluster, { number }: Member): Promise<number | undefined> {
-  try {
-    if (number === cluster.member) return await cluster.refreshFormatLevel()
-    return Number(await cluster.call(number, 'format-level', null))
-  } catch (error) {
-    if (!Fault.is(error) || error.code === 'call-forbidden') throw error
-    return error.code === 'call-unknown' ? oldestFormatLevel : undefined
-  }
 }

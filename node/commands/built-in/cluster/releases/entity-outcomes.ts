@@ -1,12 +1,8 @@
-// Reports which entity types of a node can roll back, with the totals by which version 0.2.0 judges a canary.
+// Reports which entity types of a node can roll back.
 import { isReversible } from '../../../../hosting/shard-handoff/shard-downgrade.ts'
-import { tallyOfRows } from './canary-policy.ts'
-import { nodeLatencies } from '../../../admin/statistics/latencies.ts'
-import type { Tally } from '../../../../../runtime/diagnostics/accounting.ts'
 import type { NodeQuery } from '../../../admin/statistics/node-query.ts'
 
-/** Since the node started. */
-export interface EntityOutcomes extends Tally {
+export interface EntityOutcomes {
   readonly type: string
   /** Whether its entities can return to older code. */
   readonly isReversible: boolean
@@ -14,14 +10,12 @@ export interface EntityOutcomes extends Tally {
 
 export const nodeEntityOutcomes: NodeQuery<EntityOutcomes[]> = {
   name: 'node-entity-outcomes',
-  async run(node, _input, signal) {
-    const { operations = [] } = await nodeLatencies.run(node, null, signal)
+  async run(node) {
     const types = node.cluster?.facts.shardGroups
     return node.definitions.list().flatMap(({ definition }) => {
       const { name: type } = definition
       if (types?.has(type) !== true) return []
-      const tally = tallyOfRows(operations.filter((row) => row.subject === type && row.node === node.name))
-      return [{ type, ...tally, isReversible: isReversible(definition) }]
+      return [{ type, isReversible: isReversible(definition) }]
     })
   },
 }

@@ -1,0 +1,115 @@
+// Brings the cluster of an earlier release to the state in which this release runs actors, and refuses a mix of releases.
+//
+// That state is format level 10, or level 9 with the setting that makes nodes of 0.8.0 behave like this release. A
+// joining node that finds another state asks the connected members for their releases. If one is older, the node gives
+// up. Otherwise all nodes have been stopped, and it takes the next of these steps:
+//
+// 1. Below level 3, it joins again. Only a join migrates that state, and only once no member of 0.1.0 is listed.
+// 2. It raises the level to 9, so that no release before 0.8.0 can join.
+// 3. It stores the setting.
+//
+// Each step is idempotent, so several nodes may take it at once, and any may crash between two steps.
+import { Fault } from '../../../runtime/fault.ts'
+import { fenceFor, joinedLevelMax } from '../../../runtime/cluster/state/cluster-version.ts'
+import { hasSameBehaviour, sameBehaviour } from '../../../runtime/cluster/state/compatibility-setting.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { upgradeNotice } from '../../platform/compatibility-option.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { CouncilClient } from '../consensus/council-client.ts'
+
+const answerMs = 1_000
+const wayForward =
+  'Run Troupe 0.8.0 with the compatibility "0.8" and finalize it, or back up, stop all nodes, and start them all with this release. See docs/operations/upgrade-troupe.md.'
+
+export interface UpgradedCluster {
+  readonly councilClient: CouncilClient
+  readonly member: number
+  talk(member: number): { readonly line: { readonly isAttached: boolean } } | undefined
+  call(member: number, method: string, input: unknown): Promise<unknown>
+  refreshFormatLevel(): Promise<number>
+  warn(message: string): void
+}
+
+/** `wait`: check again, since this or another node has made progress or may yet · `refuse`: an older release runs. */
+export type UpgradeStep =
+  | { readonly action: 'wait' | 'rejoin' }
+  | { readonly action: 'refuse'; readonly fault: Fault }
+
+/** Why this release must not run actors in the cluster as it is. */
+export function upgradeProblem(facts: ClusterFacts): Fault | undefined {
+  const { formatLevel } = facts
+  if (formatLevel > oldestFormatLevel || (formatLevel === oldestFormatLevel && hasSameBehaviour(facts)))
+    return undefined
+  return new Fault('member-outdated', `Cannot host actors: ${stateOf(facts)}`, { hint: wayForward })
+}
+
+/** Call while `upgradeProblem` finds one, once every member that hosts actors is connected or removed. Never rejects. */
+export async function advanceUpgrade(cluster: UpgradedCluster, clock: Clock): Promise<UpgradeStep> {
+  const { facts } = cluster.councilClient
+  const { lastMember } = facts
+  const self = facts.member(cluster.member)
+  // An untrusted node may neither ask nor propose, so it waits for a trusted one.
+  if (self === undefined || !isTrusted(self)) return { action: 'wait' }
+  const members = [...facts.members()]
+  // After a full stop, the state still lists the old processes, which have no connection.
+  const peers = members.filter((one) => one !== self && cluster.talk(one.number)?.line.isAttached === true)
+  const levels = await Promise.all(
+    peers.map((peer) => within(clock, { ms: answerMs }, levelOf(cluster, peer))),
+  )
+  const older = peers.find((_, index) => isOlder(levels[index]))
+  if (older !== undefined) return { action: 'refuse', fault: mixRefused(older, facts) }
+  if (levels.some((level) => level === expired || level === undefined)) return { action: 'wait' }
+  if (facts.formatLevel < joinedLevelMax)
+    return {
+      action: members.every(({ supportedLevel }) => supportedLevel >= joinedLevelMax) ? 'rejoin' : 'wait',
+    }
+  // The council refuses the raise if a node has joined meanwhile, and the next step then asks that node too.
+  await raise(cluster, members, lastMember).catch(() => undefined)
+  return { action: 'wait' }
+}
+
+/** The newest format level of a member's release. Undefined if the member does not answer. */
+export async function levelOf(cluster: UpgradedCluster, { number }: Member): Promise<number | undefined> {
+  try {
+    if (number === cluster.member) return await cluster.refreshFormatLevel()
+    return Number(await cluster.call(number, 'format-level', null))
+  } catch (error) {
+    return Fault.is(error) && error.code === 'call-unknown' ? joinedLevelMax : undefined
+  }
+}
+
+function isOlder(level: unknown): boolean {
+  return typeof level === 'number' && level < newestFormatLevel
+}
+
+async function raise(
+  cluster: UpgradedCluster,
+  members: readonly Member[],
+  lastMember: number,
+): Promise<void> {
+  const { proposals } = cluster.councilClient
+  await proposals.order({ type: 'finalize', level: oldestFormatLevel, lastMember })
+  for (const member of members)
+    if (member.supportedLevel <= joinedLevelMax) await proposals.order(fenceFor(member, oldestFormatLevel))
+  if (hasSameBehaviour(cluster.councilClient.facts)) return
+  await proposals.order(sameBehaviour)
+  cluster.warn(upgradeNotice)
+}
+
+function mixRefused({ name }: Member, facts: ClusterFacts): Fault {
+  return new Fault(
+    'member-outdated',
+    `Cannot run beside the node "${name}": it runs an earlier release of Troupe, and ${stateOf(facts)}`,
+    { hint: wayForward },
+  )
+}
+
+function stateOf({ formatLevel }: ClusterFacts): string {
+  return formatLevel < oldestFormatLevel
+    ? `the cluster is at format level ${formatLevel} instead of ${oldestFormatLevel}`
+    : 'the cluster has another compatibility than "0.8"'
+}
