@@ -15,6 +15,8 @@ import type { ChildProcess } from 'node:child_process'
 export class MixedCluster {
   /** Starts nodes without a cluster. */
   isLone = false
+  /** `TROUPE_COMPATIBILITY` for the nodes of earlier releases. */
+  compatibility = ''
   readonly #folder = mkdtempSync(join(tmpdir(), 'troupe-mixed-'))
   readonly #store: string | undefined
   readonly #nodes = new Map<string, { http: number; peer: number; child?: ChildProcess; isReady?: boolean }>()
@@ -42,7 +44,7 @@ export class MixedCluster {
       ...secrets,
       TROUPE_ADMIN_TOKEN: adminToken,
       TROUPE_LOG: 'warn',
-      ...(!isCurrent && { NODE_OPTIONS: '' }),
+      ...(!isCurrent && { NODE_OPTIONS: '', TROUPE_COMPATIBILITY: this.compatibility }),
     }
     const options = { cwd: this.#folder, env }
     const run = (...args: string[]) =>

@@ -54,7 +54,7 @@ describe.each(releases)('commit %s', (release) => {
 })
 
 test.each(variations(releases))(
-  'a killed cluster of commit %s with expired certificates starts with every root and entity',
+  'a killed cluster of commit %s with expired certificates starts with every root and entity, and takes a transaction and a drain',
   async (release) => {
     await using cluster = unpack(release, 'cluster')
     await cluster.startAll('a', 'b', 'c')
@@ -64,5 +64,11 @@ test.each(variations(releases))(
     await cluster.kill('a', 'b', 'c')
     await cluster.startAll('a', 'b', 'c')
     await cluster.expectNoLoss('c')
+    const a = cluster.nodes.get('a')!
+    expect(await a.call('level')).toBe(9)
+    expect(await a.call('transfer')).toEqual([-5, 5])
+    expect(await a.call('drain', 'c')).toBe('draining')
+    expect(await a.call('transfer')).toEqual([-10, 10])
+    await cluster.expectNoLoss('a')
   },
 )

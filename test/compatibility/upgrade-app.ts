@@ -53,15 +53,7 @@ const invoice = defineWorkflow('invoice', async (flow) => {
   return paid
 })
 
-/** Its run fails on 0.2.0, and pauses on 0.3.0. */
-const declined = defineWorkflow('declined', (flow) =>
-  flow.step('charge', () => Promise.reject(new Error('Card declined')), {
-    retry: { attemptsMax: 1 },
-    compensate() {},
-  }),
-)
-
 export const app = defineApp({
   name: 'bank',
-  entities: [total, account, book, invoice, declined, ...(queue ? [queue] : [])],
+  entities: [total, account, book, invoice, ...(queue ? [queue] : [])],
 })

@@ -1,6 +1,6 @@
-// A cluster of each earlier release is upgraded, rolled back, upgraded again and finalized, under load.
+// A cluster of 0.8.0 is upgraded node by node, rolled back, upgraded again and finalized, under load. Any other
+// cluster refuses a new node, and is upgraded through a full stop.
 import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
@@ -10,15 +10,18 @@ import { postgresBin, startPostgres } from '../support/postgres.ts'
 import { releaseFolder } from '../support/programs.ts'
 import { MixedCluster } from './mixed-cluster.ts'
 
-const older = releaseFolder('ae06ed8')!
-const releases = [
-  { version: '0.2.0', previous: releaseFolder('6582be52')!, previousLevel: 3, declinedStatus: 'failed' },
-  { version: '0.3.0', previous: releaseFolder('cea627fa')!, previousLevel: 4, declinedStatus: 'paused' },
-  { version: '0.4.0', previous: releaseFolder('5cc15380')!, previousLevel: 5, declinedStatus: 'paused' },
-  { version: '0.5.0', previous: releaseFolder('b5fe44e1')!, previousLevel: 6, declinedStatus: 'paused' },
-  { version: '0.6.0', previous: releaseFolder('70f0c378')!, previousLevel: 7, declinedStatus: 'paused' },
-  { version: '0.7.0', previous: releaseFolder('252c4515')!, previousLevel: 8, declinedStatus: 'paused' },
+const previous = 'c106c6e4'
+const earlier = [
+  { version: '0.1.0', commit: 'ae06ed8' },
+  { version: '0.2.0', commit: '6582be52' },
+  { version: '0.3.0', commit: 'cea627fa' },
+  { version: '0.4.0', commit: '5cc15380' },
+  { version: '0.5.0', commit: 'b5fe44e1' },
+  { version: '0.6.0', commit: '70f0c378' },
+  { version: '0.7.0', commit: '252c4515' },
+  { version: '0.8.0', commit: previous },
 ]
+const hasHistory = releaseFolder(previous) !== undefined
 const names = ['a', 'b', 'c']
 
 /** Asks as a client would: again after a lost connection or an outage, but not after any other fault. */
@@ -78,142 +81,111 @@ function startLoad(cluster: MixedCluster) {
   }
 }
 
-describe.skipIf(older === undefined || postgresBin() === undefined).each(['disks', 'PostgreSQL'])(
+describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'PostgreSQL'])(
   'on %s',
   (store) => {
     const startStore = () => (store === 'disks' ? undefined : startPostgres())
 
-    test.each(releases)(
-      'an upgrade from $version can be undone until it is finalized, with exact totals',
-      async (from) => {
-        const { previous, previousLevel, declinedStatus } = from
-        await using server = await startStore()
-        await using cluster = new MixedCluster(server?.url)
-        for (const name of names) await cluster.start(name, previous)
-        using load = startLoad(cluster)
-        const finalize = () => cluster.post('commands/cluster/finalize', {}, 'a')
-        const advice = async () => JSON.stringify(await cluster.post('commands/service/check', {}, 'a'))
-        const newFeature = () =>
-          cluster.post('entities/query', {
-            type: 'account',
-            query: { where: { tags: { contains: 'open' } }, timeoutMs: 60_000 },
-          })
-        const ask = askerOf(cluster)
-        async function expectSameBehaviour(key: string) {
-          await ask(`declined/${key}`, 'start')
-          await expect.poll(() => ask(`declined/${key}`, 'status')).toMatchObject({ status: declinedStatus })
-        }
-        await expectSameBehaviour('before')
-        for (const release of ['current', previous, 'current'])
-          for (const name of names) {
-            await load.progress()
-            await cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')
-            await cluster.start(name, release)
-            if (release === 'current' && name === 'b')
-              await expect(finalize()).rejects.toThrow('an earlier release runs on c')
-          }
-        await load.progress()
-        await expectSameBehaviour('upgraded')
-        expect(await advice()).toContain('cluster finalize')
-        if (previousLevel === 3)
-          await expect(newFeature()).rejects.toMatchObject({ code: 'cluster-unfinalized' })
-        expect(await finalize()).toEqual({ previousLevel, formatLevel: 9 })
-        expect((await newFeature()).rows).not.toEqual([])
-        expect(await advice()).not.toContain('cluster finalize')
-        await cluster.stop('c')
-        await expect(cluster.start('c', previous)).rejects.toThrow(/cluster version/)
-        await cluster.start('c', 'current')
-        await load.progress()
-        await expectSameBehaviour('finalized')
-        await load.verify()
-      },
-    )
-
-    test.each([
-      ['0.3.0', '0.3', [releases[1]!]],
-      ['0.4.0 without finalizing', 'current', [releases[1]!, releases[2]!]],
-    ])(
-      'a cluster that has run %s continues with the compatibility %s',
-      async (_, expected, [first, ...later]) => {
-        await using server = await startStore()
-        await using cluster = new MixedCluster(server?.url)
-        for (const name of names) await cluster.start(name, first!.previous)
-        for (const release of [...later.map(({ previous }) => previous), 'current'])
-          for (const name of names) {
-            await cluster.stop(name)
-            await cluster.start(name, release)
-          }
-        await cluster.post('commands/cluster/finalize', {})
-        const file = join(temporaryFolder(), 'export.ndjson')
-        await cluster.post('commands/journal/export', { file })
-        expect(JSON.parse(readFileSync(file, 'utf8').split('\n')[0]!).compatibility ?? 'current').toBe(
-          expected,
-        )
-      },
-    )
-
-    test('a node refuses to run beside 0.1.0, and the way that it names works', async () => {
+    test('a rolling upgrade from 0.8.0 can be undone until it is finalized, with exact totals', async () => {
+      const old = releaseFolder(previous)!
       await using server = await startStore()
       await using cluster = new MixedCluster(server?.url)
-      const ask = askerOf(cluster)
-      for (const name of names) await cluster.start(name, older)
+      cluster.compatibility = '0.8'
+      for (const name of names) await cluster.start(name, old)
+      using load = startLoad(cluster)
+      const finalize = () => cluster.post('commands/cluster/finalize', {}, 'a')
+      const advice = async () => JSON.stringify(await cluster.post('commands/service/check', {}, 'a'))
+      for (const release of ['current', old, 'current'])
+        for (const name of names) {
+          await load.progress()
+          await cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')
+          await cluster.start(name, release)
+          if (release === 'current' && name === 'b')
+            await expect(finalize()).rejects.toThrow('an earlier release runs on c')
+        }
+      await load.progress()
+      expect(await advice()).toContain('cluster finalize')
+      expect(await finalize()).toEqual({ previousLevel: 9, formatLevel: 10 })
+      expect(await advice()).not.toContain('cluster finalize')
       await cluster.stop('c')
-      await expect(cluster.start('c', 'current')).rejects.toThrow('Stop all nodes')
-      await cluster.start('c', older)
-      await ask('account/ada', 'deposit', 5)
-      await Promise.all(names.map((name) => cluster.stop(name)))
-      await Promise.all(names.map((name) => cluster.start(name, 'current')))
-      expect(await cluster.post('commands/cluster/finalize', {})).toMatchObject({ formatLevel: 9 })
-      expect(await ask('account/ada', 'get')).toBe(105)
-    })
-  },
-)
-
-describe.skipIf(older === undefined).each(releases)(
-  'release $version',
-  ({ version, previous, previousLevel }) => {
-    test('answers the retries and results of this client', async () => {
-      await using cluster = new MixedCluster()
-      await cluster.start('a', previous)
-      using client = cluster.connect('a')
-      const [account, invoice] = [client.entity('account', 'ada'), client.entity('invoice', 'one')]
-      await account.ask('deposit', 5, { retry: true })
-      expect(await account.ask('get', undefined, { retry: true })).toBe(105)
-      await invoice.ask('start')
-      const result = invoice.result()
-      // Longer than one ask, which 0.2.0 lets expire.
-      await sleep(6_000)
-      for (const payload of [7, 0]) await invoice.ask('signal', { name: 'payment', payload })
-      expect(await result).toBe(7)
-    })
-
-    test('is listed, and prevents finalizing while its voter is down', async () => {
-      await using cluster = new MixedCluster()
-      const run = (command: string) => cluster.post(`commands/${command}`, {}, 'a')
-      const listed = async () =>
-        Object.fromEntries((await run('nodes')).nodes.map(({ name, release }) => [name, release]))
-      for (const name of names) await cluster.start(name, previous)
-      for (const name of ['a', 'b']) {
-        await cluster.stop(name)
-        await cluster.start(name, 'current')
-      }
-      await expect.poll(listed).toEqual({ a: '0.8.0', b: '0.8.0', c: version })
-      await expect.poll(async () => (await run('cluster')).voters).toHaveLength(3)
-      await cluster.stop('c', 'SIGKILL')
-      await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
-      await expect.poll(listed).not.toHaveProperty('c')
-      await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
+      await expect(cluster.start('c', old)).rejects.toThrow(/cluster version/)
       await cluster.start('c', 'current')
-      expect(await run('cluster/finalize')).toEqual({ previousLevel, formatLevel: 9 })
+      await load.progress()
+      await load.verify()
     })
 
-    test('refuses the folder of an upgraded node without a cluster', async () => {
-      const journal = join(temporaryFolder(), 'journal')
-      const args = [join(previous, 'dist/troupe.js'), '--journal', journal, 'spawn', 'counter', 'clicks']
-      const open = () => spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' })
-      expect(open()).toMatchObject({ status: 0 })
-      await (await startNode({ journal })).stop()
-      expect(open().stderr).toContain('journal-newer')
-    })
+    test.each(earlier)(
+      'a node refuses to run beside $version without a setting, and a full stop keeps exact totals',
+      async ({ commit }) => {
+        const old = releaseFolder(commit)!
+        await using server = await startStore()
+        await using cluster = new MixedCluster(server?.url)
+        const ask = askerOf(cluster)
+        for (const name of names) await cluster.start(name, old)
+        await cluster.stop('c')
+        await expect(cluster.start('c', 'current')).rejects.toThrow('stop all nodes')
+        await cluster.start('c', old)
+        // The workflows of 0.1.0 do not take the load's repeated signals.
+        using load = commit === 'ae06ed8' ? undefined : startLoad(cluster)
+        await (load?.progress() ?? ask('account/ada', 'deposit', 5))
+        await load?.progress()
+        await Promise.all(names.map((name) => cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')))
+        await Promise.all(names.map((name) => cluster.start(name, 'current')))
+        expect(await cluster.post('commands/cluster', {})).toMatchObject({ formatLevel: 9 })
+        if (load === undefined) expect(await ask('account/ada', 'get')).toBe(105)
+        await load?.progress()
+        await load?.verify()
+        expect(await cluster.post('commands/cluster/finalize', {})).toEqual({
+          previousLevel: 9,
+          formatLevel: 10,
+        })
+      },
+    )
   },
 )
+
+describe.skipIf(!hasHistory)('release 0.8.0', () => {
+  test('answers the retries and results of this client', async () => {
+    await using cluster = new MixedCluster()
+    await cluster.start('a', releaseFolder(previous)!)
+    using client = cluster.connect('a')
+    const [account, invoice] = [client.entity('account', 'ada'), client.entity('invoice', 'one')]
+    await account.ask('deposit', 5, { retry: true })
+    expect(await account.ask('get', undefined, { retry: true })).toBe(105)
+    await invoice.ask('start')
+    const result = invoice.result()
+    for (const payload of [7, 0]) await invoice.ask('signal', { name: 'payment', payload })
+    expect(await result).toBe(7)
+  })
+
+  test('is listed, and prevents finalizing while its voter is down', async () => {
+    await using cluster = new MixedCluster()
+    cluster.compatibility = '0.8'
+    const run = (command: string) => cluster.post(`commands/${command}`, {}, 'a')
+    const listed = async () =>
+      Object.fromEntries((await run('nodes')).nodes.map(({ name, release }) => [name, release]))
+    for (const name of names) await cluster.start(name, releaseFolder(previous)!)
+    for (const name of ['a', 'b']) {
+      await cluster.stop(name)
+      await cluster.start(name, 'current')
+    }
+    await expect.poll(listed).toEqual({ a: '0.9.0', b: '0.9.0', c: '0.8.0' })
+    await expect.poll(async () => (await run('cluster')).voters).toHaveLength(3)
+    await cluster.stop('c', 'SIGKILL')
+    await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
+    await expect.poll(listed).not.toHaveProperty('c')
+    await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
+    await cluster.start('c', 'current')
+    expect(await run('cluster/finalize')).toEqual({ previousLevel: 9, formatLevel: 10 })
+  })
+
+  test('refuses the folder of an upgraded node without a cluster', async () => {
+    const journal = join(temporaryFolder(), 'journal')
+    const program = join(releaseFolder(previous)!, 'dist/troupe.js')
+    const args = [program, '--journal', journal, 'spawn', 'counter', 'clicks']
+    const open = () => spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' })
+    expect(open()).toMatchObject({ status: 0 })
+    await (await startNode({ journal })).stop()
+    expect(open().stderr).toContain('journal-newer')
+  })
+})

@@ -63,10 +63,10 @@ export async function advanceUpgrade(cluster: UpgradedCluster, clock: Clock): Pr
   const older = peers.find((_, index) => isOlder(levels[index]))
   if (older !== undefined) return { action: 'refuse', fault: mixRefused(older, facts) }
   if (levels.some((level) => level === expired || level === undefined)) return { action: 'wait' }
-  if (facts.formatLevel < joinedLevelMax)
-    return {
-      action: members.every(({ supportedLevel }) => supportedLevel >= joinedLevelMax) ? 'rejoin' : 'wait',
-    }
+  if (facts.formatLevel < joinedLevelMax) {
+    const isListed = members.some((one) => one !== self && one.supportedLevel < joinedLevelMax)
+    return { action: isListed ? 'wait' : 'rejoin' }
+  }
   // The council refuses the raise if a node has joined meanwhile, and the next step then asks that node too.
   await raise(cluster, members, lastMember).catch(() => undefined)
   return { action: 'wait' }

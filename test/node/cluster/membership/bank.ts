@@ -29,6 +29,13 @@ export class Bank extends TestCluster {
     return this.running
   }
 
+  /** Starts stopped nodes at the same time, since each needs the others' votes. */
+  async restartAll(names) {
+    const nodes = await this.through(Promise.all(names.map((name) => this.begin(name, { load }))))
+    for (const { node } of nodes) node.entities(node.definitions.get('account'))
+    await this.advance(3_000)
+  }
+
   ask(name, path, message, timeoutMs = 1_000) {
     return refAt(this.node(name).node.runtime.host, path).ask(message, 1, { timeoutMs })
   }

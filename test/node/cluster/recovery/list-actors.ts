@@ -1,5 +1,5 @@
-// Durable actors that keep a list of numbers.
-import { defineActor } from 'troupe'
+// Durable actors that keep a list of numbers, and wallets for transactions.
+import { defineActor, defineEntity } from 'troupe'
 
 function defineList(name: string) {
   return defineActor(name, {
@@ -18,3 +18,8 @@ function defineList(name: string) {
 
 export const rootList = defineList('root')
 export const entityList = defineList('entity')
+
+export const wallet = defineEntity('wallet', {
+  state: () => ({ cents: 0 }),
+  on: { add: ({ state }, cents: number) => (state.cents += cents) },
+})

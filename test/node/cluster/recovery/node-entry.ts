@@ -1,6 +1,6 @@
 // A node in a child process, controlled over IPC by `NodeProcess`.
 import { startNode } from 'troupe'
-import { entityList, rootList } from './list-actors.ts'
+import { entityList, rootList, wallet } from './list-actors.ts'
 
 process.on('disconnect', () => process.exit(0))
 const options = JSON.parse(process.argv[2]!)
@@ -16,6 +16,16 @@ async function handle(method: string, [path, message, payload]: any[]) {
     case 'spawn':
       return (await node.spawn(rootList, { name: path, ...(node.cluster && { place: { node: node.name } }) }))
         .path
+    case 'level':
+      return node.formatLevel
+    case 'drain':
+      return (await node.admin.drain(path)).status
+    case 'transfer':
+      return await node.transact(
+        [node.entity(wallet, 'from'), node.entity(wallet, 'to')],
+        async (from, to) => [await from.ask('add', -5), await to.ask('add', 5)],
+        { retry: true },
+      )
     case 'accept-loss':
       return await node.cluster!.councilClient.proposals.order({ type: 'accept-loss', node: path })
     case 'awaited':
