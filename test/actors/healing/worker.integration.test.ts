@@ -23,9 +23,8 @@ test('the worker and the store share a dedicated thread, and repair after a kill
   let repairs = 0
   healing(node).addAction({ name: 'oil', risk: 'low', run: () => repairs++ })
   await expect.poll(areDedicated).toBe(true)
-  await expect(call('kill', { actor: 'healing/loop' })).rejects.toMatchObject({
-    hint: 'Use "healing/store".',
-  })
+  expect(await call('kill', { actor: 'healing/loop' })).toMatchObject({ path: 'healing/store' })
+  await expect.poll(areDedicated).toBe(true)
   await expect(call('ask', { actor: node.name, message: 'status' })).rejects.toMatchObject({
     hint: `Use "healing/node/${node.name}".`,
   })

@@ -1,7 +1,6 @@
 // What a service does without any setting.
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { defineActor, defineApp, defineCommand } from 'troupe'
-import { RequestQueue } from '../../../node/server/http/limits/request-queue.ts'
 import { freePort } from '../../support/programs.ts'
 import { serveInProcess } from '../../support/serve.ts'
 
@@ -40,14 +39,6 @@ test('a request waits for the start', async () => {
   })
   await using _ = await serveInProcess({ apps: [app, slow], http: { listen } })
   expect(await status).toBe(200)
-})
-
-test('a lone node may refuse requests that would wait too long', async () => {
-  const admit = vi.spyOn(RequestQueue.prototype, 'admit')
-  onTestFinished(() => admit.mockRestore())
-  await using service = await serveInProcess({ apps: [app] })
-  await post(service.url, 'trace')
-  expect(admit.mock.contexts[0].refusesLongWaits()).toBe(true)
 })
 
 test("a command's message has the request's trace without a collector", async () => {

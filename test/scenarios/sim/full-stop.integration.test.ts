@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { ClientMoves } from '../../../node/cluster/shutdown/client-moves.ts'
 import { Shutdown } from '../../../node/cluster/shutdown/shutdown.ts'
 
 const wait = (ms: number) => new Promise((resolve) => void setTimeout(resolve, ms))
@@ -72,6 +73,11 @@ test('a node may wait for a long handler while another node serves', async () =>
 })
 
 test("a long outage fails as Troupe's own guarantee, with the node's name", async () => {
+  const moveAll = Reflect.get(ClientMoves.prototype, 'moveAll')
+  // The planted bug: a stopping node serves its busy client although no other node is up.
+  using _ = vi.spyOn(ClientMoves.prototype, 'moveAll').mockImplementation(function (withinMs) {
+    return moveAll.call(this, withinMs)
+  })
   const report = await longestOutageMs(stopOfAll, 1_000).catch(String)
   expect(report).toMatch(/Troupe's own guarantees has failed.*C-ACCURACY: node [abc] .*15000 ms are allowed/)
   expect(report).toMatch(/ms {2}node [abc] has stopped/)

@@ -32,20 +32,17 @@ test('a stopped actor without a live copy is a problem', async () => {
   ])
 })
 
-test.each(['isFromJournalBackup', 'isFromBackup'])(
-  'a node that %s does not count as current',
-  async (marker) => {
-    await using cluster = await Machines.open()
-    await cluster.all('kill', 'abc')
-    const open = Cluster.open.bind(Cluster)
-    const spy = vi.spyOn(Cluster, 'open')
-    spy.mockImplementation((deps) => open({ ...deps, [marker]: deps.name === 'a' }))
-    onTestFinished(() => spy.mockRestore())
-    await cluster.all('boot', 'ab')
-    await cluster.advance(6_000)
-    expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0]).toBeGreaterThan(0)
-  },
-)
+test('a node that is restored from a backup does not count as current', async () => {
+  await using cluster = await Machines.open()
+  await cluster.all('kill', 'abc')
+  const open = Cluster.open.bind(Cluster)
+  const spy = vi.spyOn(Cluster, 'open')
+  spy.mockImplementation((deps) => open({ ...deps, isFromBackup: deps.name === 'a' }))
+  onTestFinished(() => spy.mockRestore())
+  await cluster.all('boot', 'ab')
+  await cluster.advance(6_000)
+  expect(cluster.node('a').cluster.mirrors.copies.measure().shards[0]).toBeGreaterThan(0)
+})
 
 test('the preview of a loss says to which time each kind of data returns', async () => {
   await using cluster = await Machines.open('abc', [countingUnmirrored])

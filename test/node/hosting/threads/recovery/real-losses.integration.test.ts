@@ -48,20 +48,16 @@ test('a replacement runs the files as they were, and refuses to start without on
   const { workerPool } = node.coordinator
   const prices = (key) =>
     node.entity(node.definitions.get('till'), key).ask('prices', undefined, { retry: true })
-  /** The first replacement is the spare, which has started earlier. */
-  const replaceTwice = async () => {
-    for (let n = 0; n < 2; n++) {
-      await Promise.allSettled(workerPool.members.map(({ ready }) => ready.promise))
-      await workerPool.inSlot(1).thread.terminate()
-    }
+  async function replace() {
+    await workerPool.inSlot(1).ready.promise
+    await workerPool.inSlot(1).thread.terminate()
   }
   release(300)
-  await replaceTwice()
+  await replace()
   expect(await prices('a')).toEqual([false, 3, 3, 3, 3, 3])
 
-  await workerPool.inSlot(0).ready.promise
   rmSync(join(folder.path, 'stripped.ts'))
-  await replaceTwice()
+  await replace()
   await expect(workerPool.inSlot(1).ready.promise).rejects.toThrow('stripped.ts has changed or is gone')
   expect((await prices('b')).slice(1)).toEqual([3, 3, 3, 3, 3])
 })

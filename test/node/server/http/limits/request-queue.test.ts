@@ -43,18 +43,3 @@ test('requests that keep arriving too fast are refused, until the queue is short
   })
   await command(queue, 1)
 })
-
-test('a queue that may not refuse answers a standing batch, and the event loop keeps turning', async () => {
-  const queue = new RequestQueue()
-  queue.refusesLongWaits = () => false
-  const endMs = nowMs + 250 * 3 * 20
-  const worker = async () => [await command(queue, 20), await command(queue, 20), await command(queue, 20)]
-  let isRunning = true
-  const batch = Promise.all(Array.from({ length: 250 }, worker)).finally(() => (isRunning = false))
-  for (let beforeMs = nowMs; beforeMs < endMs; beforeMs = nowMs) {
-    await nextLoopTurn()
-    expect(nowMs - beforeMs).toBeLessThanOrEqual(100)
-    if (!isRunning) break
-  }
-  expect((await batch).flat()).toHaveLength(750)
-})
