@@ -124,7 +124,8 @@ test('an entity whose index throws is logged, and makes results incomplete until
   const definition = counter(({ note }) => ({ length: note.length }))
   await node.entity(definition, 'good').ask('set', { note: 'x' })
   await node.entity(definition, 'bad').ask('set', { note: null })
-  expect(await node.query(definition)).toMatchObject({
+  await expect(node.query(definition)).rejects.toMatchObject({ code: 'index-incomplete' })
+  expect(await node.query(definition, { allowIncomplete: true })).toMatchObject({
     rows: [{ key: 'good' }],
     isComplete: false,
     waiting: 1,
