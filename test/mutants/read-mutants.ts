@@ -66,7 +66,7 @@ export const copyReadMutants: readonly Mutant[] = [
   {
     name: 'a node without a lease reads its own shards',
     file: 'node/features/queries/freshness/owner-follower.ts',
-    find: '!cluster.mayAct || ',
+    find: 'if (!cluster.mayAct) return undefined',
     plant: '',
     tests: [copies],
     testName: 'without its lease',

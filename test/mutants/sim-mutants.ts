@@ -243,7 +243,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     name: 'a torn write costs a node its copies',
     file: 'node/cluster/mirrors/in-sync/journal-registration.ts',
-    find: '&& this.#trustsTornTail)',
+    find: '&& this.#isOnlyTorn)',
     plant: '&& false)',
   },
   {

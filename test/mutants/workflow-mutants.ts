@@ -13,13 +13,13 @@ export const workflowMutants: readonly Mutant[] = [
   {
     name: 'any parent cancels a shared child',
     file: `${folder}/run.ts`,
-    find: '    if (isShared)\n',
-    plant: '    if (false)\n',
+    find: '    if (isShared) ',
+    plant: '    if (false) ',
   },
   {
     name: 'a parent that joins a child is not counted',
     file: `${folder}/waiting-parents.ts`,
-    find: '  return countsParents(formatLevel) && isActive(history) && !waitingCallsOf(history).has(call)',
+    find: '  return isActive(history) && !waitingCallsOf(history).has(call)',
     plant: '  return false',
     // It matters only for the first seconds of a wait, which the trees do not judge.
     tests: ['test/node/features/workflows/children.test.ts'],

@@ -1,6 +1,5 @@
 // Generation and revision of whole definitions, with scripted replies and real tools, checks and runs.
-import { Node } from 'troupe'
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { checkDraft } from '../../../actors/agents/data/check.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { atSeven, files, finished, report, request, run, startModel } from './analyst.ts'
@@ -103,11 +102,6 @@ test("keeps the user's edits, also one that is saved during a revision", async (
   expect((await generate({}, report)).yaml).toContain('output/report-2.duckdb')
   await service.call('pipeline save', { definition: `${definition}# Later\n` })
   await expect(service.call('pipeline approve', { id })).rejects.toMatchObject({ code: 'version-conflict' })
-})
-
-test('waits for the end of an upgrade', async () => {
-  using _ = vi.spyOn(Node.prototype, 'formatLevel', 'get').mockReturnValue(5)
-  await expect(generate({ full: true }, report)).rejects.toMatchObject({ code: 'cluster-unfinalized' })
 })
 
 test('reports a timeout as a warning', async () => {

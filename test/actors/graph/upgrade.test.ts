@@ -1,11 +1,8 @@
-// Graphs and linked folders of release 0.2, and what is written while a cluster may roll back to it.
-import { readFileSync, readdirSync } from 'node:fs'
+// Graphs and linked folders of release 0.2.
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { brotliDecompressSync, inflateRawSync } from 'node:zlib'
-import { unpack } from 'msgpackr'
+import { brotliDecompressSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { startDevice, unlockDevice } from '../../../actors/graph/device.ts'
-import { decrypt } from '../../../actors/graph/keys/crypto.ts'
 import { edit, move } from './linked.ts'
 import { deliver, filesIn, folderWith, open } from './support.ts'
 
@@ -45,34 +42,4 @@ test('opens with its history and IDs, and merges its edits with later ones', asy
       'a.pdf': '%PDF',
     })
   expect([b.graph.get('a.pdf').text, a.warnings, b.warnings]).toEqual(['Signed', [], []])
-})
-
-test('writes format 2 until the cluster is finalized', async () => {
-  const [data, vault] = [
-    folderWith(),
-    folderWith({ 'a.md': '---\nn: 1\n---\na', 'a.png': '\0', 'a.csv': 'x' }),
-  ]
-  let level = 3
-  await using device = await startDevice(
-    data,
-    await unlockDevice(data, undefined),
-    {},
-    { formatLevel: () => level, fillLog: async () => {}, fillRoster() {} },
-  )
-  const { graph, log, roster, folder } = device
-  const isFormat2 = () =>
-    Array.from({ length: graph.version }, (_, index) => log.atVersion(index + 1)).every(
-      ({ keyId, body }) => 'edits' in unpack(inflateRawSync(decrypt(roster.state.keys[keyId]!, body))),
-    )
-  await folder.add(vault)
-  move(vault, 'a.md', 'b.md')
-  await folder.sync()
-  expect([isFormat2(), readdirSync(join(data, 'chunks-1'))]).toEqual([true, []])
-  level = 4
-  graph.update([{ op: 'put', id: 'b', properties: { n: 2 } }])
-  await folder.sync()
-  expect([isFormat2(), filesIn(vault)]).toEqual([
-    false,
-    { 'b.md': '---\nn: 2\n---\na', 'a.png': '\0', 'a.csv': 'x' },
-  ])
 })

@@ -1,5 +1,4 @@
 // The accounts of people who sign in through a provider, with the token shapes of common providers.
-import { Node } from 'troupe'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { services } from '../../../actors/identity/services.ts'
 import { serveInProcess } from '../../support/serve.ts'
@@ -156,25 +155,16 @@ test('shows chosen claims to policies, and writes nothing for a known bearer tok
   await expect(logIn({ id: { ...id, odd: 'x'.repeat(9_000) } })).rejects.toThrow('more than 8192')
 })
 
-test('stores no account before the cluster is finalized, and then keeps logins, bans, voters and policies', async () => {
-  const { call, ids, logIn, sign, node } = await start(
-    { oidcRoles: ['staff=voter'] },
-    { apps: ['governance'] },
-  )
-  using level = vi.spyOn(Node.prototype, 'formatLevel', 'get').mockReturnValue(3)
+test('an account keeps the logins, bans, voters and policies of all its subjects', async () => {
+  const { call, ids, logIn, sign } = await start({ oidcRoles: ['staff=voter'] }, { apps: ['governance'] })
   const [name, tokens] = [`oidc:${email}`, [await logIn(okta), await sign(okta.access)]]
-  expect(await ids(tokens)).toEqual(['oidc:00u1', name])
+  expect(await ids(tokens)).toEqual(['oidc:00u1', 'oidc:00u1'])
   await call('voter add', { name })
   await call('policy set', {
     name: 'p',
     policy: `forbid (principal == User::"${name}", action == Action::"role list", resource);`,
   })
   await call('user ban', { name })
-  expect(await codeOf(call('user grant', { name, role: 'view' }))).toBe('cluster-unfinalized')
-  expect(await codeOf(call('token create', { name: 'ci' }, tokens[0]))).toBe('cluster-unfinalized')
-  const { users, oidcBans } = services(node).replica.records
-  expect([users.size, [...oidcBans.keys()]]).toEqual([0, [name]])
-  level.mockReturnValue(4)
   expect([await ids([tokens[1]]), await ids([tokens[0]])]).toEqual([[undefined], [undefined]])
   expect(await call('user list')).toMatchObject([{ subjects: ['oidc:00u1', name], ban: 'no reason given' }])
   await call('user unban', { name })

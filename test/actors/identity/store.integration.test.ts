@@ -59,17 +59,13 @@ test("a ban ends on the node's clock", async () => {
   }
 })
 
-test('outgrows one snapshot only at format level 4', async () => {
+test('outgrows one snapshot', async () => {
   const data = temporaryFolder()
   await using service = await serveInProcess({ data })
   const { replica } = services(service.node)
   const write = (batch: number) =>
     replica.update(() => Array.from({ length: 800 }, (_, index) => secret(`${batch} ${index}`, 0)))
-  using level = vi.spyOn(service.node.runtime.host, 'formatLevel').mockReturnValue(3)
-  await write(0)
-  await expect(write(1)).rejects.toMatchObject({ code: 'identity-full' })
-  level.mockReturnValue(4)
-  for (const batch of [1, 2]) await write(batch)
+  for (const batch of [0, 1, 2]) await write(batch)
   await service.stop()
   await using restarted = await serveInProcess({ data })
   expect(await services(restarted.node).vault.list()).toHaveLength(2_400)

@@ -3,7 +3,6 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { defineActor } from 'troupe'
-import { clusterKey } from 'troupe/identity'
 import { ledger, verifyExport } from 'troupe/ledger'
 import { expect, test, vi } from 'vitest'
 import { Tree } from '../../../actors/ledger/tree.ts'
@@ -114,10 +113,9 @@ test('deduplicates retries and refuses invalid entries and those of operators', 
     [0, 0, 0].map((index) => ({ index })),
   )
   expect(await actor.ask('append', { ...entry, id: undefined })).toEqual({ index: 1 })
-  // The form in which a node older than version 0.2.0 sends a batch.
-  const batch = clusterKey(node).sign('ledger append', 'writer\n0\n{"kind":"a"}')
-  const send = (signed) => node.find('ledger/log').ask('append', signed)
-  expect([await send(batch), await send(batch.text)]).toEqual([[2], [2]])
+  const batch = 'writer\n0\n{"kind":"a"}'
+  const send = () => node.find('ledger/log').ask('append', batch)
+  expect([await send(), await send()]).toEqual([[2], [2]])
   await expect(
     node.apps.call('ask', { actor: 'ledger/log', message: 'append', payload: batch }),
   ).rejects.toMatchObject({ code: 'message-forbidden' })

@@ -1,8 +1,7 @@
 // The pipelines app over HTTP, in a browser and on a cluster.
 import { join } from 'node:path'
-import { Node } from 'troupe'
 import { writeSalesSample } from 'troupe/pipelines'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { runCli, serveInProcess } from '../../support/serve.ts'
 import { api, eventually, project } from './fixtures.ts'
@@ -50,19 +49,6 @@ test('keeps versions, deletes softly and starts runs from a webhook', async () =
   await expect
     .poll(async () => JSON.stringify(await service.call('ledger list', {})), eventually)
     .toContain('default/idle')
-})
-
-test('saves options that 0.2.0 lacks only after the upgrade is finalized', async () => {
-  await using service = await serveInProcess({ apps: ['pipelines'] })
-  const save = (option: string) =>
-    service.call('pipeline save', {
-      definition: `name: p\ntasks: { a: { sql: SELECT 1 AS id }, b: { inputs: [a], write: { path: w.db, table: t, mode: replace, ${option} } } }`,
-    })
-  using level = vi.spyOn(Node.prototype, 'formatLevel', 'get').mockReturnValue(3)
-  await save('')
-  await expect(save('scope: { source: eu }')).rejects.toMatchObject({ code: 'cluster-unfinalized' })
-  level.mockReturnValue(4)
-  expect(await save('scope: { source: eu }')).toMatchObject({ version: 2 })
 })
 
 test('with TROUPE_URL, runs a saved pipeline on the server and a file locally', async () => {

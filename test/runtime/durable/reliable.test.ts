@@ -456,16 +456,13 @@ test('a full outbox rejects sends until it has capacity', async () => {
   await ada.ask('notify', { to: bob, ids: ['more'] })
 })
 
-test('a receiver at its sender limit rejects new senders until its cluster is finalized', async () => {
+test('a durable receiver takes more senders than the limit of a volatile one', async () => {
   const { node, ada, bob } = await bank()
-  node.runtime.host.formatLevel = () => 3
   const { deliveryState } = node.runtime.cellAt('bank/bob')!.extras.durable!
   deliveryState.apply({ handled: Array.from({ length: sendersMax }, (_, i) => [`s${i}`, 's', 1] as const) })
   await ada.ask('notify', { to: bob, ids: ['a'] })
-  await node.settle()
-  expect(node.runtime.host.deadLetters.counts()).toEqual({ 'senders-full': 1 })
-  node.runtime.host.formatLevel = () => 4
   await node.advance(2_000)
+  expect(node.runtime.host.deadLetters.counts()).toEqual({})
   expect(await bob.ask('log')).toEqual(['+a'])
   await node.stop()
 })

@@ -204,8 +204,6 @@ test('misuse gets a fault, and changes nothing', async () => {
     expect(await slow).toBe('transaction-aborted')
   }
   expect(await at.balances()).toEqual([10, 10])
-  node.runtime.host.formatLevel = () => 3
-  expect(await codeOf(node.transact(pair, move(1)))).toBe('cluster-unfinalized')
 })
 
 test('runs in a task, and in a workflow as its caller', async () => {

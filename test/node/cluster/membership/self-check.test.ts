@@ -136,7 +136,7 @@ test('the lease that the doctor recommends bridges the pauses, and is waited out
 
 test('in every split of up to six nodes, the smaller side yields first', () => {
   for (let count = 2; count <= 6; count++) {
-    const hosts = Array.from({ length: count }, (_, index) => ({ number: index + 1, supportedLevel: 3 }))
+    const hosts = Array.from({ length: count }, (_, index) => ({ number: index + 1 }))
     for (let bits = 1; bits < 2 ** count - 1; bits += 2) {
       const [withOldest, rest] = [1, 0].map((bit) =>
         hosts.filter((_, index) => ((bits >> index) & 1) === bit),

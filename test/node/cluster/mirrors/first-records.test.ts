@@ -10,8 +10,8 @@ const [bank, ada] = ['bank', 'bank/ada']
 const discarded = new Fault('journal-failed', 'Cannot append: nothing was stored', { hint: 'Retry.' })
 
 /** The bank lives in a, and its mirror b is in sync. */
-async function begin(supportedLevel?: number): Promise<MirrorFixture> {
-  const nodes = new MirrorFixture(supportedLevel)
+async function begin(): Promise<MirrorFixture> {
+  const nodes = new MirrorFixture()
   nodes.town.claim(a, bank, { onLoss: 'follow' })
   nodes.decide({ type: 'mirror', number: a, mirrors: [b] })
   await nodes.persist(a, bank)
@@ -64,12 +64,6 @@ test('a first record is acknowledged only once the mirror has it', async () => {
   nodes.node(b).disk.letGo()
   await nodes.calm()
   expect(isAcked()).toBe(true)
-})
-
-test('a mirror of an older release is opened first', async () => {
-  const nodes = await begin(2)
-  expect((await nodes.persist(a, ada))()).toBe(true)
-  expect(nodes.sent).toEqual(['open', 'opened', 'copy', 'copied'])
 })
 
 test('a mirror refuses the first record of a node that has lost the root', async () => {

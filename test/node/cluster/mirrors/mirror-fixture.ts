@@ -35,8 +35,8 @@ export class MirrorFixture {
   /** By member number. */
   readonly #nodes = new Map<number, FixtureNode>()
 
-  constructor(supportedLevel = supportedClusterVersion) {
-    for (const name of ['a', 'b', 'c']) this.town.join(name, { supportedLevel })
+  constructor() {
+    for (const name of ['a', 'b', 'c']) this.town.join(name, { supportedLevel: supportedClusterVersion })
     for (const { number } of this.town.state.members()) {
       this.town.do({ type: 'journal', member: number, position: 1, condition: 'intact', importedTypes: [] })
       this.town.do({ type: 'up', number })

@@ -121,7 +121,9 @@ test('a replica catches up although its actor replaces its state during every re
   await clock.advance(10)
   const hot = await opening
   const acknowledged = []
-  let seq = 0
+  // A first record would need no catch-up.
+  await new Promise((resolve) => journal.append(hot.next({ kind: 'whole', seq: 1, keepFrom: 1 }), resolve))
+  let seq = 1
   async function write() {
     const append = hot.next({ kind: 'whole', seq: ++seq, keepFrom: seq })
     await new Promise((resolve) => journal.append(append, resolve))
@@ -139,7 +141,7 @@ test('a replica catches up although its actor replaces its state during every re
   await road.say({ ...notOpen, isOpen: true })
   await clock.advance(2 * copyRetryMs)
   expect(road.openings).toHaveLength(1)
-  expect(acknowledged).toEqual(Array.from({ length: seq }, (_, index) => index + 1))
+  expect(acknowledged).toEqual(Array.from({ length: seq - 1 }, (_, index) => index + 2))
 })
 
 test('a history of large records is copied in small batches, with its snapshots', async () => {

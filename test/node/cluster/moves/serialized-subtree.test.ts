@@ -8,7 +8,6 @@ import { quiesce } from '../../../../runtime/migration/quiesce.ts'
 import { restore } from '../../../../runtime/migration/restore.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { startTestNode } from 'troupe/testing'
-import { tallyOf } from '../../../../runtime/diagnostics/accounting.ts'
 import { traveller } from '../../hosting/threads/fixtures/movable-actors.ts'
 import type { Captured } from '../../../../runtime/migration/captured.ts'
 import type { Random } from '../../../../runtime/contracts/random.ts'
@@ -52,20 +51,6 @@ test('round-trips a capture with attachments', async () => {
     ['kid', 'kid'],
   ])
   expect(copy.cells[0]?.stash[0]?.payload).toEqual(new Uint8Array(20_000).fill(7))
-})
-
-test('accepts a capture from an older node with fewer counters', async () => {
-  await using node = await startTestNode({ threads: 1, load })
-  const value = deserializeSubtree(serializeSubtree(await captured(node)), refAt) as Captured
-  for (const { counts } of value.cells)
-    for (const name of ['faults', 'goodBelow', 'failedBelow'])
-      expect(Reflect.deleteProperty(counts, name)).toBe(true)
-  const { host, guardian } = node.runtime
-  const context = restoreContextOf(node.coordinator!.rootHost, () => ({}) as never)
-  const { handled } = value.cells[0]!.counts
-  const arrival = restore(host, guardian, validateCapture(value, 'ada'), context)
-  arrival.activate()
-  expect(tallyOf(node.runtime.cellAt('ada')!)).toEqual({ good: handled, failed: 0 })
 })
 
 test('detects a flipped bit', async () => {

@@ -3,7 +3,6 @@ import { expect, test, vi } from 'vitest'
 import { variations } from '../../../support/variations.ts'
 import { PostgresCouncil } from '../../../../node/stores/postgres/council/postgres-council.ts'
 import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
-import { formatLevels } from '../../../../runtime/format-level.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { poster, shop } from './print-shop.ts'
@@ -280,20 +279,3 @@ test.for(['before', 'after'])(
     expect(marks.filter((mark) => mark !== 'first')).toEqual([1, 2, 3])
   },
 )
-
-test("mail that names no handoff, like an earlier release's, is delivered", async () => {
-  await using cluster = new Bank()
-  const entity = await open(cluster, 2)
-  for (const node of entity.nodes)
-    vi.spyOn(node.cluster.facts, 'formatLevel', 'get').mockReturnValue(formatLevels.keptHandoffMail - 1)
-  using calls = vi.spyOn(entity.owner.coordinator.rootHost.endpoint, 'callInBulk')
-  entity.keepBusy(100)
-  await cluster.advance(5)
-  for (const method of ['tell', 'ask']) entity.send(entity.nodes, 2, method)
-  await cluster.through(entity.handOff())
-  await cluster.advance(2_000)
-
-  const mail = calls.mock.calls.filter(([, method]) => method === 'handoff-mail')
-  expect(mail.map(([, , { handoff }]) => handoff)).toEqual(Array(12).fill(undefined))
-  await entity.expectAllHandled()
-})

@@ -130,9 +130,8 @@ test('another parent is refused only if the key has the ids of both', async () =
   })
 })
 
-test('a parent that began before parents were counted leaves a child that another has only just joined', async () => {
+test('a parent leaves a child that another has only just joined', async () => {
   await using node = await startTestNode()
-  node.runtime.host.formatLevel = () => 8
   const rates = defineWorkflow('rates', (flow) => flow.waitFor('go'))
   const invoice = defineWorkflow('invoice', (flow) => flow.child(rates, 'today'))
   for (const key of ['x', 'z']) await node.entity(invoice, key).ask('start')

@@ -51,24 +51,3 @@ test.each(['backup-open', 'backup-pause', 'backup-resume'])(
     expect(hasPayment).toEqual([true, true])
   },
 )
-
-test('includes nodes of 0.2.0, and names those that wrote during the cut', async () => {
-  const open = new Set<unknown>()
-  let count = 0
-  const trusted = ['idle', 'busy'].map((name) => ({ name, peer: '', addresses: [] }))
-  const result = await withCut(
-    {
-      clock: new SystemClock(),
-      placement: async () => ({ version: 0, others: [], trusted }),
-      async request({ name }, { type, id }) {
-        if (type === 'backup-close') return open.delete(id)
-        if (type !== 'backup-open') throw new Error('the request or its snapshot is unknown')
-        open.add(`${++count}`)
-        return { id: `${count}`, files: [{ path: 'log/1.log', bytes: name === 'busy' ? count : 1 }] }
-      },
-    },
-    async (parts, _placement, unpaused) => ({ parts: parts.length, unpaused }),
-  )
-  expect(result).toEqual({ parts: 4, unpaused: ['busy'] })
-  expect(open.size).toBe(0)
-})

@@ -93,7 +93,7 @@ test('a removal is decided once, and again only when it was refused or the membe
   monitor.leads({ term: 1, grantsBeforeMs: 0 })
   monitor.connected(2)
   monitor.connected(3)
-  await clock.advance(3_000)
+  await clock.advance(4_700)
   expect(decisions.map(({ subject, judgement }) => [subject, judgement])).toEqual([
     [2, { act: 'remove', why: 'silent' }],
   ])

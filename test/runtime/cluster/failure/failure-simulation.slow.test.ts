@@ -24,8 +24,8 @@ function lose(cluster: SimulatedCluster, how: string, member: number): void {
 
 describe.each([
   ['killed', 1_500],
-  ['stopped', 3_000],
-  ['cut off', 3_000],
+  ['stopped', 3_700],
+  ['cut off', 3_700],
 ])('a member that is %s', (how, withinMs) => {
   test.each(['a follower', 'the leader'])(
     `is removed within ${withinMs} ms, 95 times of 100, if it is %s`,
@@ -133,10 +133,10 @@ test('removes a member that cannot receive as deaf, and one that cannot send as 
   const { cluster, leader } = grown({ ...lan, count: 5, seed: 'one way' })
   const [deaf, silent] = [1, 2, 3, 4, 5].filter((member) => member !== leader) as [number, number]
   for (const other of cluster.nodes.keys()) cluster.cut(other, deaf)
-  expect(cluster.untilRemoved(deaf)).toBeLessThan(3_000)
+  expect(cluster.untilRemoved(deaf)).toBeLessThan(3_700)
   expect(cluster.decisions.at(-1)).toMatchObject({ subject: deaf, judgement: { why: 'deaf' } })
   for (const other of cluster.nodes.keys()) cluster.cut(silent, other)
-  expect(cluster.untilRemoved(silent)).toBeLessThan(3_000)
+  expect(cluster.untilRemoved(silent)).toBeLessThan(3_700)
   expect(cluster.decisions.at(-1)).toMatchObject({ subject: silent, judgement: { why: 'silent' } })
   cluster.run(20_000)
   expect(cluster.removals.size).toBe(2)

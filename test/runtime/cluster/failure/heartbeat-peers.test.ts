@@ -5,6 +5,7 @@ import {
   fullMeshMembersMax,
   neighboursMax,
 } from '../../../../runtime/cluster/failure/heartbeat-peers.ts'
+import { expulsionSilenceMs } from '../../../../runtime/cluster/failure/timing.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 const votersMax = 5
@@ -51,7 +52,7 @@ test.each([
   expect(cluster.untilRemoved(dead)).toBeLessThan(1_500)
   const stopped = pick(cluster.leader!) + 5
   cluster.stop(stopped, Infinity)
-  expect(cluster.untilRemoved(stopped)).toBeLessThan(3_000)
+  expect(cluster.untilRemoved(stopped)).toBeLessThan(expulsionSilenceMs + 200)
   cluster.run(5_000)
   expect([...cluster.removals.keys()]).toEqual([dead, stopped])
   expect(cluster.trespasses).toEqual([])

@@ -12,7 +12,7 @@ const suspicion = (member: number, over: Partial<Suspicion> = {}): Suspicion => 
   member,
   says: 'suspects',
   evidence: 'silence',
-  silentMs: 2_000,
+  silentMs: 3_700,
   phi: 12,
   forMs: 1_200,
   hadConnection: true,
@@ -93,7 +93,7 @@ describe('the removal policy', () => {
     ],
     [
       'the silence is short',
-      facts([member(1, [suspicion(3, { silentMs: 1_799 })]), member(2, suspects3), member(3)]),
+      facts([member(1, [suspicion(3, { silentMs: 3_499 })]), member(2, suspects3), member(3)]),
       3,
       'keep',
       'too-soon',
@@ -108,8 +108,8 @@ describe('the removal policy', () => {
     [
       'it flaps, and more has passed',
       facts([
-        member(1, [suspicion(3, { flaps: 9, silentMs: 3_300 })]),
-        member(2, [suspicion(3, { silentMs: 3_300 })]),
+        member(1, [suspicion(3, { flaps: 9, silentMs: 5_000 })]),
+        member(2, [suspicion(3, { silentMs: 5_000 })]),
         member(3),
       ]),
       3,
@@ -200,7 +200,7 @@ describe('the removal policy', () => {
       facts([
         member(1, []),
         member(2, []),
-        member(3, report([suspicion(1), suspicion(2)], { leaderHeardMs: 2_000 })),
+        member(3, report([suspicion(1), suspicion(2)], { leaderHeardMs: 3_700 })),
       ]),
       3,
       'remove',
@@ -335,7 +335,7 @@ test('a decision is plain data and can be explained after storage', () => {
     '  listened to   2: 1, 2',
     '  against it    2 of 2',
     '  1 says        suspects: refused, silent for 400 ms, phi 12, for 1200 ms, said 100 ms ago',
-    '  2 says        suspects: silence, silent for 2000 ms, phi 12, for 1200 ms, said 100 ms ago; cleared 2 times recently',
+    '  2 says        suspects: silence, silent for 3700 ms, phi 12, for 1200 ms, said 100 ms ago; cleared 2 times recently',
     '  last granted  received 5000 ms before the decision',
     '  lease         1200 ms, drift 1 %, margin 50 ms; over for certain 3726 ms before the decision',
   ])

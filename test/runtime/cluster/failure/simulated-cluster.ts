@@ -1,5 +1,4 @@
 // Failure monitors on unreliable simulated links with a minimal council. Checks that removed members never act.
-import { expulsionSilenceMs } from '../../../../runtime/cluster/failure/timing.ts'
 import { FailureMonitor } from '../../../../runtime/cluster/failure/failure-monitor.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { EventLoop, SimulatedProcess } from './event-loop.ts'
@@ -133,7 +132,6 @@ export class SimulatedCluster {
       applied: (applied) => this.#applied(member, applied),
     })
     const monitor: FailureMonitor = new FailureMonitor({
-      silenceMs: () => expulsionSilenceMs.brief,
       self: member,
       clock: process,
       random,

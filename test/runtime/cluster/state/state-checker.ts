@@ -1,5 +1,5 @@
 // Rebuilds a model from change events alone and checks the cluster state against it.
-import { formatLevels } from '../../../../runtime/format-level.ts'
+import { councilLevels } from '../../../../runtime/cluster/state/council-levels.ts'
 import { writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { hosting } from '../../../../runtime/cluster/placement/hosting.ts'
@@ -256,7 +256,7 @@ export class StateChecker {
     for (const now of facts.shards()) {
       const before = this.#previousShards[now.shard] ?? { owner: 0, from: 0 }
       const isRecorded =
-        this.#previousLevel >= formatLevels.keptHandoffMail && writerOf(now) !== writerOf(before)
+        this.#previousLevel >= councilLevels.keptHandoffMail && writerOf(now) !== writerOf(before)
       // One command can complete a handoff and begin the next.
       const takenOver = now.from === 0 ? now.epoch : now.epoch - 1
       if (now.writerEpoch !== (isRecorded ? takenOver : before.writerEpoch))

@@ -22,10 +22,10 @@ test('with one mirror, a node asks only the owner whose copy it lacks', async ()
   }
 })
 
-test('the owners answer until the cluster is finalized', async () => {
-  const cluster = await ShelfCluster.open({ foundingLevel: 8 })
+test('a copy answers before and after the cluster is finalized', async () => {
+  const cluster = await ShelfCluster.open({ foundingLevel: 9 })
   const [a, b] = cluster.running
-  expect(await cluster.remoteReadsOf(a)).not.toEqual([])
+  expect(await cluster.remoteReadsOf(a)).toEqual([])
   await cluster.through(clusterFinalize.run({}, { node: a.node }))
   await cluster.warmUp()
   expect(await cluster.remoteReadsOf(b)).toEqual([])
