@@ -10,8 +10,6 @@ import type { ServerFrame } from '../protocol.ts'
  * gossip, and what they have sent before may still wait for a commit.
  */
 const overlapMs = 2_000
-/** How long after that the new socket may still repeat a message that has no key. */
-const keylessRepeatMs = 250
 
 export class Subscription extends Watch {
   #overlap: TopicOverlap | undefined
@@ -51,6 +49,5 @@ export class Subscription extends Watch {
     const overlap = this.#overlap
     if (overlap === undefined || this.connection.previous.some((one) => one.has(this.id))) return
     for (const frame of overlap.previousEnded()) this.receiver.receive(frame)
-    this.connection.schedule(() => overlap.forgetContents(), keylessRepeatMs)
   }
 }

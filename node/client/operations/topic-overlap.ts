@@ -1,14 +1,12 @@
 // While a subscription moves, both sockets carry its messages. The previous socket delivers until it has ended. The new
-// one then continues, without what was delivered. Repeats are recognized by their key, or by their content if a node of
-// 0.4.0 has published them.
+// one then continues, without what was delivered. Repeats are recognized by their key.
 import type { ServerFrame } from '../protocol.ts'
 
 type Message = ServerFrame & { readonly key?: string | undefined }
 
 export class TopicOverlap {
   /** From the previous socket, and not yet seen on the new one. */
-  readonly #keys = new Set<string>()
-  #contents: string[] = []
+  readonly #keys = new Set<Message['key']>()
   /** From the new socket; undefined once the previous one has ended. */
   #buffered: Message[] | undefined = []
 
@@ -18,10 +16,9 @@ export class TopicOverlap {
 
   /** @returns whether to deliver it */
   fromPrevious(frame: Message): boolean {
-    if (frame.key === undefined) this.#contents.push(JSON.stringify(frame))
     // A second move can begin before the first has ended, and then two previous sockets carry the message.
-    else if (this.#keys.has(frame.key)) return false
-    else this.#keys.add(frame.key)
+    if (this.#keys.has(frame.key)) return false
+    this.#keys.add(frame.key)
     return true
   }
 
@@ -31,10 +28,7 @@ export class TopicOverlap {
       this.#buffered.push(frame)
       return false
     }
-    if (frame.key !== undefined) return !this.#keys.delete(frame.key)
-    const at = this.#contents.indexOf(JSON.stringify(frame))
-    if (at >= 0) this.#contents.splice(at, 1)
-    return at < 0
+    return !this.#keys.delete(frame.key)
   }
 
   /** @returns the messages that only the new socket has carried */
@@ -42,10 +36,5 @@ export class TopicOverlap {
     const buffered = this.#buffered ?? []
     this.#buffered = undefined
     return buffered.filter((frame) => this.fromCurrent(frame))
-  }
-
-  /** Later messages may equal earlier ones without being repeats. */
-  forgetContents(): void {
-    this.#contents = []
   }
 }

@@ -26,7 +26,7 @@ export interface Changes {
 }
 
 interface Poll {
-  readonly topics: ReadonlySet<string> | undefined
+  readonly topics: ReadonlySet<string>
   /** @param count none of its topics has changed up to this */
   wake(this: void, count: number): void
 }
@@ -48,8 +48,8 @@ export class ChangeLog {
   readonly #lastOfTopic = new Map<string, number>()
   #position = 0
   #isReading = false
-  /** Its sources, each of which ends when no poll has needed it for a while. */
-  readonly #sources = new Map<'feed' | 'own-appends', { readonly unsubscribe: () => void; idle?: Alarm }>()
+  /** Ends when no poll has needed it for a while. */
+  #source: { readonly unsubscribe: () => void; idle?: Alarm } | undefined
 
   constructor(node: LiveNode) {
     this.#node = node
@@ -67,15 +67,15 @@ export class ChangeLog {
     if (this.#keys.length > 2 * keysKept) this.#keys = this.#keys.slice(-keysKept)
     if (added.size === 0) return
     for (const topic of added) this.#lastOfTopic.set(topic, this.#count)
-    for (const { topics, wake } of this.#waiting) if (topics?.isDisjointFrom(added) !== true) wake(count)
+    for (const { topics, wake } of this.#waiting) if (!topics.isDisjointFrom(added)) wake(count)
   }
 
-  /** Waits a while for the changes after a cursor. @param named its topics; versions before 0.5.0 name none, and get all */
-  async poll(after: ChangeCursor | null, named?: readonly string[]): Promise<Changes> {
-    const topics = named && new Set(named)
-    this.#follow(topics === undefined)
+  /** Waits a while for the changes of these topics after a cursor. */
+  async poll(after: ChangeCursor | null, named: readonly string[]): Promise<Changes> {
+    const topics = new Set(named)
+    this.#follow()
     const hasNews = (count: number): boolean =>
-      named?.some((topic) => (this.#lastOfTopic.get(topic) ?? 0) > count) ?? this.#count > count
+      named.some((topic) => (this.#lastOfTopic.get(topic) ?? 0) > count)
     if (after?.epoch !== this.#epoch) return this.#changesAfter(undefined, topics)
     if (hasNews(after.count)) return this.#changesAfter(after.count, topics)
     const { promise, resolve } = Promise.withResolvers<number>()
@@ -94,30 +94,24 @@ export class ChangeLog {
     return {
       cursor: { epoch: this.#epoch, count: this.#count },
       keys:
-        first < 0
-          ? null
-          : [...new Set(this.#keys.slice(first))].filter((key) => topics?.has(topicOf(key)) !== false),
+        first < 0 ? null : [...new Set(this.#keys.slice(first))].filter((key) => topics.has(topicOf(key))),
     }
   }
 
-  /** On a shared store, the feed has the writes of all nodes. A watcher that names its topics asks each for its own. */
-  #follow(needsFeed: boolean): void {
+  /** On a shared store, the feed has the writes of all nodes. A watcher asks each node, so each reports only its own. */
+  #follow(): void {
     const journal = this.#node.runtime.host.durability?.journal
     if (journal === undefined) return
-    const name = needsFeed || journal.onOwnAppend === undefined ? 'feed' : 'own-appends'
-    if (!this.#sources.has(name)) this.#restart(journal)
-    const source = this.#sources.get(name) ?? {
+    if (this.#source === undefined) this.#restart(journal)
+    const source = (this.#source ??= {
       unsubscribe:
-        (name === 'feed'
-          ? undefined
-          : journal.onOwnAppend?.((id) => this.add(this.#isEntity(id) ? [id] : []))) ??
+        journal.onOwnAppend?.((id) => this.add(this.#isEntity(id) ? [id] : [])) ??
         journal.onTip(() => void this.#read(journal)),
-    }
-    this.#sources.set(name, source)
+    })
     source.idle?.cancel()
     source.idle = clockOf(this.#node).after(idleMs, () => {
       source.unsubscribe()
-      this.#sources.delete(name)
+      this.#source = undefined
     })
   }
 

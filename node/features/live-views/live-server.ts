@@ -11,7 +11,7 @@ import type { RecordRequest } from '../../cluster/commit-feed/committed-records.
 export const presentMax = 1_000
 
 export type LiveRequest =
-  | { readonly type: 'changes'; readonly after: ChangeCursor | null; readonly topics?: readonly string[] }
+  | { readonly type: 'changes'; readonly after: ChangeCursor | null; readonly topics: readonly string[] }
   | ({ readonly type: 'records' } & RecordRequest)
   | { readonly type: 'presence'; readonly path: string }
 

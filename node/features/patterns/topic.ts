@@ -18,7 +18,7 @@ export interface Published<T = unknown> {
   readonly message: T
 }
 
-type KeyedListener = (message: unknown, key: string | undefined) => unknown
+type KeyedListener = (message: unknown, key: string) => unknown
 type TopicNode = Pick<NodeAccess, 'groups' | 'spawn'>
 type Subscriber = [self: Pick<Self, 'node' | 'path'>] | [context: TopicContext, subscriber: Pick<Ref, 'path'>]
 /** A node, or `self` in a handler. */
@@ -63,7 +63,7 @@ export function topic<T = unknown>(name: string): Topic<T> {
   }
 }
 
-/** Like `Topic.listen`. The key tells a message from all others; those that 0.4.0 publishes have none. */
+/** Like `Topic.listen`. The key tells a message from all others. */
 export function listenWithKeys(
   node: TopicNode,
   name: string,
@@ -103,7 +103,7 @@ async function listen(node: TopicNode, group: string, listener: KeyedListener): 
   const definition = defineActor(topicListenerName, {
     moves: false,
     on: {
-      async published(self, published: Published & { readonly key?: string }) {
+      async published(self, published: Published & { readonly key: string }) {
         try {
           if (isListening) await listener(published.message, published.key)
         } catch (error) {

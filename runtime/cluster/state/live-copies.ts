@@ -44,7 +44,7 @@ export interface CopyStatistics {
   readonly unavailable: number
   /** The mirrored shards with one copy, once there have been some for a minute outside a hold. */
   readonly unprotected: number
-  /** The same three counts for the roots that have records and do not run. Absent before release 0.8.0. */
+  /** The same three counts for the roots that have records and do not run. */
   readonly stopped?:
     | {
         readonly roots: readonly number[]

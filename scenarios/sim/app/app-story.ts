@@ -32,8 +32,6 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   readonly load: readonly string[] = []
   /** Only a last resort: the workload and the check have their own limits, which leave out the time in skips. */
   readonly overtimeMs = 36_000_000
-  /** What would fail the seed with a newer compatibility. */
-  readonly warnings: Problem[] = []
   readonly #app: A
   readonly #awaitedWork = new AwaitedWork()
   readonly #crashLoops = new CrashLoops()

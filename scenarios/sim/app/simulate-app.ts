@@ -57,15 +57,9 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   )
   const { failureReport, unrepeatableReport } = await import('./report/failure-report.ts')
   const { takeAssignments } = await import('./report/assignment-tracer.ts')
-  const warned = new Set<string>()
   const play = async (plan: Plan): Promise<Outcome> => {
     using story = new AppStory(app, options, required)
-    const outcome = await runSimulation(plan, story)
-    for (const { subject, text } of story.warnings) {
-      if (!warned.has(subject)) process.stderr.write(`Warning: in seed ${plan.seed}, ${text}\n`)
-      warned.add(subject)
-    }
-    return outcome
+    return await runSimulation(plan, story)
   }
   // Only a failed seed pays for the recording.
   const replay = async (plan: Plan, detail: 'messages' | 'assignments' = 'messages'): Promise<Replayed> => {

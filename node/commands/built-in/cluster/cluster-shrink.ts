@@ -36,12 +36,12 @@ export interface ShrinkResult {
   readonly waitingFor: string | null
   /** Whether the nodes can never rejoin. Otherwise a restart makes them members again. */
   readonly isRetired: boolean
-  /** The durable per-node roots that end with the nodes. Absent before 0.8.0, like the fields below. */
-  readonly endingRoots?: readonly string[]
+  /** The durable per-node roots that end with the nodes. */
+  readonly endingRoots: readonly string[]
   /** Those of them that have no copy on a remaining node. */
-  readonly uncopiedRoots?: readonly string[]
+  readonly uncopiedRoots: readonly string[]
   /** Whether too few nodes remain for three voters and two disks. */
-  readonly endsFloor?: boolean
+  readonly endsFloor: boolean
 }
 
 export const clusterShrink: Command<ShrinkInput, ShrinkResult> = defineCommand({

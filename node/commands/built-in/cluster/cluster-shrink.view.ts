@@ -2,14 +2,13 @@
 import type { clusterShrink as command } from './cluster-shrink.ts'
 import type { ViewOf } from '../../framework/define.ts'
 
-const undoWarning =
-  'A restart of those nodes undoes this, and so does a lost lease before "cluster finalize". With compatibility "0.8", they stay retired, except on PostgreSQL.'
+const undoWarning = 'A restart of those nodes undoes this.'
 const floorWarning =
   'Fewer than three nodes remain, so the cluster has one voter, and accepts writes on one disk if it has no second. Join more nodes to survive the loss of one.'
 
 export const clusterShrink: ViewOf<typeof command> = {
   isNo: ({ waitingFor }) => waitingFor !== null,
-  print({ remaining, waitingFor, isRetired, endingRoots = [], uncopiedRoots = [], endsFloor }, style) {
+  print({ remaining, waitingFor, isRetired, endingRoots, uncopiedRoots, endsFloor }, style) {
     if (waitingFor !== null) return `Still waiting for ${style.safe(waitingFor, 1_000)}. Repeat the command.`
     const names = style.safe(remaining.join(', '), 300)
     const listed = (text: string, roots: readonly string[]): string[] =>
@@ -25,7 +24,7 @@ export const clusterShrink: ViewOf<typeof command> = {
         'These per-node actors end, and only the journals of their nodes have their records',
         uncopiedRoots,
       ),
-      ...(endsFloor === true ? [style.paint('warning', floorWarning)] : []),
+      ...(endsFloor ? [style.paint('warning', floorWarning)] : []),
       ...(isRetired ? [] : [style.paint('warning', undoWarning)]),
     ].join('\n')
   },

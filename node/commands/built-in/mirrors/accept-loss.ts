@@ -32,7 +32,7 @@ export interface AcceptLossResult {
   readonly hasMoreActors: boolean
   /** Live entities that wait for a decider in those shards. Each transaction may take effect in part. */
   readonly transactions?: readonly PreparedTransaction[]
-  /** For each entity type and root in `actors`, the newest write that a live node has, or null. Absent before 0.8.0. */
+  /** For each entity type and root in `actors`, the newest write that a live node has, or null. */
   readonly returnsTo?: readonly { readonly kind: string; readonly at: string | null }[]
   readonly isAccepted: boolean
   /** The nodes that records are still waiting for. */
