@@ -15,7 +15,7 @@ export class SubscriptionOperation extends Operation {
     const ended = once(controller.signal, 'abort')
     const caller = await login.admit(this)
     let guard: DeliveryGuard | undefined
-    const listener = (message: unknown, key: string): void => {
+    const listener = (message: unknown, key: string | undefined): void => {
       try {
         const value = encodeReply(message, codec)
         guard?.pass(() => output.send({ type: 'data', id, value, codec, key: hasKeys ? key : undefined }))
