@@ -39,6 +39,9 @@ export class ReleaseTree implements Disposable {
       if (!text.includes(find)) throw new Error(`${file} does not contain ${find}`)
       fs.writeFileSync(this.at(file), text.replaceAll(find, replace))
     }
+    // Its manual is compiled together with its type tests. These ones use internal modules or refused settings.
+    for (const path of fs.globSync('test/types/{released-*,schemas.*}', { cwd: this.folder }))
+      fs.rmSync(this.at(path))
     this.#useBuild()
   }
 
@@ -86,12 +89,8 @@ export class ReleaseTree implements Disposable {
         if (status === 'failed') results.failed[`${file}: ${fullName}`] = failureMessages.join('\n')
       }
     }
-    // The report leaves out unhandled errors and the failed hooks of a suite.
-    if (
-      failure !== undefined &&
-      (/Unhandled Error|Failed Suites/.test(failure) || Object.keys(results.failed).length === 0)
-    )
-      results.failed['outside of any test'] = failure
+    // The report leaves out the differences of assertions, unhandled errors and the failed hooks of a suite.
+    if (failure !== undefined) results.failed['output'] = failure
     return results
   }
 
