@@ -9,6 +9,8 @@ import { SystemDurableDisk } from './platform/system/system-durable-disk.ts'
 import { SystemPathGuard } from './cluster/trust/path-guard.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
 import { TrustFolder, trustMissing } from './cluster/trust/trust-folder.ts'
+import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
+import { shareIdSecret } from './cluster/releases/share-id-secret.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
@@ -51,9 +53,12 @@ export async function attachCluster(
     openUntrusted: async (deps) =>
       await (await import('./stores/postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(deps),
   }
+  // A cluster that is founded on a journal continues with that journal's secret.
+  const idSecret = runtime.host.idSecret() ?? newIdSecret(random, clock.wall())
   const cluster = await open(nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)
+  await shareIdSecret(cluster, idSecret)
 }
 
 /** Call it first, so that a mistyped folder is not created. @throws {Fault} `trust-missing` */

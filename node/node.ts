@@ -140,6 +140,7 @@ export class Node implements AsyncDisposable {
       durability: this.#durability(contracts.journal),
       ...contracts,
     })
+    this.runtime.host.idSecret = () => contracts.idSecret
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)

@@ -10,6 +10,7 @@ import { SystemRandom } from './platform/system/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './hosting/threads/system-heap.ts'
 import { compiled } from '../runtime/definition.ts'
 import { loadedApps } from './apps/app.ts'
+import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
@@ -50,9 +51,10 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     stopMonitoring()
     journal.onStopping?.()
   }
+  const random = new SystemRandom()
   const node = await createNode(
     { ...options, name },
-    { clock, random: new SystemRandom(), ...threads, ...journal, onStopping },
+    { clock, random, idSecret: newIdSecret(random, clock.wall()), ...threads, ...journal, onStopping },
   )
   const stopMonitoring = monitorMainHeap(monitor, node.runtime.host)
   node.entityManager.register.onActivation = outsideOfActors(() => monitor.expectGrowth())
@@ -140,14 +142,16 @@ export async function systemJournal(
     readonly isAlone: boolean
     readonly log?: NodeOptions['log']
   },
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal'>> {
-  const { openSystemJournal, upgradeLoneJournal } = await import('./journal/system-journal.ts')
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal' | 'idSecret'>> {
+  const { openSystemJournal, storedIdSecret, upgradeLoneJournal } =
+    await import('./journal/system-journal.ts')
   const { openingProgress } = await import('./commands/framework/format/opening-progress.ts')
   const progress = openingProgress(node.name, node.clock, node.log ?? {})
   const opening = openSystemJournal(folder, { ...node, progress: progress?.report })
   const journal = await opening.finally(() => progress?.end())
-  const upgradeJournal = (): Promise<boolean> => upgradeLoneJournal(journal, node.name)
-  return { journal, journalUpkeep: journal, ...(node.isAlone && { upgradeJournal }) }
+  const idSecret = (await storedIdSecret(journal)) ?? newIdSecret(new SystemRandom(), node.clock.wall())
+  const upgradeJournal = (): Promise<boolean> => upgradeLoneJournal(journal, node.name, idSecret)
+  return { journal, journalUpkeep: journal, idSecret, ...(node.isAlone && { upgradeJournal }) }
 }
 
 const optionNames: readonly string[] = [

@@ -16,6 +16,7 @@ import { SupervisionTree } from '../supervisors/tree.ts'
 import { WorkerDirectory } from './hosting/threads/directory/worker-directory.ts'
 import { WorkerServices } from './features/handler-api/worker-services.ts'
 import { hostCodec } from './journal/host-codec.ts'
+import { SharedText } from './hosting/threads/shared-text.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
 import type { Random } from '../runtime/contracts/random.ts'
@@ -58,6 +59,8 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   })
   inside.hosting?.(runtime.host)
   Object.assign(settingsTable(runtime.host), request.appSettings)
+  const idSecret = new SharedText(request.idSecret)
+  runtime.host.idSecret = () => idSecret.get()
   if (request.lease !== undefined) {
     const lease = new SharedLease(request.lease)
     enforceLease(lease, runtime.host.scheduler, contracts.clock, inside.aheadMs)

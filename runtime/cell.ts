@@ -218,6 +218,8 @@ export interface Host {
   durability: Durability | undefined
   /** What this runtime may store; see `newestFormatLevel`. */
   formatLevel: () => number
+  /** See `IdSecret`. A cluster has none before format level 10, and neither has a simulation. */
+  idSecret: () => string | undefined
   /** Finds the first unserializable value in a payload. */
   findPayloadProblem(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {

@@ -11,6 +11,7 @@ export const newestFormatLevel = 10
  * `node.formatLevel` with an entry, or pass the entry to `requireFormatLevel`.
  */
 export const formatLevels = {
+  idSecrets: 10,
   roomAttributeRequests: 10,
 } as const
 

@@ -109,6 +109,7 @@ export class Runtime {
       durability: deps.durability,
       isInCluster: false,
       formatLevel: () => newestFormatLevel,
+      idSecret: () => undefined,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],

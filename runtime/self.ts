@@ -1,7 +1,7 @@
 // Implements `self`, an incarnation's view of its cell.
 import { copyData } from './durable/state/copy-data.ts'
 import { gateOf } from './durable/gate-of.ts'
-import { randomId } from './messaging/outgoing-call.ts'
+import { randomId, secretId } from './messaging/outgoing-call.ts'
 import { copyOfReply } from './durable/copy-reply.ts'
 import { tryActivate } from './messaging/activation.ts'
 import { detached, ended, starting, settling } from './cell-flags.ts'
@@ -204,12 +204,9 @@ export class ActorSelf implements Self {
   uuid(): string {
     const cell = alive(this, this.#cell)
     const message = currentMessage(cell)
-    const receipt = message?.origin?.receipt
     const open = cell.atomic?.isOpenFor(message) === true ? cell.atomic.open : undefined
     const { random } = cell.host
-    return uuidOf(
-      `${cell.path} ${receipt && open ? `${receipt.id} ${++open.uuids}` : randomId(random) + randomId(random)}`,
-    )
+    return open?.nextUuid() ?? uuidOf(`${cell.path} ${secretId(random)}${secretId(random)}`)
   }
 
   heartbeat(): void {

@@ -308,7 +308,7 @@ async function threadsOf(
 async function journalOf(
   { journal, cluster, name = 'local' }: ProgramInput,
   clock: SystemClock,
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal'>> {
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal' | 'idSecret'>> {
   if (journal === undefined) return {}
   const { systemJournal } = await import('../start-node.ts')
   return await systemJournal(journal, { name, clock, isAlone: cluster === undefined })

@@ -1,5 +1,6 @@
 // Connects this node's threads to the cluster services, and passes on membership and lease changes.
 import { RemoteChildren } from './roots/remote-children.ts'
+import { idSecretKey } from '../../runtime/durable/keys/id-secret.ts'
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { PeerRpc } from './peer-rpc.ts'
@@ -27,6 +28,7 @@ export class ThreadBridge {
     coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
     runtime.host.isInCluster = true
     runtime.host.formatLevel = () => services.facts().formatLevel
+    runtime.host.idSecret = () => services.facts().setting(idSecretKey)
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
   }
 

@@ -1,7 +1,7 @@
 // Opens a journal on the real file system with a LevelDB index.
 import { openJournal } from './open-journal.ts'
 import { openCheckedTable } from './index/checked-table.ts'
-import { raiseFormat } from './log/identity-file.ts'
+import { raiseFormat, readIdSecret } from './log/identity-file.ts'
 import { requireFinishedImport } from './import-export/unfinished-import.ts'
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -57,7 +57,15 @@ export async function openSystemJournal(folder: string, node: JournalOwner): Pro
  * @returns whether the journal has records that an earlier release wrote with other defaults
  * @throws {Fault} `disk-failed`
  */
-export async function upgradeLoneJournal(journal: DiskJournal, name: string): Promise<boolean> {
+export async function upgradeLoneJournal(
+  journal: DiskJournal,
+  name: string,
+  idSecret: string,
+): Promise<boolean> {
   const identity = { cluster: noCluster, node: name }
-  return (await raiseFormat(new SystemDurableDisk(), journal.folder, identity)) && journal.tip > 1
+  return (await raiseFormat(new SystemDurableDisk(), journal.folder, identity, idSecret)) && journal.tip > 1
+}
+
+export function storedIdSecret({ folder }: DiskJournal): Promise<string | undefined> {
+  return readIdSecret(new SystemDurableDisk(), folder)
 }

@@ -21,6 +21,8 @@ export interface ThreadRequest {
   readonly journal: boolean
   /** Shared memory holding the commit flags of moves. */
   readonly decisions: Int32Array
+  /** Shared memory holding the service's `IdSecret`. */
+  readonly idSecret?: Uint8Array | undefined
   /** Shared memory holding the lease expiry; absent if no lease applies. */
   readonly lease?: Int32Array
   /** Limit on live heap plus buffers. Exceeding it terminates the thread. */

@@ -106,7 +106,7 @@ export interface AtomicContext {
     | {
         readonly asks: { store(durable: DurableContext, error: unknown): Promise<void> } | undefined
         hasUsedResources: boolean
-        uuids: number
+        nextUuid(): string | undefined
       }
     | undefined
   /** False while the running handler has applied events, before which no copy of the state was made. */

@@ -48,6 +48,8 @@ export type Outcome = { readonly reply: unknown } | { readonly error: unknown }
 export interface Receipt {
   /** The same whenever this actor gets the message again. */
   readonly id: string
+  /** Of stored work: whether its ids are derived without that `IdSecret`. */
+  ignoresSecret?(secret: string): boolean
   /** Nothing is recorded if the handler has no effect. */
   readonly isOptional?: boolean
   /** Its sender repeats the message for a few minutes at most. */

@@ -24,6 +24,14 @@ export function randomId(random: Random): string {
   return random.integer(Number.MAX_SAFE_INTEGER).toString(36)
 }
 
+/** An id that is too long to be found from the ids that are derived from it. A seeded source has no secrets. */
+export function secretId(random: Random): string {
+  const bytes = random.secretBytes?.(16)
+  return bytes === undefined
+    ? randomId(random)
+    : Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
+
 /** Asks, and cancels the handler if the signal aborts. @throws {Fault} `ask-cancelled` and those of `ask` */
 export async function askCancellably(
   target: CallTarget,

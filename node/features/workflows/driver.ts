@@ -4,7 +4,7 @@ import { isWindingDown } from '../../../runtime/work/running-work.ts'
 import { childDueMs } from './child.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
-import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { secretId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { endAfterCompensation, needsNoResult, nextCompensation, uncertainStep } from './compensation.ts'
 import {
@@ -208,7 +208,7 @@ export class RunDriver {
   /** The new generation starts with the next message, so that a function that continues at once cannot block the actor. */
   #continue(input: unknown): false {
     const { log, steps, replayer } = this
-    log.record('continued', { input: log.copy(input), runId: randomId(localRef(this.#self.ref).host.random) })
+    log.record('continued', { input: log.copy(input), runId: secretId(localRef(this.#self.ref).host.random) })
     log.afterCommit(() => steps.cancelAll())
     replayer.discard()
     this.#hasContinued = true

@@ -1,7 +1,7 @@
 // Handles the messages of one workflow run.
 import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { secretId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
 import { leavingMetadata } from './child.ts'
@@ -86,7 +86,7 @@ export class WorkflowRun {
     if (self.state.status !== 'new') return this.status()
     const started = {
       input: log.copy(input),
-      runId: randomId(localRef(self.ref).host.random),
+      runId: secretId(localRef(self.ref).host.random),
       startedMs: self.now(),
       countsByEntity: true,
       copiesInputs: true,

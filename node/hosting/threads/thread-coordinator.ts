@@ -11,6 +11,7 @@ import { invariant } from '../../../runtime/invariant.ts'
 import { ThreadMoves, moveDeadlineMsDefault } from '../root-moves/thread/thread-moves.ts'
 import { JournalServer } from '../thread-rpc/journal/journal-server.ts'
 import { SharedLease } from './shared-lease.ts'
+import { SharedText } from './shared-text.ts'
 import { ModuleLoader } from './module-loader.ts'
 import { ThreadLossHandler } from './recovery/loss-handler.ts'
 import { Mover } from '../root-moves/thread/mover.ts'
@@ -62,6 +63,7 @@ export class ThreadCoordinator {
   readonly #loader: ModuleLoader
   readonly #spawner: RootSpawner
   #lease = new SharedLease()
+  readonly #idSecret = new SharedText()
   #isStopping = false
 
   constructor(deps: ThreadCoordinatorDeps) {
@@ -149,6 +151,7 @@ export class ThreadCoordinator {
       threadStallMs: deps.threadStallMs,
       heapMiBMax: deps.threadHeapMiBMax,
       decisions: this.directory.decisions.words,
+      idSecret: () => this.#shareIdSecret().bytes,
       lease: () => (deps.isLeased === true ? this.#lease.words : undefined),
       load: () => deps.definitions.sources(),
     }
@@ -324,7 +327,13 @@ export class ThreadCoordinator {
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
   mayActUntil(untilMs: number, wallOffsetMs: number): void {
     this.#lease.formatLevel = this.#deps.runtime.host.formatLevel()
+    this.#shareIdSecret()
     this.#lease.extend(untilMs, wallOffsetMs)
+  }
+
+  #shareIdSecret(): SharedText {
+    this.#idSecret.set(this.#deps.runtime.host.idSecret())
+    return this.#idSecret
   }
 
   /** Converts watches of local actors into remote watches. Call before `disown` if the process keeps running. */

@@ -29,6 +29,7 @@ export interface WorkerPoolOptions {
   readonly decisions: Int32Array
   /** The shared lease for a new thread; absent on a node without a lease. */
   lease?(): Int32Array | undefined
+  idSecret?(): Uint8Array
   /** Modules that each thread loads, as file URLs, at the time of its start. */
   load(): readonly string[]
 }
@@ -168,6 +169,7 @@ export class WorkerPool {
       load: this.#options.load(),
       appSettings: { ...settingsTable(this.#host) },
       heapMiBMax: heapMiBMax ?? heapMiBDefault,
+      idSecret: this.#options.idSecret?.(),
       ...(lease === undefined ? {} : { lease }),
     }
     const thread = this.#threads.start(request, { lost: (why) => this.#lost(id, why) })

@@ -32,7 +32,7 @@ export async function checkIdentity(
     return
   }
   if (hasSegments) throw identityMissing(folder)
-  await writeIdentity(disk, folder, own, firstFormat)
+  await writeIdentity(disk, folder, own, { format: firstFormat })
 }
 
 export function identityMissing(folder: string): Fault {
@@ -44,16 +44,28 @@ export function identityMissing(folder: string): Fault {
 }
 
 /**
- * Keeps earlier releases out of a journal that this process has open.
+ * Keeps earlier releases out of a journal that this process has open, and stores the secret of its ids.
  * @returns whether an earlier release has last used it with other defaults than those of this release
  * @throws {Fault} `disk-failed`
  */
-export async function raiseFormat(disk: DurableDisk, folder: string, own: LogIdentity): Promise<boolean> {
+export async function raiseFormat(
+  disk: DurableDisk,
+  folder: string,
+  own: LogIdentity,
+  idSecret: string,
+): Promise<boolean> {
   const file = `${folder}/${name}`
-  const { format, compatibility } = parsed(file, (await readText(disk, file)) ?? '')
-  if (format === newestFormat) return false
-  await writeIdentity(disk, folder, own, newestFormat)
-  return compatibility !== '0.8'
+  const { format, compatibility, idSecret: stored } = parsed(file, (await readText(disk, file)) ?? '')
+  if (format !== newestFormat || stored !== idSecret)
+    await writeIdentity(disk, folder, own, { format: newestFormat, idSecret })
+  return format !== newestFormat && compatibility !== '0.8'
+}
+
+/** Undefined unless a node without a cluster has used the journal at format level 10 or later. */
+export async function readIdSecret(disk: DurableDisk, folder: string): Promise<string | undefined> {
+  const file = `${folder}/${name}`
+  const { idSecret } = parsed(file, (await readText(disk, file)) ?? '{}')
+  return typeof idSecret === 'string' ? idSecret : undefined
 }
 
 /** @returns undefined if there is none @throws {Fault} `journal-newer` `journal-damaged` `disk-failed` */
@@ -105,13 +117,13 @@ async function writeIdentity(
   disk: DurableDisk,
   folder: string,
   own: LogIdentity,
-  format: number,
+  { format, idSecret }: { readonly format: number; readonly idSecret?: string },
 ): Promise<void> {
   const beside = `${folder}/${name}.new`
   if ((await disk.names(folder)).includes(`${name}.new`)) await disk.remove(beside)
   const file = await disk.open(beside, 'create')
   try {
-    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node })
+    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node, idSecret })
     await writeAll(file, Buffer.from(`${text}\n`), 0)
     await file.sync()
   } finally {

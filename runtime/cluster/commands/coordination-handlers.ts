@@ -6,6 +6,7 @@ import { drain, up } from './status-handlers.ts'
 import { rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'
 import { adoptImportedEntities } from './replica-handlers.ts'
+import { idSecretKey } from '../../durable/keys/id-secret.ts'
 import type { CommandResult } from './result.ts'
 import type { EndLease, SetSetting, TakeLease } from './command.ts'
 import type { StateTables } from '../state/state-tables.ts'
@@ -46,7 +47,7 @@ export function endLease(tables: StateTables, { name, member, epoch }: EndLease)
 export function setSetting(tables: StateTables, { key, value }: SetSetting): CommandResult {
   const { settings, members } = tables
   const answer: CommandResult = { type: 'done', view: members.view }
-  if (settings.get(key) === value) return answer
+  if (settings.get(key) === value || (key === idSecretKey && settings.has(key))) return answer
   if (value === undefined) settings.delete(key)
   else if (settings.has(key) || settings.size < settingsMax) settings.set(key, value)
   else return refused('settings-full', `there are ${settings.size} of ${settingsMax} settings`)

@@ -27,8 +27,6 @@ export class OpenMessage implements Gate {
   /** The state at the message's start, until the handler first looks at it. */
   unseen: { readonly state: unknown } | undefined = undefined
   hasUsedResources = false
-  /** Calls of `self.uuid`. */
-  uuids = 0
   /** The state must be stored even if it is unchanged, because that makes the entity exist. */
   creates = false
   /** It runs although the entity does not exist, and must not bring it back. */
@@ -96,11 +94,17 @@ export class OpenMessage implements Gate {
   }
 
   askOnce(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> | undefined {
+    return this.#repeatable()?.ask(ask, send)
+  }
+
+  /** Undefined unless the message can be retried. */
+  nextUuid(): string | undefined {
+    return this.#repeatable()?.nextUuid()
+  }
+
+  #repeatable(): HandlerAsks | undefined {
     const { origin, to } = this.envelope
-    return (
-      origin?.receipt &&
-      (this.asks ??= new HandlerAsks(to as Cell, origin.receipt, this.#owner.gate)).ask(ask, send)
-    )
+    return origin?.receipt && (this.asks ??= new HandlerAsks(to as Cell, origin.receipt, this.#owner.gate))
   }
 
   close(status: 'committed' | 'undone'): void {

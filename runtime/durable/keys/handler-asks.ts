@@ -10,7 +10,7 @@ import { Fault } from '../../fault.ts'
 import { isOutage } from '../../messaging/outage.ts'
 import { briefKeyMsMax, briefKeySuffix } from '../../messaging/retry.ts'
 import { reportsBug } from '../failure-kind.ts'
-import { digestOf, payloadDigest } from './digest.ts'
+import { digestOf, payloadDigest, uuidOf } from './digest.ts'
 import { EarlierAsks } from './earlier-asks.ts'
 import { keepKeysMs } from './key-lookup.ts'
 import { StoredAsks } from './stored-asks.ts'
@@ -23,6 +23,9 @@ import type { Place, Refusal } from './stored-asks.ts'
 
 const remedy =
   'Repeat the earlier ask first, unchanged: make ids with self.uuid(), and keep the time and random values out. To go on without this ask, catch this fault.'
+
+/** Stored among the marks of the asks if their ids depend on the service's secret. No key has this form. */
+const secretMark = 'secret ids'
 
 interface KeyedAsk {
   readonly place: Place
@@ -51,6 +54,8 @@ export class HandlerAsks {
   #lastFailure: { readonly key: string; readonly error: unknown } | undefined = undefined
   readonly #counts = new Map<string, number>()
   readonly #gate: OutputGate
+  readonly #idSecret: string | undefined
+  #uuids = 0
   #isRoundOpen = false
 
   constructor(cell: Cell, receipt: Receipt, gate: OutputGate) {
@@ -64,6 +69,17 @@ export class HandlerAsks {
     )
     this.#keySuffix = receipt.isBrief === true ? briefKeySuffix : ''
     this.#earlier = new EarlierAsks(cell.host, this.#stored.keys(), this.#keySuffix)
+    const secret = cell.host.idSecret()
+    // An attempt before format level 10 has sent its ids to others, so this one must repeat them.
+    const hasPlainIds = this.#earlier.keys.size > 0 && this.#stored.passedOver(secretMark) === undefined
+    this.#idSecret =
+      secret === undefined || hasPlainIds || receipt.ignoresSecret?.(secret) === true ? undefined : secret
+  }
+
+  /** The same sequence in every attempt. */
+  nextUuid(): string {
+    const seed = `${this.#cell.path} ${this.#receipt.id} ${++this.#uuids}`
+    return uuidOf(this.#idSecret === undefined ? seed : `${seed} ${this.#idSecret}`)
   }
 
   /** Calls `sendWith` with the ask's key: at once, unless the ask leaves the path of an earlier attempt. */
@@ -132,6 +148,8 @@ export class HandlerAsks {
 
   #send({ place, key, own }: KeyedAsk, sendWith: (retryKey: string) => Promise<unknown>): Promise<unknown> {
     if (!this.#earlier.keys.has(key)) this.#stored.add(place, key)
+    if (this.#idSecret !== undefined && this.#stored.passedOver(secretMark) === undefined)
+      this.#stored.passOver(secretMark, {})
     this.#stored.restore(key)
     for (const [refusedKey, refusal] of this.#refusals) this.#stored.passOver(refusedKey, refusal)
     this.#refusals.clear()

@@ -3,6 +3,7 @@ import { hasTrait } from '../../faults/declaration.ts'
 import { failureKind, handlerFault, reportsBug } from '../failure-kind.ts'
 import { stuckFaultOf } from './stuck-work.ts'
 import { Fault } from '../../fault.ts'
+import { predates } from '../keys/id-secret.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { Cell } from '../../cell.ts'
 import type { FaultKind } from '../../faults/fault-table.ts'
@@ -21,6 +22,8 @@ export interface Mark {
   readonly key: string
   /** The name of the handler. */
   readonly name: string
+  /** Of a timer. */
+  readonly dueMs?: number
   readonly mayRunAhead: boolean
   /** Whether the message is delivered again after its handler has met an outage. */
   readonly retriesOutages: boolean
@@ -81,6 +84,12 @@ export class DeliveryReceipt implements Origin, Receipt {
 
   get id(): string {
     return this.#mark.key
+  }
+
+  /** The key of a reliable message has its sender's random id, which is a secret already. */
+  ignoresSecret(secret: string): boolean {
+    const { dueMs } = this.#mark
+    return dueMs === undefined || predates(dueMs, secret)
   }
 
   get mayRunAhead(): boolean {

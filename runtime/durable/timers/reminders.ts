@@ -192,6 +192,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
 class ReminderMark implements Mark {
   readonly key: string
   readonly name: string
+  readonly dueMs: number
   readonly mayRunAhead = false
   readonly retriesOutages = true
   readonly #beats: Reminders
@@ -201,6 +202,7 @@ class ReminderMark implements Mark {
 
   constructor(beats: Reminders, durable: DurableContext, timer: DurableTimer) {
     this.name = timer.name
+    this.dueMs = timer.dueMs
     this.#beats = beats
     this.#durable = durable
     this.#timer = timer

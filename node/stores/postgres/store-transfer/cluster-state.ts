@@ -10,6 +10,7 @@ import { isTrusted, keepsJournal } from '../../../../runtime/cluster/state/membe
 import { holdersOf, replicaSetsVersion, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { StateReplica } from '../../../cluster/consensus/state-replica.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
+import { idSecretKey } from '../../../../runtime/durable/keys/id-secret.ts'
 import type { Stored } from '../../../../runtime/cluster/council/log-frame.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
@@ -66,9 +67,11 @@ export function inSyncNodes(facts: ClusterFacts, id: string): readonly string[] 
 }
 
 /** A state without members, in which the roots that survive a node's loss wait for the first node. */
-export function initialStoreState(facts: ClusterFacts | undefined): ClusterState {
+export function initialStoreState(facts: ClusterFacts | undefined, loneIdSecret?: string): ClusterState {
   const state = new ClusterState()
-  const { homes } = state.ledger
+  const { homes, settings } = state.ledger
+  const idSecret = facts === undefined ? loneIdSecret : facts.setting(idSecretKey)
+  if (idSecret !== undefined) settings.set(idSecretKey, idSecret)
   for (const home of facts?.homes() ?? []) {
     if (actorOnLoss(home) === 'stop') continue
     const epoch = homes.nextEpoch()

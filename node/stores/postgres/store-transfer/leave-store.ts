@@ -15,6 +15,8 @@ import { SqlJournalBackend } from '../journal/sql-journal-backend.ts'
 import { openDatabase } from '../schema.ts'
 import { readFacts } from '../untrusted/admission.ts'
 import { checkCancelled } from './migrate.ts'
+import { idSecretKey, newIdSecret } from '../../../../runtime/durable/keys/id-secret.ts'
+import { SystemRandom } from '../../../platform/system/system-random.ts'
 import type { Journal, JournalHead, JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { MigrationOptions, MigrationReport } from './migrate.ts'
 
@@ -63,7 +65,11 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
   const journal = await openSystemJournal(unfinished, { name, clock: new SystemClock(), isAlone: true })
   await using copying = new AsyncDisposableStack()
   copying.defer(() => journal.close())
-  await upgradeLoneJournal(journal, name)
+  await upgradeLoneJournal(
+    journal,
+    name,
+    facts.setting(idSecretKey) ?? newIdSecret(new SystemRandom(), Date.now()),
+  )
   const counts = await copyAll(new SqlJournalBackend(database), journal, options)
   await copying.disposeAsync()
   const rootsToSpawn = Array.from(facts.homes(), ({ top }) => top)

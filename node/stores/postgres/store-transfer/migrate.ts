@@ -71,7 +71,7 @@ export async function migrateToStore(options: MigrationOptions): Promise<Migrati
     await copyBatch()
     await tables.records.flush()
     await tables.heads.flush()
-    const state = initialStoreState(source.facts)
+    const state = initialStoreState(source.facts, source.nodes[0]?.idSecret)
     await query('update council set last_index = 1, snapshot_index = 1, snapshot = $1', [
       snapshotState(state),
     ])

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { Fault } from '../../../../runtime/fault.ts'
-import { readIdentity } from '../../../journal/log/identity-file.ts'
+import { readIdentity, readIdSecret } from '../../../journal/log/identity-file.ts'
 import { openSystemJournal } from '../../../journal/system-journal.ts'
 import { isNewer, versionOf } from '../../../cluster/mirrors/resume-point.ts'
 import { SystemClock } from '../../../platform/system/system-clock.ts'
@@ -18,6 +18,8 @@ const recentRecords = 10_000
 export interface SourceNode {
   readonly name: string
   readonly journal: Journal
+  /** Of a node without a cluster. */
+  readonly idSecret?: string | undefined
 }
 
 export interface Source {
@@ -110,7 +112,8 @@ async function hasReplicas(journal: Journal): Promise<boolean> {
 async function openNode(folder: string): Promise<SourceNode | undefined> {
   const name = (await readIdentity(new SystemDurableDisk(), folder))?.node
   if (name === undefined) return undefined
-  return { name, journal: await openSystemJournal(folder, { name, clock: new SystemClock() }) }
+  const idSecret = await readIdSecret(new SystemDurableDisk(), folder)
+  return { name, idSecret, journal: await openSystemJournal(folder, { name, clock: new SystemClock() }) }
 }
 
 function incomplete(reason: string): Fault {
