@@ -1,6 +1,9 @@
 // Public types of an entity that knows its clients' connections.
+import type { StandardSchemaV1 } from '@standard-schema/spec'
 
 export interface ConnectionOptions {
+  /** Checks the data of a presence, when it joins and at each update. Without it, a user's data reaches only other clients. */
+  readonly data?: StandardSchemaV1
   /** How long a lost client may take to return before `disconnected` runs; default 20,000. */
   readonly graceMs?: number
   /** A socket that answers no ping for this long is lost. 300 to 60,000; by default about a minute. */
@@ -24,7 +27,7 @@ export interface Connection<D = unknown> {
   readonly attributes?: Readonly<Record<string, unknown>>
   /** What the client has given `presence` as its `secret`. Only `connected` sees it, and it is not stored. */
   readonly secret?: string | undefined
-  /** A presence's data, which the client chooses. For another socket, `{ params, protocol }`. */
+  /** A presence's data, as the schema `connections.data` returns it. For another socket, `{ params, protocol }`. */
   readonly data: D
   /** False during the grace period, and once the connection has ended. */
   readonly isOnline: boolean

@@ -33,6 +33,8 @@ export interface Handler {
   /** Its function is asynchronous or a generator. */
   readonly mayWait: boolean
   readonly isReadOnly: boolean
+  /** Its function has a second parameter without a default value. */
+  readonly declaresPayload: boolean
   readonly schema: StandardSchemaV1 | undefined
   /** It can be called directly: none of the three above applies, and there are no interceptors. */
   readonly isPlain: boolean
@@ -55,7 +57,17 @@ function compileHandler(name: string, run: Handler['run'], { spec, isAtomic }: H
   const mayWait = run.constructor.name !== 'Function'
   // What an entity puts into its state must not be shared with a sender in the same thread.
   const onCopy: Handler['run'] = (self, payload) => run(self, copyData(payload))
-  return { run: isAtomic ? onCopy : run, isAsync, isGenerator, mayWait, isReadOnly, schema, isPlain }
+  const declaresPayload = run.length > 1
+  return {
+    run: isAtomic ? onCopy : run,
+    isAsync,
+    isGenerator,
+    mayWait,
+    isReadOnly,
+    declaresPayload,
+    schema,
+    isPlain,
+  }
 }
 
 /** A handler table that caches its last lookup. */
@@ -318,7 +330,10 @@ function checkRoom(name: string, spec: ActorSpec<unknown[], unknown, unknown, un
     refuse(name, 'transient is async; load such data in started or in resources')
   if (typeof connections !== 'object' || connections === null)
     refuse(name, 'connections is not an object; {} takes the defaults')
-  for (const [option, value] of Object.entries(connections as Record<string, number | undefined>)) {
+  const { data, ...limits } = connections
+  if (data !== undefined && typeof data?.['~standard']?.validate !== 'function')
+    refuse(name, 'connections.data is not a Standard Schema')
+  for (const [option, value] of Object.entries<number | undefined>(limits)) {
     const [min, max] =
       connectionRanges[option] ?? refuse(name, `connections has no option "${escapeText(option, 40)}"`)
     if (value !== undefined && !(Number.isInteger(value) && value >= min && value <= max))

@@ -49,3 +49,33 @@ type MisfitsOf<N extends string, H, P> = {
 export type SchemasFit<E> = [Misfits<Unwrapped<E>>] extends [never]
   ? unknown
   : { readonly entities: Misfits<Unwrapped<E>> }
+
+/** The messages that rules name. A list whose names are not known names none. */
+type Opened<R> = R extends readonly (infer One)[]
+  ? Opened<One>
+  : R extends { readonly messages: readonly (infer M)[] }
+    ? string extends M
+      ? never
+      : M
+    : never
+
+/** Only an entity's type has its schemas. An optional payload may be meant for the app's own code. */
+type Unchecked<D, A> =
+  D extends Definition<never, infer _S, infer H, infer _B, infer _F, infer N, infer _V, infer _E, infer P>
+    ? unknown extends P
+      ? never
+      : P extends { readonly $start: unknown }
+        ? never
+        : {
+            [K in Exclude<Opened<A[N & keyof A]>, keyof P> & keyof H & string]: H[K] extends (
+              self: never,
+            ) => unknown
+              ? never
+              : `Users may send ${N}.${K}, so it needs a schema in accepts`
+          }[Exclude<Opened<A[N & keyof A]>, keyof P> & keyof H & string]
+    : never
+
+/** No requirement or, so that the compiler shows them, the opened messages that take a payload without a schema. */
+export type SchemasPresent<E, A> = [Unchecked<Unwrapped<E>, A>] extends [never]
+  ? unknown
+  : { readonly access: Unchecked<Unwrapped<E>, A> }

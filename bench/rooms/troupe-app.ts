@@ -2,6 +2,7 @@
 import { defineApp, defineEntity } from 'troupe'
 import * as Y from 'yjs'
 import { missingUpdatesFrame, newGame, newPlayer, readSync, step, tickMs, viewFor } from './rules.ts'
+import { z } from 'zod'
 import type { Connection } from 'troupe'
 import type { Move } from './rules.ts'
 
@@ -10,6 +11,7 @@ const game = defineEntity('game', {
   connections: {},
   view: (_, viewer, transient) => viewFor(transient, viewer.id),
   started: (self) => self.every(tickMs, 'tick', undefined, { durable: false }),
+  accepts: { input: z.object({ dx: z.number(), dy: z.number() }) },
   on: {
     connected: ({ transient }, { caller }: Connection) =>
       void transient.players.set(caller, newPlayer(caller)),
@@ -23,6 +25,7 @@ const chat = defineEntity('chat', {
   state: () => ({ count: 0 }),
   events: { said: (state, _text: string) => void state.count++ },
   connections: {},
+  accepts: { input: z.string() },
   on: {
     input(self, text: string) {
       self.persist('said', text)

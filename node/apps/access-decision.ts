@@ -3,6 +3,7 @@ import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { asRefusal, classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import { isThenable } from '../../runtime/thenable.ts'
+import { bodyOfWorkflow } from '../features/workflows/workflow.ts'
 import type { MarkRef } from './self-checks.ts'
 import type { QueryAccess } from '../features/queries/queries.ts'
 import type { Timers } from '../../runtime/contracts/clock.ts'
@@ -29,12 +30,30 @@ export interface ClientAttempt {
 export function rulesFor(node: AppNode, { operation, path, message, isSecondDoor }: ClientAttempt): Rule[] {
   const offers = (rule: Rule): boolean => {
     if (isSecondDoor === true && rule.seats !== true) return false
-    if (message?.name === 'signal' && rule.signals !== undefined)
-      return rule.signals.includes((Object(message.payload) as { name: string }).name)
+    if (message?.name === 'signal' && (rule.signals !== undefined || isRun(node, path)))
+      return rule.signals?.includes((Object(message.payload) as { name: string }).name) === true
     if (operation === 'message') return rule.messages?.includes(message?.name ?? '') === true
     return operation === 'events' ? (rule.events ?? []).length > 0 : rule[operation] === true
   }
   return allRules(node).filter((rule) => offers(rule) && rule.pattern.test(path))
+}
+
+function isRun({ entityManager }: AppNode, path: string): boolean {
+  const definition = entityManager.register.find(path)?.definition
+  return definition !== undefined && bodyOfWorkflow(definition) !== undefined
+}
+
+/**
+ * The first rule that allows is the one that counts, so this order must not depend on the app's. A rule that needs no seat
+ * comes first. A public rule comes late, because policies do not apply to it.
+ */
+function byPrecedence(a: Rule, b: Rule): number {
+  return (
+    Number(a.presence === true) - Number(b.presence === true) ||
+    Number(a.role === 'public') - Number(b.role === 'public') ||
+    Number(a.allows !== undefined) - Number(b.allows !== undefined) ||
+    Number(a.role > b.role) - Number(a.role < b.role)
+  )
 }
 
 /**
@@ -46,7 +65,9 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
   const { caller, operation, path, message } = attempt
   const { access } = node.apps
   if (caller.kind === 'system') return []
-  const candidates = rulesFor(node, attempt).filter(({ role }) => access.hasRole(caller, role))
+  const candidates = rulesFor(node, attempt)
+    .filter(({ role }) => access.hasRole(caller, role))
+    .toSorted(byPrecedence)
   const coded = candidates.find(({ allows }) => allows !== undefined)
   const allowing =
     coded === undefined
@@ -54,7 +75,7 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
       : await counted(
           node,
           { rule: coded, caller, path, isMessage: operation === 'message' },
-          () => allowingRules(node, attempt, candidates),
+          () => allowingRules(node, { ...attempt, message: message?.name }, candidates),
           (rules) => rules.length === 0,
         )
   const role = allowing[0]?.role
@@ -72,28 +93,35 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
   return allowing
 }
 
+/** What a rule's `allows` is asked about. */
+type Question = Omit<AccessAttempt, 'key' | 'entity'> & Pick<ClientAttempt, 'path' | 'onSelfReference'>
+
 /** Returns a promise only if a rule does, since this runs for each request. */
 function allowingRules(
   node: AppNode,
-  attempt: ClientAttempt,
+  question: Question,
   candidates: readonly Rule[],
   found: Rule[] = [],
 ): Rule[] | Promise<Rule[]> {
-  const { caller, operation, path, message } = attempt
   const rule = candidates[0]
   // Each rule opens events of its own.
-  if (rule === undefined || (found.length > 0 && operation !== 'events')) return found
+  const needsAll = question.operation === 'events'
+  if (rule === undefined || (found.length > 0 && !needsAll)) return found
   const continueWith = (isAllowed: boolean): Rule[] | Promise<Rule[]> =>
-    allowingRules(node, attempt, candidates.slice(1), isAllowed ? [...found, rule] : found)
-  const answer =
-    rule.allows === undefined ||
-    asks(
-      node,
-      rule,
-      { caller, operation, message: message?.name, onSelfReference: attempt.onSelfReference },
-      path,
-    )
-  return typeof answer === 'boolean' ? continueWith(answer) : answer.then(continueWith)
+    allowingRules(node, question, candidates.slice(1), isAllowed ? [...found, rule] : found)
+  // A rule that throws refuses, but a later rule may still allow.
+  const continueAfter = async (error: unknown): Promise<Rule[]> => {
+    const others = needsAll ? [] : await continueWith(false)
+    if (others.length === 0) throw error
+    return others
+  }
+  let answer: boolean | Promise<boolean>
+  try {
+    answer = rule.allows === undefined || asks(node, rule, question)
+  } catch (error) {
+    return continueAfter(error)
+  }
+  return typeof answer === 'boolean' ? continueWith(answer) : answer.then(continueWith, continueAfter)
 }
 
 /** Runs the app's part of a decision as one operation, so that a rule that throws or denies everybody is noticed. */
@@ -141,16 +169,24 @@ function refusalOf(
   return `has no access rule for "${escapeText(message?.name ?? operation, 100)}" of "${actor}"`
 }
 
-/** The first rule for the type whose role the caller has applies. @throws {Fault} as `decide` */
+/**
+ * The caller gets the rows that any of its rules allows. Unless one of them allows all rows, they narrow the query in
+ * the same way, or else their app has not started.
+ * @throws {Fault} as `decide`
+ */
 export async function decideQuery(node: AppNode, caller: Caller, type: string): Promise<QueryAccess> {
   const { access } = node.apps
-  const rule = allRules(node).find(
-    (one) =>
-      one.type === type &&
-      (one.query ?? false) !== false &&
-      caller.kind !== 'system' &&
-      access.hasRole(caller, one.role),
-  )
+  const rules = allRules(node)
+    .filter(
+      (one) =>
+        one.type === type &&
+        (one.query ?? false) !== false &&
+        caller.kind !== 'system' &&
+        access.hasRole(caller, one.role),
+    )
+    .toSorted(byPrecedence)
+  const unchecked = rules.filter(({ allows }) => allows === undefined)
+  const rule = unchecked.find(({ query }) => query === true) ?? unchecked[0] ?? rules[0]
   await access.authorize(caller, {
     action: rule ? `query ${type}` : 'query',
     role: rule?.role ?? 'view',
@@ -172,7 +208,9 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
         counted(
           node,
           { rule, caller, path },
-          async () => await asks(node, rule, { caller, operation: 'query', message: undefined }, path),
+          async () =>
+            (await allowingRules(node, { caller, operation: 'query', message: undefined, path }, rules))
+              .length > 0,
         )),
   }
 }
@@ -203,13 +241,7 @@ function allRules({ apps }: AppNode): readonly Rule[] {
 function asks(
   node: AppNode,
   { allows }: Rule,
-  {
-    caller,
-    operation,
-    message,
-    onSelfReference,
-  }: Omit<AccessAttempt, 'key' | 'entity'> & Pick<ClientAttempt, 'onSelfReference'>,
-  path: string,
+  { caller, operation, message, path, onSelfReference }: Question,
 ): boolean | Promise<boolean> {
   const entity: AccessContext['entity'] = (definition, key) => {
     const ref = node.entity(definition, key)
@@ -217,8 +249,8 @@ function asks(
   }
   const answer = allows?.({ caller, operation, message, entity }, path)
   return isThenable(answer)
-    ? inTime(node.runtime.host.clock, accessRuleMsMax, answer).then(Boolean)
-    : Boolean(answer)
+    ? inTime(node.runtime.host.clock, accessRuleMsMax, answer).then((settled) => settled === true)
+    : answer === true
 }
 
 function contextOf(node: AppNode, caller: Caller): AccessContext {

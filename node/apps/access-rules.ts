@@ -1,7 +1,6 @@
 // The rules in which an app says who may do what, and their translation into one form.
 import { decodeKey } from '../../runtime/entity-key.ts'
 import { appInvalid } from '../platform/modules/loadable-app.ts'
-import { isThenable } from '../../runtime/thenable.ts'
 import type { Self } from '../../runtime/actor.ts'
 import type { Where } from '../../runtime/contracts/query.ts'
 import type { Caller } from '../commands/framework/access.ts'
@@ -34,21 +33,22 @@ export interface AccessRule extends Omit<ExposedMessages, 'path' | 'allows'> {
 
 export interface Exposure {
   readonly role: Role
-  /** Narrows access further, for example to the caller's own entity. */
+  /** Narrows access further, for example to the caller's own entity. Only `true` allows. */
   allows?(caller: Caller, pathOrTopic: string): boolean | Promise<boolean>
 }
 
 export interface ExposedMessages extends Exposure {
   /** `*` matches one segment and `**` several. */
   readonly path: string
+  /** A user's payload reaches a handler only through its schema in `accepts`. */
   readonly messages?: readonly string[]
-  /** For a workflow, the signals that clients may send. Without this list, `signal` in `messages` allows them all. */
+  /** For a workflow, the signals that clients may send. */
   readonly signals?: readonly string[]
   /** Clients may watch the `view` of these entities. */
   readonly watch?: boolean
   /** The events of these entities that clients may read, with their whole payloads. */
   readonly events?: readonly string[]
-  /** Clients may be present at these entities, and see who else is. */
+  /** Clients may be present at these entities, and see who else is. With a `connected` handler, all else that this rule opens needs a seat. */
   readonly presence?: boolean
   /** With `presence`: Troupe's client may join too, although an endpoint with `authenticate` leads to this type. */
   readonly seats?: boolean
@@ -165,8 +165,7 @@ function byKey(type: string, { allows }: AccessRule): Rule['allows'] {
   if (allows === undefined) return undefined
   return ({ caller, operation, message, entity }, path) => {
     const key = decodeKey(path.slice(type.length + 1))
-    const answer: unknown = key !== undefined && allows({ caller, operation, message, entity, key })
-    return isThenable(answer) ? Promise.resolve(answer).then((settled) => settled === true) : answer === true
+    return key !== undefined && allows({ caller, operation, message, entity, key })
   }
 }
 

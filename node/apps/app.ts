@@ -4,7 +4,7 @@ import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../platform/modules/loadable-app.ts'
-import type { SchemasFit } from '../../runtime/schema-fit.ts'
+import type { SchemasFit, SchemasPresent } from '../../runtime/schema-fit.ts'
 import type { AppSettings } from '../hosting/threads/app-settings.ts'
 import type { AppFolder } from '../stores/backup/app-folders.ts'
 import type { AppMove } from '../platform/modules/loadable-app.ts'
@@ -223,11 +223,18 @@ export class App<E = unknown, K = unknown> extends LoadableApp {
  * @example
  * export const app = defineApp({ name: 'bank', entities: [account] })
  */
-export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, E = never, K = never>(
+export function defineApp<
+  D extends ConfigSpec = ParameterTable,
+  S = undefined,
+  E = never,
+  K = never,
+  const A = unknown,
+>(
   given: AppSpec<ConfigOf<D>, S, D> & {
     readonly entities?: readonly E[]
     readonly commands?: readonly K[]
-  } & NoInfer<SchemasFit<E>>,
+    readonly access?: A
+  } & NoInfer<SchemasFit<E> & SchemasPresent<E, A>>,
 ): App<E, K> {
   const spec = given as AppSpec
   if (typeof spec.name !== 'string' || !/^[a-z][a-z\d-]{0,63}$/.test(spec.name))

@@ -10,6 +10,7 @@ import { pause } from '../../runtime/scheduling/pause.ts'
 import { expired, within } from '../../runtime/scheduling/timeout.ts'
 import { Access, rolesOf } from '../commands/framework/access.ts'
 import { misspelledApps, validateConfig } from './app-config.ts'
+import { looseRules } from './closed-check.ts'
 import { appRef } from './app-ref.ts'
 import { respawnMissing, startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from '../hosting/threads/app-settings.ts'
@@ -307,7 +308,13 @@ export class Apps {
     // An application's own authentication can grant roles that it has not declared.
     const hasOwnAuth = apps.some(({ name, spec }) => spec.auth !== undefined && name !== 'identity')
     const refused = unknownMessage(app, apps) ?? (hasOwnAuth ? undefined : role)
-    if (refused !== undefined) throw appInvalid(app.name, refused.problem, refused.hint)
+    const problems = refused === undefined ? [...looseRules(app, apps)] : [refused]
+    if (problems.length > 0)
+      throw appInvalid(
+        app.name,
+        problems.map(({ problem }) => problem).join('; '),
+        problems.map(({ hint }) => hint).join(' '),
+      )
     for (const { problem, hint } of [
       ...(role ? [role] : []),
       ...commandProblems(app, apps, this.access.roles),

@@ -127,7 +127,7 @@ function knownRoles(apps: readonly App[], declared: readonly string[]): Set<stri
   ])
 }
 
-function definitionAt(path: string, apps: readonly App[]): ActorDefinition | undefined {
+export function definitionAt(path: string, apps: readonly App[]): ActorDefinition | undefined {
   const parent = path.includes('**') ? undefined : path.replace(/\/[^/]+$/, '')
   for (const { singletons, perNode, entities } of apps) {
     const below = perNode.get(parent ?? '') ?? entities.find(({ definition }) => definition.name === parent)

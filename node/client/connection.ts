@@ -51,6 +51,8 @@ export class Connection implements Carrier {
   readonly listeners: Set<(status: ClientStatus) => void> = new Set()
   /** Called when the client has logged in or out, or its cookie or token has become somebody else's. */
   readonly loginListeners: Set<() => void> = new Set()
+  /** Called when a room has admitted one of the client's presences. */
+  readonly seatListeners: Set<() => void> = new Set()
   readonly platform: Platform
   readonly credentials: Credentials
   readonly #cookieLogin: CookieLogin | undefined

@@ -71,6 +71,7 @@ export class Live<T> {
     this.#start()
     connection.loginListeners.add(this.#start)
     connection.listeners.add(this.#retry)
+    connection.seatListeners.add(this.#seated)
   }
 
   /** Calls `listener` after each change of `state`. Returns a function that removes it. */
@@ -133,6 +134,7 @@ export class Live<T> {
     this.#nextTry?.cancel()
     this.#connection.loginListeners.delete(this.#start)
     this.#connection.listeners.delete(this.#retry)
+    this.#connection.seatListeners.delete(this.#seated)
     this.#connection.cancel(this.#id)
     if (this.state.status === 'live') this.#set({ status: 'stale' })
     else this.#set({})
@@ -204,6 +206,11 @@ export class Live<T> {
         this.#set({ ...loading, status: 'failed', error })
       },
     })
+  }
+
+  readonly #seated = (): void => {
+    const { needsSeat, mayReopen } = this.state.error?.details ?? {}
+    if (needsSeat === true || mayReopen === true) this.#start()
   }
 
   /** The node may now run other code. */

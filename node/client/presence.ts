@@ -95,7 +95,9 @@ export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   /** @internal */
   protected override accepted(id: unknown, isConnection = false): void {
     this.id = id as string
-    if (isConnection) this.#admitted = this.operationId
+    if (!isConnection) return
+    this.#admitted = this.operationId
+    for (const listener of this.#connection.seatListeners) listener()
   }
 
   /** @internal */

@@ -2,7 +2,7 @@
 import { faultDetails } from './fault-details.ts'
 import { describeCauses, describeThrown, installHint } from './thrown.ts'
 import { recordedKindOf, setSource, sourceOf } from './fault-source.ts'
-import { setTextMark, textMarkOf } from './text-mark.ts'
+import { isShown, setShown, textMarkOf } from './text-mark.ts'
 import type { FaultDetails } from './fault-details.ts'
 import type { Thrown } from './thrown.ts'
 
@@ -31,7 +31,7 @@ export interface FaultRecord {
   readonly cause?: Thrown
   /** Left out if the code implies it. Keep it when you copy a record, so that an app's fault is not read as Troupe's. */
   readonly kind?: 'refusal' | 'bug'
-  /** Whether the text is an app's own or quotes a bug. Left out if its wording shows that. @internal */
+  /** Whether an app's user may read the text. Left out if the rest of the record implies that. @internal */
   readonly textMark?: 'own' | 'bug'
 }
 
@@ -85,11 +85,11 @@ export class Fault extends Error {
           ...(cause === undefined ? {} : { cause: causeError(cause) }),
         }),
     )
-    return setSource(setTextMark(fault, textMarkOf(record)), sourceOf(record))
+    return setSource(setShown(fault, isShown(record)), sourceOf(record))
   }
 
   /**
-   * Wraps a thrown value in a fault without a stack; a fault is returned unchanged. Never throws.
+   * Wraps a thrown value in a fault without a stack; a fault is returned unchanged. Never throws. Users do not get its text.
    * @param attempted the first half of the message: `Cannot start "bank/ada"`
    */
   static wrap(error: unknown, code: string, attempted: string, details?: FaultOptions['details']): Fault {
@@ -104,12 +104,11 @@ export class Fault extends Error {
           details,
         }),
     )
-    return setTextMark(fault, undefined)
+    return setShown(fault, false)
   }
 
   toJSON(): FaultRecord {
-    const textMark = textMarkOf(this)
-    return {
+    const record = {
       code: this.code,
       // Text that was cut inside a character could not be sent or stored.
       message: this.message.toWellFormed(),
@@ -118,8 +117,9 @@ export class Fault extends Error {
       ...(this.outcome === 'known' ? {} : { outcome: this.outcome }),
       ...(Object.hasOwn(this, 'cause') ? { cause: describeThrown(this.cause) } : {}),
       ...recordedKindOf(this),
-      ...(textMark === undefined ? {} : { textMark }),
     }
+    const textMark = textMarkOf(this, record)
+    return textMark === undefined ? record : { ...record, textMark }
   }
 }
 

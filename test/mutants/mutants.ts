@@ -1,4 +1,5 @@
 // Kernel and thread mutants, and the combined list.
+import { closedMutants } from './closed-mutants.ts'
 import { durableMutants } from './durable-mutants.ts'
 import { copyReadMutants } from './read-mutants.ts'
 import { baselineMutants, lostRequestMutants, mirrorMutants } from './mirror-mutants.ts'
@@ -463,6 +464,7 @@ const threads: readonly Mutant[] = [
 
 /** A mutant that no longer applies fails the run; update it with the code. */
 export const mutants: readonly Mutant[] = [
+  closedMutants,
   wireMutants,
   mailbox,
   asks,

@@ -2,12 +2,13 @@
 import { threadId } from 'node:worker_threads'
 import { appSettings, defineActor, defineApp, defineCommand, Fault, param, topic } from 'troupe'
 import { z } from 'zod'
+import { anything } from './schemas.ts'
 import type { AppCommandContext, AuditEvent } from 'troupe'
 
 export const cart = defineActor('cart', {
   state: () => ({ items: [] as string[] }),
   events: { added: (state, item: string) => void state.items.push(item) },
-  accepts: { add: z.string() },
+  accepts: { echo: anything, count: anything, add: z.string() },
   on: {
     async add(self, item: string) {
       await self.persist('added', item)

@@ -77,3 +77,27 @@ export function useKey(key: string | undefined): void {
   // @ts-expect-error only with skip
   useEntity(client, 'fitting', key)
 }
+
+const note = defineEntity('note', {
+  state: () => ({ text: '' }),
+  accepts: { write: z.string() },
+  on: {
+    write: ({ state }, text: string) => (state.text = text),
+    append: ({ state }, text: string) => (state.text += text),
+    clear: ({ state }, text: string = '') => (state.text = text),
+  },
+})
+const bare = defineEntity('bare', { on: { echo: (_, text: string) => text } })
+defineApp({
+  name: 'a',
+  entities: [note],
+  access: { note: { role: 'user', messages: ['write', 'clear'], allows: ({ key }) => key.startsWith('a') } },
+})
+// @ts-expect-error append has no schema
+defineApp({ name: 'a', entities: [note], access: { note: { role: 'user', messages: ['append'] } } })
+defineApp({
+  name: 'a',
+  entities: [note, { definition: bare }],
+  // @ts-expect-error echo has no schema
+  access: { bare: [{ role: 'user', messages: ['echo'], allows: ({ key }) => key.startsWith('a') }] },
+})

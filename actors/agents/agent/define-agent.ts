@@ -53,6 +53,11 @@ const conversationLengthMax = 6_000_000
 /** A durable timer at this interval activates an interrupted agent, even if it receives no message. */
 const resumeMs = 5_000
 
+/** The handlers check their payloads themselves, and refuse with `agent-invalid`. */
+const checkedByHandler = {
+  '~standard': { version: 1, vendor: 'troupe', validate: (value: unknown) => ({ value }) },
+} as const
+
 type Page = { before?: string | undefined }
 
 interface AgentHandlers<C> {
@@ -221,6 +226,13 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       spec.index !== undefined || roles.has('view') || roles.has(spec.staffRole ?? 'view')
         ? []
         : ['spentUsd', 'cause'],
+    // `start` has no schema, so that no rule can open it: a task names its own context and caller.
+    accepts: Object.fromEntries(
+      ['send', 'attach', 'cancel', 'decide', 'remember', 'status', 'view', 'history'].map((one) => [
+        one,
+        checkedByHandler,
+      ]),
+    ),
     internal: ['stepProgress', 'stepDone', 'stepFailed', 'charge', 'recall', 'summary', 'upload'],
     on: {
       async start(self, task: StoredTask) {
@@ -287,6 +299,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       status: (self, id: string) => runOf(self.state, id),
       view: (self, page?: Page) => pageOf(self, spec, page?.before),
       async history(self, page?: Page & { file?: string }) {
+        checkTexts({ file: page?.file ?? '' })
         if (page?.file !== undefined) return { turns: [], ...(await readFile(self, page.file)) }
         return forCustomer(await pageOf(self, spec, page?.before))
       },

@@ -7,6 +7,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { unwrapped } from '../../../runtime/messaging/call-message.ts'
 import { loadedApps } from '../app.ts'
+import { closedByDefault, looseRules } from '../closed-check.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../journal/walk.ts'
 import { familyNames } from '../../platform/modules/families.ts'
 import { isActive } from '../../features/workflows/history.ts'
@@ -135,6 +136,13 @@ class ReleaseCheck {
   }
 
   findings(): ReleaseFinding[] {
+    const apps = loadedApps(this.#definitions)
+    for (const app of apps) {
+      for (const { type, problem, hint } of looseRules(app, apps))
+        this.#checkOf(type).found.note(`the app "${app.name}" will not start: ${problem}. ${hint}`, 'failure')
+      for (const { type, problem, hint } of closedByDefault(app, apps))
+        this.#checkOf(type).found.note(`${problem}. ${hint}`)
+    }
     for (const { definition } of this.#definitions.list())
       for (const warning of optionWarnings(definition))
         this.#checkOf(definition.name).found.note(`it ${warning}`)

@@ -29,7 +29,7 @@ export class TypeFindings {
   entities = 0
   openRuns = 0
   readonly #groups = new Map<string, { readonly problem: Problem; readonly example: string; count: number }>()
-  readonly #notes = new Set<string>()
+  readonly #notes = new Map<string, Problem['level']>()
 
   constructor(type: string) {
     this.type = type
@@ -49,9 +49,9 @@ export class TypeFindings {
     this.#groups.set(keyOf(problem), group)
   }
 
-  /** A warning about the type as a whole. */
-  note(text: string): void {
-    this.#notes.add(text)
+  /** A finding about the type as a whole. */
+  note(text: string, level: Problem['level'] = 'warning'): void {
+    this.#notes.set(text, level)
   }
 
   list(isDefined: boolean): ReleaseFinding[] {
@@ -80,7 +80,7 @@ export class TypeFindings {
           ]
         : []),
       ...found,
-      ...Array.from(this.#notes, (text) => ({ level: 'warning', type, count: entities, text }) as const),
+      ...Array.from(this.#notes, ([text, level]) => ({ level, type, count: entities, text })),
     ]
   }
 

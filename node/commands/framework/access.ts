@@ -89,6 +89,8 @@ const builtInRoles: Readonly<Record<string, RoleSpec>> = {
   admin: { summary: 'has every role' },
 }
 
+export const operatorRoleNames: readonly string[] = Object.keys(builtInRoles)
+
 export class Access {
   provider: AuthProvider | undefined
   readonly #roles = new Map(Object.entries(builtInRoles))

@@ -106,12 +106,12 @@ export function definePool<A extends unknown[], S, H, B>(
     throw invalid(name, 'consistent-hash needs a key function')
   const reserved = Object.keys(control).find((message) => worker.understands(message))
   if (reserved !== undefined) throw invalid(name, `its worker handles the reserved message "${reserved}"`)
-  const forwarders = worker
-    .messages()
-    .map(
-      (message) =>
-        [message, (self: PoolSelf, payload: unknown) => route(self, spec, message, payload)] as const,
-    )
+  const forwarders = worker.messages().map((message) => {
+    const forward = (self: PoolSelf, payload: unknown): unknown => route(self, spec, message, payload)
+    // An app's start checks which of the opened handlers declare a payload.
+    const length = worker.on.find(message)?.declaresPayload === true ? 2 : 1
+    return [message, Object.defineProperty(forward, 'length', { value: length })] as const
+  })
   const definition = defineActor(name, {
     state: (...args: unknown[]): PoolState => ({ args, workers: [], started: 0, next: 0 }),
     on: { ...Object.fromEntries(forwarders), ...control },

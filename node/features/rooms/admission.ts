@@ -8,8 +8,9 @@ export function checkSeat(host: Host, path: string, { id }: { readonly id: strin
   return askRoom(host, path, { type: 'seat', caller: id, isUrgent: true })
 }
 
-export function seatMissing(path: string): Fault {
-  return new Fault('access-denied', `Cannot send to "${path}": the caller has no seat there`, {
-    hint: 'Await caughtUp() of presence() first; without a login, use its send. A message of a rule without "presence" needs no seat.',
+export function seatMissing(path: string, attempt: 'send to' | 'read' = 'send to'): Fault {
+  return new Fault('access-denied', `Cannot ${attempt} "${path}": the caller has no seat there`, {
+    hint: 'Await caughtUp() of presence() first; without a login, use its send. A rule without "presence" needs no seat.',
+    details: { needsSeat: true },
   })
 }

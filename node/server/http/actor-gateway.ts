@@ -9,16 +9,19 @@ import { statusForUser } from '../../features/workflows/user-status.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { acceptedFrom, answerAsk, readMessage, refuseKey } from './client-message.ts'
 import { listenWithKeys } from '../../features/patterns/topic.ts'
+import { SeatGuard } from './live/seat-guard.ts'
 import { encodeReply } from './value-codec.ts'
 import { pingName } from '../../../runtime/durable/system-messages.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { SelfChecks } from '../../apps/self-checks.ts'
+import { requireSchema } from '../../apps/user-payloads.ts'
 import { admitsByHandler } from '../../apps/room-doors.ts'
 import { checkSeat, seatMissing } from '../../features/rooms/admission.ts'
 import type { Rule } from '../../apps/access-rules.ts'
 import type { CheckOccasion } from '../../apps/self-checks.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Caller } from '../../commands/framework/access.ts'
+import type { SocketSeats } from './live/seat-guard.ts'
 import type { Subject } from './live/delivery-guard.ts'
 import type { Node } from '../../node.ts'
 import type { AcceptedMessage } from './client-message.ts'
@@ -59,6 +62,10 @@ export class ActorGateway {
     if (checked !== undefined) return acceptedFrom(caller.id, request, runtime.host, checked.needsSeat)
     const [rule] = caller.kind === 'system' ? [] : await this.#decide(action, request, caller)
     const isExposed = rule !== undefined
+    if (payload !== undefined && !apps.access.hasRole(caller, 'operate')) {
+      const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
+      requireSchema(path, definition, { name: message, payload })
+    }
     const needsSeat = !isFromSeat && this.#needsSeat(rule, path, caller)
     if (needsSeat && action === 'tell') await checkSeat(runtime.host, path, caller)
     // A tell has no reply that could carry the receiver's refusal, so it is also checked here.
@@ -122,25 +129,25 @@ export class ActorGateway {
   /** @throws {Fault} `auth-required` `access-denied` */
   async subscribe(
     name: string,
-    caller: Caller,
+    { caller, seats }: { readonly caller: Caller; readonly seats: SocketSeats },
     listener: (message: unknown, key: string | undefined) => void,
     accepted: (subject: Subject) => void,
   ): Promise<AsyncDisposable> {
     const selfChecks = new SelfChecks(this.#node.runtime.host.random)
-    const check = (path: string, now: Caller, occasion?: CheckOccasion): Promise<unknown> =>
-      decide(this.#node, {
-        caller: now,
-        operation: 'topic',
-        path,
-        onSelfReference: selfChecks.begin(occasion),
-      })
     const names = this.#topicNames(name)
+    const guard = new SeatGuard(this.#node, names.at(-1) ?? name, seats)
+    const check = async (path: string, now: Caller, occasion?: CheckOccasion): Promise<unknown> => {
+      const onSelfReference = selfChecks.begin(occasion)
+      const rules = await decide(this.#node, { caller: now, operation: 'topic', path, onSelfReference })
+      return await guard.narrow(rules, now)
+    }
     const checks = await Promise.allSettled(names.map((one) => check(one, caller)))
     const allowed = names.filter((_, index) => checks[index]?.status === 'fulfilled')
     if (allowed.length === 0) throw (checks[0] as PromiseRejectedResult).reason
+    const asksItself = selfChecks.isUsed
     accepted({
       path: allowed.at(-1) ?? name,
-      decidesAccess: selfChecks.isUsed,
+      decidesAccess: (now) => asksItself || guard.mustAskRoom(now),
       mayOvertake: true,
       recheck: (now, occasion) => Promise.all(allowed.map((one) => check(one, now, occasion))),
     })

@@ -2,19 +2,16 @@
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { knownReference } from '../../../runtime/faults/bug-reports.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import {
-  quotesBug,
-  withoutBugCause,
-  withoutBugText,
-  withoutTextMark,
-} from '../../../runtime/faults/bug-text.ts'
+import { isShown } from '../../../runtime/faults/text-mark.ts'
+import { withoutCause, withReference } from '../../../runtime/faults/user-faults.ts'
+import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { logOf } from '../../apps/apps.ts'
 import { statusOf, toFault } from './fault-status.ts'
 import type { Caller } from '../../commands/framework/access.ts'
 import type { HttpContext } from './http-context.ts'
 
-/** One fault of a shared read reaches all of its watchers, and is logged once. */
+/** One fault of a shared read reaches all of its watchers, and an outage fails many requests. Each is logged once in this time. */
 const sharedReferenceMs = 1_000
 
 export function faultReporter({
@@ -22,31 +19,37 @@ export function faultReporter({
   options,
 }: Pick<HttpContext, 'node' | 'options'>): HttpContext['report'] {
   const log = logOf(node, 'http')
-  const logFault = ({ message, code, cause }: Fault, reference?: string): void =>
-    log.error(reference === undefined ? message : `${message} (reference ${reference})`, {
-      code,
-      stack: Error.isError(cause) ? cause.stack : undefined,
-    })
-  let last: { readonly message: string; readonly atMs: number; readonly reference: string } | undefined
+  const logFault = (fault: Fault, reference?: string): void => {
+    const { message, code, cause } = fault
+    log[isOutage(fault) && statusOf(fault) !== 500 ? 'warn' : 'error'](
+      reference === undefined ? message : `${message} (reference ${reference})`,
+      { code, stack: Error.isError(cause) ? cause.stack : undefined },
+    )
+  }
+  let last: { readonly subject: string; readonly atMs: number; readonly reference: string } | undefined
   function hide(fault: Fault): Fault {
     const { clock, random } = node.runtime.host
     const known = referenceIn(fault)
+    const { code, message } = fault
+    const subject = isOutage(fault) ? code : message
     if (
-      last?.message !== fault.message ||
+      last?.subject !== subject ||
       (known ?? last.reference) !== last.reference ||
       clock.now() - last.atMs > sharedReferenceMs
     ) {
-      last = { message: fault.message, atMs: clock.now(), reference: known ?? randomId(random) }
+      last = { subject, atMs: clock.now(), reference: known ?? randomId(random) }
       logFault(fault, last.reference)
     }
-    return Fault.from(withoutBugText(fault.toJSON(), last.reference))
+    return Fault.from(withReference(fault.toJSON(), last.reference))
   }
   function forClient(fault: Fault, caller: Caller | undefined): Fault {
-    const showsBugs =
+    const seesAll =
       options.showsBugs === true || (caller !== undefined && node.apps.access.hasRole(caller, 'view'))
-    if (!showsBugs && quotesBug(fault)) return hide(fault)
+    if (!seesAll && !isShown(fault)) return hide(fault)
     if (statusOf(fault) === 500) logFault(fault, referenceIn(fault))
-    return withoutTextMark(showsBugs ? fault : withoutBugCause(fault))
+    const { textMark, ...record } = fault.toJSON()
+    if (textMark === undefined && (seesAll || record.cause === undefined)) return fault
+    return Fault.from(seesAll ? record : withoutCause(record))
   }
   return (error, caller, trace) =>
     trace?.report(toFault(error), (fault) => forClient(fault, caller)) ?? forClient(toFault(error), caller)

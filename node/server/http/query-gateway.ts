@@ -44,11 +44,18 @@ export async function acceptQuery(
     const hidden = definition?.spec.hiddenFields?.(node.apps.access.rolesOf(caller))
     return { ...accepted, hidden, redact: (result) => result }
   }
-  // Groups and cursors contain the values of their fields. The list also keeps users from sharing an operator's watch.
-  const exposesProblem = query?.groupBy === 'problem' || query?.orderBy === 'problem'
+  // Groups and cursors contain the values of their fields, and comparisons reveal them. The list also keeps users from
+  // sharing an operator's watch.
+  const exposesProblem =
+    query?.groupBy === 'problem' || query?.orderBy === 'problem' || !asksOnlyIfSet(query?.where?.['problem'])
   return {
     ...accepted,
     hidden: exposesProblem ? ['problem'] : [],
     redact: (result) => runsForUser(result, type),
   }
+}
+
+function asksOnlyIfSet(comparison: unknown): boolean {
+  const compared = typeof comparison === 'object' ? Object.values(comparison ?? {}) : [comparison]
+  return compared.every((value) => value === null || value === undefined)
 }

@@ -13,6 +13,20 @@ const users = ['ada', 'bob', 'cyd', 'dan', 'eve', 'fay']
 const openingBalance = 100
 const paymentsEach = 12
 
+/** A Standard Schema, as a library such as Zod makes them. */
+const paymentSchema = {
+  '~standard': {
+    version: 1,
+    vendor: 'escrow',
+    validate(given: unknown) {
+      const { from = '', to = '', amount = 0 } = Object(given) as Partial<Payment>
+      return users.includes(from) && users.includes(to) && Number.isSafeInteger(amount) && amount > 0
+        ? { value: { from, to, amount } }
+        : { issues: [{ message: 'expected two users and a positive amount' }] }
+    },
+  },
+} as const
+
 const account = defineEntity('escrow-account', {
   state: (key: string) => ({ balance: key === 'escrow' ? 0 : openingBalance }),
   readOnly: ['balance'],
@@ -28,24 +42,28 @@ const account = defineEntity('escrow-account', {
   },
 })
 
-const payment = defineWorkflow('escrow-payment', async (flow, { from, to, amount }: Payment) => {
-  const move = (name: string, source: string, target: string): Promise<void> =>
-    flow.transact(
-      name,
-      [
-        [account, source],
-        [account, target],
-      ],
-      async (payer, payee) => {
-        // The credit comes first, so that a refused debit has something to undo.
-        await payee.ask('book', amount)
-        await payer.ask('book', -amount)
-      },
-    )
-  await move('hold', from, 'escrow')
-  await flow.sleep('inspection', 300)
-  await move('release', 'escrow', to)
-})
+const payment = defineWorkflow(
+  'escrow-payment',
+  async (flow, { from, to, amount }: Payment) => {
+    const move = (name: string, source: string, target: string): Promise<void> =>
+      flow.transact(
+        name,
+        [
+          [account, source],
+          [account, target],
+        ],
+        async (payer, payee) => {
+          // The credit comes first, so that a refused debit has something to undo.
+          await payee.ask('book', amount)
+          await payer.ask('book', -amount)
+        },
+      )
+    await move('hold', from, 'escrow')
+    await flow.sleep('inspection', 300)
+    await move('release', 'escrow', to)
+  },
+  { accepts: { start: paymentSchema } },
+)
 
 export const app = defineApp({
   name: 'escrow',

@@ -9,4 +9,20 @@ export interface Edit {
   readonly replace: string
 }
 
-export const edits: readonly Edit[] = []
+function addSchemas(file: string, type: string, schemas: string): Edit {
+  const find = `const ${type} = defineEntity('${type}', {\n`
+  return {
+    row: 'A rule that opens a handler or a `start` with a payload and no schema',
+    file,
+    find,
+    replace: `import { z } from 'zod'\n\n${find}  accepts: { ${schemas} },\n`,
+  }
+}
+
+export const edits: readonly Edit[] = [
+  addSchemas('docs/build/access.md', 'team', 'invite: z.string()'),
+  addSchemas('docs/build/live.md', 'list', 'add: z.string()'),
+  addSchemas('docs/build/rooms.md', 'chat', 'say: z.string()'),
+  addSchemas('docs/build/rooms.md', 'club', 'create: z.array(z.string()), say: z.string()'),
+  addSchemas('docs/integrate/embedding.md', 'board', 'add: z.string()'),
+]

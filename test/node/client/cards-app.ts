@@ -1,6 +1,7 @@
 // Cards that log their edits. A token is a user's name, and may have a suffix, as in `ada.2`.
 import { defineApp, defineEntity, defineRead, Fault } from 'troupe'
 import { z } from 'zod'
+import { anything } from '../../support/schemas.ts'
 
 export const card = defineEntity('card', {
   state: () => ({ title: '', log: [] }),
@@ -12,6 +13,7 @@ export const card = defineEntity('card', {
   // A burst overflows it, so that Troupe refuses some asks and accepts later ones.
   mailbox: { messagesMax: 4 },
   readOnly: ['read'],
+  accepts: { rename: anything, edit: anything },
   on: {
     rename: ({ state }, title) => void (state.title = title),
     edit({ state, metadata }, { title, ...edit }) {

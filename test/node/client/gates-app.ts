@@ -1,5 +1,6 @@
 // Gates whose messages fail in different ways until the gate is open.
 import { defineApp, defineEntity, Fault } from 'troupe'
+import { anything } from '../../support/schemas.ts'
 
 /** A test sets how long `slow` and its access check take. */
 export const pace = { handler: async () => {}, rule: async () => {} }
@@ -7,6 +8,7 @@ export const pace = { handler: async () => {}, rule: async () => {} }
 export const gate = defineEntity('gate', {
   state: () => ({ opened: undefined, label: '', count: 0 }),
   readOnly: ['read'],
+  accepts: { checked: anything, label: anything, relabel: anything },
   on: {
     open: ({ state }) => void (state.opened = { label: 'passed' }),
     buggy: ({ state }) => void (state.label = state.opened.label),

@@ -1,5 +1,6 @@
 // Durable lists that say on which node they run.
 import { defineActor, defineApp } from 'troupe'
+import { anything } from '../../support/schemas.ts'
 
 export const list = defineActor('list', {
   state: () => ({ values: [] as number[] }),
@@ -8,6 +9,7 @@ export const list = defineActor('list', {
       state.values.push(value)
     },
   },
+  accepts: { append: anything, count: anything },
   on: {
     append: (self, value: number) => self.persist('appended', value),
     read: (self) => [...self.state.values],

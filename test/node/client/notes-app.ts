@@ -1,12 +1,17 @@
 // A board of notes for each user, whose token is the user's name.
 import { defineApp, defineEntity, defineRead, defineWorkflow } from 'troupe'
 import { z } from 'zod'
+import { anything } from '../../support/schemas.ts'
 
 const board = defineEntity('board', {
   state: () => ({ notes: [] as string[], due: new Date(0) }),
   view: (state) => state,
   index: ({ notes }) => ({ size: notes.length }),
-  accepts: { add: z.string().min(1), plan: z.object({ due: z.coerce.date() }).meta({ id: 'Plan' }) },
+  accepts: {
+    echo: anything,
+    add: z.string().min(1),
+    plan: z.object({ due: z.coerce.date() }).meta({ id: 'Plan' }),
+  },
   on: {
     add: ({ state }, note: string) => state.notes.push(note),
     plan: ({ state }, { due }: { due: Date }) => (state.due = due),
@@ -16,6 +21,7 @@ const board = defineEntity('board', {
 const double = defineWorkflow(
   'double',
   async (flow, value: number) => await flow.step('double', () => 2 * value),
+  { accepts: { start: anything } },
 )
 const myNotes = defineRead({
   name: 'my notes',

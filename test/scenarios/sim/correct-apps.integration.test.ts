@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { anything } from '../../support/schemas.ts'
 
 const dayMs = 86_400_000
 
@@ -76,6 +77,7 @@ test("expected refusals, Troupe's own asks and an earlier step's compensation ar
   })
   const door = defineEntity('door', {
     state: () => ({}),
+    accepts: { pass: anything },
     on: { pass: (self, message) => self.entity(member, 'bob').ask(message) },
   })
   const parcel = defineWorkflow('parcel', () => 'sent')

@@ -4,10 +4,12 @@ import { defineApp, defineCommand, defineEntity, defineWorkflow, param } from 't
 import { simulateApp } from 'troupe/testing'
 import { ClientMoves } from '../../../node/cluster/shutdown/client-moves.ts'
 import { Shutdown } from '../../../node/cluster/shutdown/shutdown.ts'
+import { anything } from '../../support/schemas.ts'
 
 const wait = (ms: number) => new Promise((resolve) => void setTimeout(resolve, ms))
 const jar = defineEntity('jar', {
   state: () => ({ coins: 0 }),
+  accepts: { add: anything, polish: anything },
   on: {
     async add({ state }, ms: number) {
       await wait(ms)
@@ -16,8 +18,10 @@ const jar = defineEntity('jar', {
     polish: (self, ms: number) => void self.task(() => wait(ms)),
   },
 })
-const job = defineWorkflow('job', (flow, ms: number) =>
-  flow.step('work', () => wait(ms), { timeoutMs: 100_000 }),
+const job = defineWorkflow(
+  'job',
+  (flow, ms: number) => flow.step('work', () => wait(ms), { timeoutMs: 100_000 }),
+  { accepts: { start: anything } },
 )
 const count = defineCommand({
   name: 'jars count',

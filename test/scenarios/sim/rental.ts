@@ -1,6 +1,7 @@
 // A bicycle rental in two releases, and its simulation. Each planted mistake is on the line whose comment is its name.
 import assert from 'node:assert/strict'
 import { defineApp, defineCommand, defineEntity, defineQueue, defineWorkflow, Fault, param } from 'troupe'
+import { anything } from '../../support/schemas.ts'
 
 const riders = ['ada', 'bob', 'cyd']
 const bikes = ['bike1', 'bike2', 'bike3', 'bike4', 'bike5', 'bike6']
@@ -56,6 +57,7 @@ export function rental(bug = '', version = 1) {
   })
   const station = defineEntity('station', {
     state: () => ({ free: [...bikes], holds: new Map<string, { rider: string; status: string }>() }),
+    accepts: { hold: anything, ride: anything },
     on: {
       async hold(self, { bike, rider }: { bike: string; rider: string }) {
         const index = self.state.free.indexOf(bike)
@@ -78,33 +80,45 @@ export function rental(bug = '', version = 1) {
     },
   })
   const guides = defineQueue('guides', { concurrency: 2 })
-  const leg = defineWorkflow('leg', async (flow, { rider, cents }: { rider: string; cents: number }) => {
-    await flow.ask(wallet, rider, 'pay', cents)
-    const book = async ({ idempotencyKey }) => {
-      const headers = { 'idempotency-key': bug === 'service-key' ? rider : idempotencyKey }
-      const response = await fetch('https://guides.test/book', { method: 'POST', headers }) // service-key
-      if (!response.ok) throw new Error('No guide')
-    }
-    await flow.step('guide', book, { queue: guides, retry: { attemptsMax: 50 } })
-    await flow.ask(till, 'main', 'sell', cents)
-  })
-  const tour = defineWorkflow('tour', async (flow, rider: string) => {
-    if (bug === 'argument') await flow.waitForAny([]) // argument
-    for (const [index, cents] of [11, 13, 11].entries()) {
-      const key = `${flow.id}-${bug === 'conflict' ? 0 : index}`
-      await flow.child(leg, key, { rider, cents }) // conflict
-    }
-  })
-  const race = defineWorkflow('race', async (flow, rider: string) => {
-    const enter = async ({ ask }) => {
-      if (bug === 'step') await ask(wallet, rider, 'pay', 17) // step
-      throw new Fault('race-full', 'The race is full')
-    }
-    const compensate = (_, { ask }) => ask(wallet, bug === 'receiver' ? 'desk' : rider, 'refund', 17) // receiver
-    if (bug !== 'step') await flow.ask(wallet, rider, 'pay', 17, { compensate })
-    await flow.waitFor(bug === 'signal' ? 'paid' : 'ready') // signal
-    await flow.step('enter', enter, { retry: { attemptsMax: 1 } })
-  })
+  const leg = defineWorkflow(
+    'leg',
+    async (flow, { rider, cents }: { rider: string; cents: number }) => {
+      await flow.ask(wallet, rider, 'pay', cents)
+      const book = async ({ idempotencyKey }) => {
+        const headers = { 'idempotency-key': bug === 'service-key' ? rider : idempotencyKey }
+        const response = await fetch('https://guides.test/book', { method: 'POST', headers }) // service-key
+        if (!response.ok) throw new Error('No guide')
+      }
+      await flow.step('guide', book, { queue: guides, retry: { attemptsMax: 50 } })
+      await flow.ask(till, 'main', 'sell', cents)
+    },
+    { accepts: { start: anything } },
+  )
+  const tour = defineWorkflow(
+    'tour',
+    async (flow, rider: string) => {
+      if (bug === 'argument') await flow.waitForAny([]) // argument
+      for (const [index, cents] of [11, 13, 11].entries()) {
+        const key = `${flow.id}-${bug === 'conflict' ? 0 : index}`
+        await flow.child(leg, key, { rider, cents }) // conflict
+      }
+    },
+    { accepts: { start: anything } },
+  )
+  const race = defineWorkflow(
+    'race',
+    async (flow, rider: string) => {
+      const enter = async ({ ask }) => {
+        if (bug === 'step') await ask(wallet, rider, 'pay', 17) // step
+        throw new Fault('race-full', 'The race is full')
+      }
+      const compensate = (_, { ask }) => ask(wallet, bug === 'receiver' ? 'desk' : rider, 'refund', 17) // receiver
+      if (bug !== 'step') await flow.ask(wallet, rider, 'pay', 17, { compensate })
+      await flow.waitFor(bug === 'signal' ? 'paid' : 'ready') // signal
+      await flow.step('enter', enter, { retry: { attemptsMax: 1 } })
+    },
+    { accepts: { start: anything } },
+  )
   const command = (name: string, run) =>
     defineCommand({
       name: `rental ${name}`,
@@ -138,7 +152,7 @@ export function rental(bug = '', version = 1) {
     commands,
     access: {
       station: { role: 'user', messages: ['hold', 'ride'] },
-      race: { role: 'user', messages: ['start', 'signal'] },
+      race: { role: 'user', messages: ['start'], signals: ['ready'] },
     },
   })
   return { app, wallet, till, station }

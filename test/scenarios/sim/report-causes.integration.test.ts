@@ -4,12 +4,17 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { anything } from '../../support/schemas.ts'
 
 const source = readFileSync(import.meta.filename, 'utf8').split('\n')
 const causeAt = (bug: string) =>
   new RegExp(`^possible cause: \\S+:${1 + source.findIndex((line) => line.endsWith(`// ${bug}`))}: `)
 
-const otherJar = defineEntity('jar', { state: () => ({}), on: { add: () => undefined } })
+const otherJar = defineEntity('jar', {
+  state: () => ({}),
+  accepts: { add: anything, later: anything, keyed: anything },
+  on: { add: () => undefined },
+})
 const jar = defineEntity('jar', {
   state: () => ({ n: 0 }),
   on: {

@@ -5,6 +5,7 @@ import { isProxy } from 'node:util/types'
 import { expect, test } from 'vitest'
 import { defineActor, defineApp, defineCommand, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { anything } from '../../support/schemas.ts'
 
 const source = readFileSync(import.meta.filename, 'utf8').split('\n')
 const at = (mark: string) => `\\S+:${1 + source.findIndex((line) => line.endsWith(`// ${mark}`))}`
@@ -14,29 +15,34 @@ async function post(path: string) {
   const response = await fetch(`https://shop.test/${path}`, { method: 'POST' }) // helper
   if (!response.ok) throw new Error('The shop has failed')
 }
-const trip = defineWorkflow('trip', async (flow, kind: string) => {
-  if (kind === 'refused')
-    await flow.transact(
-      'move',
-      [
-        [oven, 'a'],
-        [oven, 'b'],
-      ],
-      async (first) => {
-        await first.ask('store', 5)
-        throw new Fault('trip-refused', 'No room')
-      },
-    )
-  if (kind === 'bare') await flow.step('pay', () => post('pay')) // bare
-  else
-    await flow.step('book', () => post('book'), {
-      compensate: () => post('broken').catch(() => undefined), // swallowed
-    })
-  throw new Fault('trip-refused', 'No seats')
-})
+const trip = defineWorkflow(
+  'trip',
+  async (flow, kind: string) => {
+    if (kind === 'refused')
+      await flow.transact(
+        'move',
+        [
+          [oven, 'a'],
+          [oven, 'b'],
+        ],
+        async (first) => {
+          await first.ask('store', 5)
+          throw new Fault('trip-refused', 'No room')
+        },
+      )
+    if (kind === 'bare') await flow.step('pay', () => post('pay')) // bare
+    else
+      await flow.step('book', () => post('book'), {
+        compensate: () => post('broken').catch(() => undefined), // swallowed
+      })
+    throw new Fault('trip-refused', 'No seats')
+  },
+  { accepts: { start: anything } },
+)
 const oven = defineEntity('oven', {
   state: () => ({ done: [] as string[], n: 0 }),
   transient: () => ({ heat: 0 }),
+  accepts: { load: anything, store: anything, add: anything, pay: anything },
   on: {
     load(self, { id, ms }: { id: string; ms: number }) {
       self.after(ms, 'baked', id, { key: id }) // timer
@@ -331,6 +337,7 @@ test('the line whose changes account for the difference, in the entity whose rep
 test('the item that makes a list too long, and a durable timer that has not fired', async () => {
   const queue = defineEntity('line-up', {
     state: () => ({ guests: [] as number[] }),
+    accepts: { join: anything },
     on: {
       join: ({ state }, id: number) => void state.guests.push(id), // surplus
       close: (self) => void self.after(9e6, 'join', 0, { durable: true }), // late

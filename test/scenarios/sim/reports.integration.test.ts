@@ -7,6 +7,7 @@ import { simulateApp } from 'troupe/testing'
 import { messageFinders } from '../../../scenarios/sim/app/report/causes/messages.ts'
 import { emptyRecording, linkToSenders } from '../../../scenarios/sim/app/report/recording.ts'
 import { hasChromium, launchChromium } from '../../support/browser.ts'
+import { anything } from '../../support/schemas.ts'
 
 const source = readFileSync(import.meta.filename, 'utf8').split('\n')
 const lineOf = (bug: string) =>
@@ -17,6 +18,7 @@ const markup = '<img src=x id=injected>'
 
 const purse = defineEntity('purse', {
   state: () => ({ coins: 0, ticks: 0 }),
+  accepts: { add: anything, pass: anything },
   on: {
     add: ({ state }, _note?: string) => ++state.coins,
     set: ({ state }, coins: number) => void (state.coins = coins),

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineQueue, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
+import { anything } from '../../support/schemas.ts'
 
 const appWith = (add, version = 1) => {
   const counter = defineEntity('counter', {
@@ -12,6 +13,7 @@ const appWith = (add, version = 1) => {
     state: () => ({ count: 0 }),
     view: (state) => state,
     index: (state) => state,
+    accepts: { add: anything },
     on: { add },
   })
   return defineApp({
@@ -86,8 +88,10 @@ test('code that cannot be repeated is named', async () => {
 })
 
 test('a run that neither ends nor waits for a reason fails the seed', async () => {
-  const job = defineWorkflow('job', (flow, hangs) =>
-    hangs ? flow.step('hang', () => new Promise(() => {})) : flow.waitFor('go'),
+  const job = defineWorkflow(
+    'job',
+    (flow, hangs) => (hangs ? flow.step('hang', () => new Promise(() => {})) : flow.waitFor('go')),
+    { accepts: { start: anything } },
   )
   const setup = ({ node }) =>
     Promise.all([true, false].map((hangs) => node.entity(job, `${hangs}`).ask('start', hangs)))
@@ -125,7 +129,11 @@ test.each(['runs', 'steps'])('checks the rate at which a queue starts %s', async
 })
 
 test('a check that fails without a fault shows the end of the timeline', async () => {
-  const echo = defineEntity('echo', { state: () => ({}), on: { say: (_, text: string) => text } })
+  const echo = defineEntity('echo', {
+    state: () => ({}),
+    accepts: { say: anything },
+    on: { say: (_, text: string) => text },
+  })
   const access = { echo: { role: 'user', messages: ['say'] } }
   const failing = simulateApp(defineApp({ name: 'echoes', entities: [echo], access }), {
     seeds: 1,

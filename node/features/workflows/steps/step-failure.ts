@@ -6,7 +6,7 @@ import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
 import { childRepeated, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
-import { setTextMark, textMarkOf } from '../../../../runtime/faults/text-mark.ts'
+import { isShown, setShown } from '../../../../runtime/faults/text-mark.ts'
 import type { FaultCode } from '../../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
 import type { StepRequest } from './step-request.ts'
@@ -139,5 +139,5 @@ function inDoubt(fault: Fault): Fault {
   // An unknown outcome alone would make the run's callers take it for an outage.
   const options = { hint, cause, details: { ...details, isTransient: false }, outcome: 'unknown' } as const
   const copy = new Fault(code as FaultCode, message, options)
-  return setSource(setTextMark(copy, textMarkOf(fault)), sourceOf(fault))
+  return setSource(setShown(copy, isShown(fault)), sourceOf(fault))
 }

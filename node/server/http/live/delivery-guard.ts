@@ -8,8 +8,8 @@ import type { Caller } from '../../../commands/framework/access.ts'
 /** The entity or topic whose data an open operation delivers. */
 export interface Subject {
   readonly path: string
-  /** The access rule consults this entity. */
-  readonly decidesAccess: boolean
+  /** The access rule consults this entity, or the caller has its seat there through another socket. */
+  readonly decidesAccess: (caller: Caller) => boolean
   /** The data travels apart from the entity's output to its connections, so it could overtake a `close`. */
   readonly mayOvertake: boolean
   readonly recheck: (caller: Caller, occasion?: CheckOccasion) => Promise<unknown>

@@ -9,14 +9,14 @@ import { liveHubOf } from '../../../features/live-views/live-hub.ts'
 import { clockOf } from '../../../features/live-views/live-node.ts'
 import { liveServerOf } from '../../../features/live-views/live-server.ts'
 import { planQuery, queryInvalid } from '../../../features/queries/query-plan.ts'
-import { presenceCharactersMax } from '../../../client/protocol.ts'
 import { readName } from '../client-message.ts'
-import { requestInvalid } from '../fault-status.ts'
 import { acceptQuery } from '../query-gateway.ts'
-import { decodePayload, encodeReply } from '../value-codec.ts'
+import { encodeReply } from '../value-codec.ts'
 import { acceptRead } from './watched-read.ts'
 import { roomEdgeOf } from '../../../features/rooms/room-edge.ts'
+import { readPresenceData } from '../rooms/presence-data.ts'
 import { Seat } from '../rooms/seat.ts'
+import { SeatGuard } from './seat-guard.ts'
 import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
 import { SelfChecks } from '../../../apps/self-checks.ts'
 import { hasOwnLogin } from '../../../apps/room-doors.ts'
@@ -24,6 +24,7 @@ import type { CheckOccasion } from '../../../apps/self-checks.ts'
 import type { Rule } from '../../../apps/access-rules.ts'
 import type { Presence } from '../../../features/live-views/live-server.ts'
 import type { SeatChannel } from '../rooms/seat.ts'
+import type { SocketSeats } from './seat-guard.ts'
 import type { Subject } from './delivery-guard.ts'
 import type { Recheck } from '../login/authenticator.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
@@ -42,6 +43,7 @@ export type LiveType = 'watch' | 'watch-query' | 'watch-read' | 'presence' | 'ev
 /** One open operation of a socket. */
 export interface LiveChannel extends SeatChannel {
   readonly isCompact: boolean
+  readonly seats: SocketSeats
   /** Whether the client has moved to another socket. */
   hasMoved(): boolean
   /** The client's `send` frames for this operation go to the seat. */
@@ -89,7 +91,7 @@ export class LiveGateway {
   /** The exact JSON of the first value that a watch would get. @throws {Fault} as `serve`, or the cause of an outage */
   async readView(caller: Caller, input: JsonObject): Promise<unknown> {
     this.#requireTrust()
-    const { entity } = await this.#accept('watch', input, { caller, follow() {} })
+    const { entity, subject } = await this.#accept('watch', input, { caller, follow() {} })
     const first = Promise.withResolvers<string>()
     const watch = (await this.#viewsOf(entity))({
       viewer: this.#viewerOf(caller),
@@ -101,6 +103,7 @@ export class LiveGateway {
       fail: first.reject,
     })
     const members = await first.promise.finally(() => watch.end())
+    if (subject.decidesAccess(caller)) await subject.recheck(caller, 'delivery')
     return (JSON.parse(`{${members}}`) as { patch: ['set', unknown] }).patch[1]
   }
 
@@ -126,8 +129,8 @@ export class LiveGateway {
   async #accept(
     operation: 'watch' | 'events' | 'presence',
     input: JsonObject,
-    channel: Pick<LiveChannel, 'caller' | 'follow'>,
-  ): Promise<{ entity: LiveEntity; names: string[] }> {
+    channel: Pick<LiveChannel, 'caller' | 'follow'> & Partial<Pick<LiveChannel, 'seats'>>,
+  ): Promise<{ entity: LiveEntity; names: string[]; subject: Subject }> {
     const [name, key] = [readName('type', input['type']), input['key'] as string]
     const path = entityPath({ name }, key)
     const { definition } = this.#node.entityManager.register.get(name) ?? {}
@@ -136,14 +139,12 @@ export class LiveGateway {
     if (definition === undefined || offered.length === 0)
       throw notExposed(operation, path, isSecondDoor ? 'seats' : operation)
     const selfChecks = new SelfChecks(this.#node.runtime.host.random)
-    const authorize = (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> =>
-      decide(this.#node, {
-        caller,
-        operation,
-        path,
-        isSecondDoor,
-        onSelfReference: selfChecks.begin(occasion),
-      })
+    const guard = new SeatGuard(this.#node, path, channel.seats)
+    const authorize = async (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> => {
+      const onSelfReference = selfChecks.begin(occasion)
+      const rules = await decide(this.#node, { caller, operation, path, isSecondDoor, onSelfReference })
+      return operation === 'presence' ? rules : await guard.narrow(rules, caller)
+    }
     const allowing = await authorize(channel.caller)
     const names = operation === 'events' ? eventsOf(allowing, offered) : []
     const recheck: Subject['recheck'] =
@@ -154,14 +155,16 @@ export class LiveGateway {
             if (!names.every((one) => now.includes(one))) throw accessChanged()
           }
     const entity = { definition, key, path }
-    channel.follow({
+    // The list of present clients is not the entity's data, and changes with every cursor.
+    const asksItself = selfChecks.isUsed && operation !== 'presence'
+    const subject: Subject = {
       path,
       recheck,
-      // The list of present clients is not the entity's data, and changes with every cursor.
-      decidesAccess: selfChecks.isUsed && operation !== 'presence',
+      decidesAccess: (caller) => asksItself || guard.mustAskRoom(caller),
       mayOvertake: operation === 'events' || (operation === 'watch' && !hasTransient(entity)),
-    })
-    return { entity, names }
+    }
+    channel.follow(subject)
+    return { entity, names, subject }
   }
 
   async #events(input: JsonObject, channel: LiveChannel): Promise<void> {
@@ -227,10 +230,10 @@ export class LiveGateway {
     const { id: caller } = channel.caller
     // Other clients see only the digest, so they cannot take the client's place.
     const id = hash('sha256', `${readName('client', input['client'])} ${caller}`, 'base64url').slice(0, 16)
-    const data = presenceData(input['data'])
+    const { forClients: data, forRoom } = await this.#readData(input['data'], entity, channel)
     const { path, definition } = entity
     if (!definition.isRoom || definition.spec.connections === undefined)
-      return await this.#listPresent(path, { id, caller, data }, channel)
+      return await this.#listPresent(entity, { id, caller, data }, channel)
     const secret = input['secret'] ? readName('secret', input['secret']) : undefined
     const edge = await roomEdgeOf(this.#node)
     const { signal } = channel.controller
@@ -242,22 +245,34 @@ export class LiveGateway {
       channel.admitted()
       admitted.resolve()
     }
-    const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data, secret, opened })
+    const seat = new Seat(this.#node, channel, {
+      entity,
+      link: edge.linkTo(path),
+      id,
+      data: forRoom,
+      secret,
+      opened,
+    })
     channel.seated(seat)
     try {
       await unlessAborted(signal, admitted.promise)
-      await this.#listPresent(path, { id, caller, data }, channel, seat)
+      await this.#listPresent(entity, { id, caller, data }, channel, seat)
     } finally {
       seat.leave('lost')
     }
   }
 
+  #readData(json: unknown, entity: LiveEntity, { caller }: LiveChannel): ReturnType<typeof readPresenceData> {
+    return readPresenceData(json, entity, this.#node.apps.access.hasRole(caller, 'operate'))
+  }
+
   async #listPresent(
-    path: string,
+    entity: LiveEntity,
     { id, caller, data }: Omit<Presence, 'joinedMs'>,
     channel: LiveChannel,
     seat?: Seat,
   ): Promise<void> {
+    const { path } = entity
     const joined = liveServerOf(this.#node).join(path, {
       id,
       caller,
@@ -265,11 +280,18 @@ export class LiveGateway {
       joinedMs: this.#node.runtime.host.clock.wall(),
     })
     try {
-      channel.onUpdate((value) => {
-        const updated = presenceData(value)
-        seat?.update(updated)
-        joined.update(updated)
-      })
+      const { controller } = channel
+      const update = async (json: unknown): Promise<void> => {
+        const { forClients, forRoom } = await this.#readData(json, entity, channel)
+        if (controller.signal.aborted) return
+        seat?.update(forRoom)
+        joined.update(forClients)
+      }
+      // A schema may be asynchronous.
+      channel.onUpdate(
+        (json) =>
+          void channel.inOrder(path, () => update(json)).catch((error: unknown) => controller.abort(error)),
+      )
       if (seat === undefined) channel.send({ type: 'subscribed', id: channel.id, value: id })
       await this.#watch(channel, (watcher) => this.#hub.watchPresence(path, watcher))
     } finally {
@@ -316,12 +338,6 @@ function hasTransient({ definition }: LiveEntity): boolean {
 
 async function* encoded(events: AsyncIterable<unknown>): AsyncGenerator {
   for await (const event of events) yield encodeReply(event, 'exact')
-}
-
-/** @throws {Fault} `request-invalid` */
-function presenceData(json: unknown): unknown {
-  if (JSON.stringify(json ?? null).length <= presenceCharactersMax) return decodePayload(json, 'exact')
-  throw requestInvalid(`presence data may have ${presenceCharactersMax} characters of JSON`)
 }
 
 function notExposed(action: string, path: string, key: string): Fault {

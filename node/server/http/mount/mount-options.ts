@@ -11,6 +11,11 @@ export interface MountOptions {
    * for each request and WebSocket operation, and every 2.5 s for a socket with open operations.
    */
   readonly authenticate?: ((request: LoginRequest) => MountUser | Promise<MountUser>) | undefined
+  /**
+   * The operators' roles that `authenticate` may grant, with those that they include. By default it grants none,
+   * because the server's own `admin` may mean something else. A role that includes another of them is ignored too.
+   */
+  readonly operatorRoles?: readonly ('view' | 'trace' | 'operate' | 'admin')[] | undefined
 }
 
 /** A WebSocket keeps the headers and cookies with which it connected. */

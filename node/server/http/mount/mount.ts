@@ -5,7 +5,7 @@ import { logOf } from '../../../apps/apps.ts'
 import { fastifyCookie } from '@fastify/cookie'
 import { inTime } from '../../../apps/access-decision.ts'
 import { configInvalid } from '../../../apps/app-config.ts'
-import { anonymous } from '../../../commands/framework/access.ts'
+import { anonymous, operatorRoleNames } from '../../../commands/framework/access.ts'
 import { intercept } from './intercept.ts'
 import { mountedRequests } from './mounted-requests.ts'
 import { serveUser } from './user-requests.ts'
@@ -24,7 +24,7 @@ const ownPages = /^\/(inspector(\/.*)?|login)?(\?|$)/
 /** @throws {Fault} `config-invalid` */
 export function mount(context: HttpContext, server: Server, options: MountOptions): Mount {
   checkOptions(options)
-  const { path, authenticate } = options
+  const { path, authenticate, operatorRoles } = options
   const { listener } = context
   const adopt = (request: IncomingMessage): IncomingMessage => {
     request.url = request.url?.slice(path.length)
@@ -35,7 +35,7 @@ export function mount(context: HttpContext, server: Server, options: MountOption
         (async (token) =>
           isForeign(context, request)
             ? anonymous
-            : await identify(context, authenticate, request.headers, token)),
+            : await identify(context, { authenticate, operatorRoles }, request.headers, token)),
     })
     return request
   }
@@ -53,7 +53,8 @@ export function mount(context: HttpContext, server: Server, options: MountOption
     const request = { headers, socket: {} }
     mountedRequests.set(request, {
       path,
-      identify: authenticate && ((token) => identify(context, authenticate, headers, token)),
+      identify:
+        authenticate && ((token) => identify(context, { authenticate, operatorRoles }, headers, token)),
     })
     return { request, caller: await context.authenticator.authenticate(context.tokenOf(request), request) }
   }
@@ -80,19 +81,28 @@ export function isForeign({ guard }: HttpContext, request: IncomingMessage): boo
   return isForeignLink || !guard.trustsOrigin(request)
 }
 
-function checkOptions({ path, authenticate, ...others }: MountOptions): void {
+function checkOptions({ path, authenticate, operatorRoles = [], ...others }: MountOptions): void {
   if (!/^(\/[\w~-][\w.~-]*)+$/.test(path))
     throw configInvalid('mount.path', 'expected a path such as /troupe, without a final slash', {})
   if (authenticate !== undefined && typeof authenticate !== 'function')
     throw configInvalid('mount.authenticate', 'expected a function', {})
+  if (
+    !Array.isArray(operatorRoles) ||
+    !operatorRoles.every((role: string) => operatorRoleNames.includes(role))
+  )
+    throw configInvalid('mount.operatorRoles', `expected a list of ${operatorRoleNames.join(', ')}`, {})
   const [unknown] = Object.keys(others)
   if (unknown !== undefined)
-    throw configInvalid(`mount.${unknown}`, 'expected only path and authenticate', {})
+    throw configInvalid(`mount.${unknown}`, 'expected only path, authenticate and operatorRoles', {})
+}
+
+interface OwnLogin extends Pick<MountOptions, 'operatorRoles'> {
+  readonly authenticate: NonNullable<MountOptions['authenticate']>
 }
 
 export async function identify(
   { node }: HttpContext,
-  authenticate: NonNullable<MountOptions['authenticate']>,
+  { authenticate, operatorRoles = [] }: OwnLogin,
   headers: IncomingHttpHeaders,
   token: string | undefined,
 ): Promise<Caller> {
@@ -118,6 +128,10 @@ export async function identify(
     throw new TypeError(
       '"authenticate" must return nothing, or a user whose id is text and whose roles are a list',
     )
-  // The kind `user` would own the Troupe account of that name. The roles are copied for comparison with later ones.
-  return { id, roles: [...(roles as readonly string[])], kind: 'token', attributes }
+  // The kind `user` would own the Troupe account of that name.
+  const holding = (some: readonly string[]): Caller => ({ id, roles: some, kind: 'token', attributes })
+  const { access } = node.apps
+  const withheld = operatorRoleNames.filter((role) => !access.hasRole(holding(operatorRoles), role))
+  const isGranted = (role: string): boolean => !withheld.some((one) => access.hasRole(holding([role]), one))
+  return holding((roles as readonly string[]).filter(isGranted))
 }

@@ -2,6 +2,7 @@
 import { Fault } from '../../../../runtime/fault.ts'
 import { checkNotInternal } from '../../../../runtime/messaging/validation.ts'
 import { decide } from '../../../apps/access-decision.ts'
+import { requireSchema } from '../../../apps/user-payloads.ts'
 import { clockOf, liveUnavailable } from '../../../features/live-views/live-node.ts'
 import { messageName, readName } from '../client-message.ts'
 import { decodePayload } from '../value-codec.ts'
@@ -59,11 +60,16 @@ export class Seat implements Peer {
   readonly #limits: ConnectionLimits
   readonly #number: number
   readonly #unwatchSilence: (() => void) | undefined
+  /** `ended`: it has left, or another socket has replaced it. */
+  #phase: 'joining' | 'admitted' | 'ended' = 'joining'
   #backlogBytes = 0
   #unconfirmedBytes = 0
 
   constructor(node: Node, channel: SeatChannel, { entity, link, id, data, secret, opened }: SeatRequest) {
-    this.opened = opened
+    this.opened = () => {
+      if (this.#phase === 'joining') this.#phase = 'admitted'
+      opened()
+    }
     this.#node = node
     this.#channel = channel
     this.#entity = entity
@@ -75,6 +81,13 @@ export class Seat implements Peer {
 
   get path(): string {
     return this.#entity.path
+  }
+
+  isHeldBy({ id, kind }: Caller): boolean {
+    const { caller, controller } = this.#channel
+    return (
+      this.#phase === 'admitted' && !controller.signal.aborted && caller.id === id && caller.kind === kind
+    )
   }
 
   /** A frame has no reply, so one that is refused ends the seat with the reason. */
@@ -119,11 +132,13 @@ export class Seat implements Peer {
   }
 
   replaced(): void {
+    this.#phase = 'ended'
     this.#report('replaced')
   }
 
   /** Only the first call counts. */
   leave(reason: 'left' | 'lost'): void {
+    this.#phase = 'ended'
     this.#unwatchSilence?.()
     void this.#channel.inOrder(this.#entity.path, async () => void this.#link.leave(this.#number, reason))
   }
@@ -184,6 +199,7 @@ export class Seat implements Peer {
     const message = { action: 'tell', name, payload } as const
     const rules = await decide(this.#node, { caller, operation: 'message', path, message })
     checkNotInternal(path, definition, name)
+    if (!this.#node.apps.access.hasRole(caller, 'operate')) requireSchema(path, definition, message)
     if (rules.length === 0)
       this.#node.apps.access.audit({
         caller,

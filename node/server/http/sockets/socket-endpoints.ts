@@ -124,16 +124,18 @@ function useOwnLogin(
         ? anonymous
         : await identify(
             context,
-            ({ headers, cookies }) =>
-              authenticate({
-                headers,
-                cookies,
-                url,
-                params,
-                key,
-                app,
-                previous: previous?.kind === 'anonymous' ? undefined : previous,
-              }),
+            {
+              authenticate: ({ headers, cookies }) =>
+                authenticate({
+                  headers,
+                  cookies,
+                  url,
+                  params,
+                  key,
+                  app,
+                  previous: previous?.kind === 'anonymous' ? undefined : previous,
+                }),
+            },
             request.headers,
             token,
           )),

@@ -1,5 +1,6 @@
 // An app with quick and slow handlers, which records how its nodes stop.
 import { defineActor, defineApp, defineEntity } from 'troupe'
+import { anything } from '../../../support/schemas.ts'
 
 export const shop = { wait: (_ms) => Promise.resolve(), note: (_what) => {} }
 
@@ -7,7 +8,11 @@ export const till = defineEntity('till', {
   state: () => ({ count: 0 }),
   on: { add: ({ state }) => ++state.count },
 })
-export const oven = defineEntity('oven', { state: () => ({}), on: { bake: (_, ms) => shop.wait(ms) } })
+export const oven = defineEntity('oven', {
+  state: () => ({}),
+  accepts: { bake: anything },
+  on: { bake: (_, ms) => shop.wait(ms) },
+})
 export const clerk = defineActor('clerk', {
   on: { work: (_, ms) => shop.wait(ms).then(() => shop.note('work ends')) },
   stopping: () => shop.note('actor stops'),

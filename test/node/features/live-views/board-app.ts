@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defineActor, defineApp, defineCommand, param } from 'troupe'
 import { z } from 'zod'
+import { anything } from '../../../support/schemas.ts'
 
 export interface Note {
   readonly id: number
@@ -30,6 +31,7 @@ export const board = defineActor('board', {
   snapshots: { every: 7 },
   index: ({ count }) => ({ count }),
   view: ({ count, notes }, viewer) => ({ count, notes: notes.filter(({ owner }) => owner === viewer.id) }),
+  accepts: { change: anything, late: anything },
   on: {
     change: (self, changes: readonly Change[]) => self.persistAll(changes),
     forget: (self) => self.forget(),
@@ -53,6 +55,7 @@ export const draft = defineActor('draft', {
   durable: 'state',
   state: () => ({ value: null as unknown }),
   view: (state) => state.value,
+  accepts: { save: anything, edit: anything },
   on: {
     async save(self, value: unknown) {
       self.state.value = value

@@ -1,6 +1,6 @@
 // A rule that asks the watched entity is checked before each delivery, without delaying it or causing more of them.
 import { describe, expect, test } from 'vitest'
-import { quotesBug } from '../../../../runtime/faults/bug-text.ts'
+import { isShown } from '../../../../runtime/faults/text-mark.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Venue } from '../rooms/venue.ts'
 import { job, time } from './guarded-app.ts'
@@ -57,6 +57,6 @@ describe.each([[['a']], [['a', 'b', 'c']]])('on the nodes %j', (names) => {
   test("the mark of an app's own fault reaches its caller", async () => {
     await using venue = await watched('asks')
     const fault = await venue.through(venue.ref.ask('refuse').catch((error) => error))
-    expect([fault.code, quotesBug(fault)]).toEqual(['ticket-exists', false])
+    expect([fault.code, isShown(fault)]).toEqual(['ticket-exists', true])
   })
 })

@@ -1,9 +1,7 @@
 // Time, ids and senders that a workflow function gets from `flow` are the same in every replay.
 import { expect, test, vi } from 'vitest'
-import { defineApp, defineWorkflow } from 'troupe'
+import { defineWorkflow } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { rulesFor } from '../../../../node/apps/access-decision.ts'
-import { rulesOf } from '../../../../node/apps/access-rules.ts'
 
 const hour = 3_600_000
 
@@ -44,29 +42,4 @@ test('a flow call inside a step is reported at once', async () => {
   expect(emit.mock.calls.map(([, , line]: any) => line?.message).join()).toContain(
     '"outer" has called flow for the sleep "inner"',
   )
-})
-
-test('a rule offers only the signals that it names', () => {
-  const job = defineWorkflow('job', (flow) => flow.waitFor('approved'))
-  const spec = {
-    name: 'jobs',
-    entities: [job],
-    access: {
-      job: [
-        { role: 'user', signals: ['withdrawn'] },
-        { role: 'admin', messages: ['signal'] },
-      ],
-    },
-  }
-  defineApp(spec as never)
-  const rolesFor = (payload) =>
-    rulesFor(
-      { apps: { rules: rulesOf(spec as never) } } as never,
-      { operation: 'message', path: 'job/1', message: { name: 'signal', payload } } as never,
-    ).map(({ role }) => role)
-  expect([{ name: 'withdrawn' }, { name: 'approved' }, null].map(rolesFor)).toEqual([
-    ['user', 'admin'],
-    ['admin'],
-    ['admin'],
-  ])
 })

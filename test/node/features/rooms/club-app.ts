@@ -1,5 +1,6 @@
 // A private room as the manual builds it.
 import { defineApp, defineEntity, Fault } from 'troupe'
+import { anything } from '../../../support/schemas.ts'
 
 export const expired = new Set()
 export const waits = { sleep: undefined }
@@ -12,6 +13,7 @@ const club = defineEntity('club', {
   resources: { sessions: () => new Set() },
   view: ({ lines }, _viewer, { draft }) => ({ lines, draft }),
   readOnly: ['history'],
+  accepts: { create: anything, say: anything },
   on: {
     create: ({ state }, members) => void (state.members = members),
     connected({ state, resources }, connection) {

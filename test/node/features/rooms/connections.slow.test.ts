@@ -87,7 +87,7 @@ test('a client that returns within the grace period keeps its connection', async
   expect(await venue.hooks()).toEqual(['ada connected', 'ada lost', 'ada connected'])
 })
 
-test('after a close, only a watch returns, because the access rule still allows it', async () => {
+test('after a close, nothing returns that needs a seat', async () => {
   await using venue = await Venue.open(['a', 'b', 'c'])
   const [owner, edge] = venue.around()
   const [tom, raw] = [await venue.join('tom', [edge]), await venue.dial('tom', [edge])]
@@ -112,7 +112,7 @@ test('after a close, only a watch returns, because the access rule still allows 
   tom.sockets[0].reset()
   await venue.advance(3_000)
   expect([...tom.heard, ...raw.heard]).not.toContain('private')
-  expect(watch.state.value).toBe('private')
+  expect(watch.state).toMatchObject({ value: undefined, error: { code: 'access-denied' } })
   expect([await feed, tom.seat.state.error.details, raw.closed]).toEqual([
     'connection-closed',
     { code: 4001, reason: 'kicked' },

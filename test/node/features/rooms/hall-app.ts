@@ -1,5 +1,6 @@
 import { defineApp, defineEntity, Fault, topic } from 'troupe'
 import { z } from 'zod'
+import { anything } from '../../../support/schemas.ts'
 
 export const hall = defineEntity('hall', {
   state: () => ({ log: [], lines: [] }),
@@ -8,6 +9,7 @@ export const hall = defineEntity('hall', {
     said: ({ lines }, text) => void lines.push(text),
   },
   connections: {
+    data: anything,
     graceMs: 10_000,
     silenceMs: 6_000,
     frameBytesMax: 2_000,
@@ -60,6 +62,7 @@ export const race = defineEntity('race', {
     return { tick, hand: hands[id] ?? null }
   },
   started: (self) => self.every(50, 'tick', undefined, { durable: false }),
+  accepts: { draw: anything },
   on: {
     tick: ({ transient }) => void transient.tick++,
     draw: ({ transient, connection }, card) => void (transient.hands[connection.caller] = card),
@@ -84,6 +87,7 @@ export const club = defineEntity('club', {
   },
   view: ({ last }) => last,
   readOnly: ['admits'],
+  accepts: { say: anything },
   on: {
     admits: ({ state }, id) => !state.banned.includes(id),
     ban: (self, id) => self.persist('banned', id),

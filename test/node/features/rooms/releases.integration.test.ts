@@ -2,11 +2,13 @@
 import { defineApp, defineEntity } from 'troupe'
 import { expect, test } from 'vitest'
 import { Venue } from './venue.ts'
+import { anything } from '../../../support/schemas.ts'
 
 function release({ on, ...options }) {
   const hall = defineEntity('hall', {
     state: () => ({ log: [] }),
     ...options,
+    accepts: Object.fromEntries(Object.keys(on ?? {}).map((message) => [message, anything])),
     on: { read: ({ state }) => state, ...on },
   })
   const app = defineApp({
@@ -143,7 +145,7 @@ test.for([
     { tick: ({ transient }) => void (transient.tick = transient.ball.trail.push(0)) },
   )
   await replace(venue, venue.around().toReversed(), next)
-  const watch = venue.user('ada').client.entity('hall', 'main').watch()
+  const watch = (await venue.join('ada')).entity.watch()
   await venue.advance(3_000)
   const { tick } = watch.state.value
   await venue.advance(1_000)

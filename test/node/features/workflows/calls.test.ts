@@ -126,13 +126,13 @@ test('a client starts a run, watches it, signals it, gets its result and lists i
     'order',
     async (flow, item: string) => `${item} to ${await flow.waitFor<string>('address')}`,
     {
-      accepts: { start: z.string() },
+      accepts: { start: z.string(), signal: z.object({ name: z.string(), payload: z.string() }) },
       view: ({ status, input }) => ({ status, input }),
       index: ({ input }) => ({ item: input }),
     },
   )
   const expose = [
-    { path: 'order/*', role: 'public', messages: ['start', 'signal', 'ended'], watch: true },
+    { path: 'order/*', role: 'public', messages: ['start', 'ended'], signals: ['address'], watch: true },
     { query: 'order', role: 'public', where: ({ id }) => ({ startedBy: id }) },
   ]
   await using service = await serveInProcess({
@@ -219,7 +219,7 @@ test.each([
 ])('a repeated signal is ignored although %s does not name its id', async (_, signal) => {
   const body = async (flow) => [await flow.waitFor('paid'), await flow.waitFor('paid')]
   const order = defineWorkflow('order', body, { accepts: { signal } })
-  const access = { order: { role: 'public', messages: ['start', 'signal', 'ended'] } }
+  const access = { order: { role: 'public', messages: ['start', 'ended'], signals: ['paid'] } }
   await using service = await serveInProcess({
     apps: [defineApp({ name: 'shop', entities: [order], access })],
   })

@@ -1,8 +1,9 @@
-// What an app's users learn about a failure: the text of a refusal, and only a reference for a bug.
+// What an app's users learn about a failure: the text of a `Fault`, and only a reference for any other error.
 import { defineApp, defineEntity, defineRead, defineWorkflow, Fault } from 'troupe'
 import { expect, test } from 'vitest'
-import { quotesBug } from '../../../../runtime/faults/bug-text.ts'
+import { isShown } from '../../../../runtime/faults/text-mark.ts'
 import { serveInProcess } from '../../../support/serve.ts'
+import { anything } from '../../../support/schemas.ts'
 
 const secret = 'hidden@example.test'
 const throwers = {
@@ -10,7 +11,10 @@ const throwers = {
   syntax: () => BigInt(secret),
   json: () => JSON.parse(secret),
   caught() {
-    throw new Fault('fund-closed', 'The fund is closed', { cause: new TypeError(secret) })
+    throw new Fault('fund-closed', 'The fund is closed', { cause: new Error(secret) })
+  },
+  lookAlike() {
+    throw new Fault('hook-failed', 'The hook is taken')
   },
   own() {
     throw new Fault('ticket-exists', 'There is a ticket "TypeError: no cart"', {
@@ -30,10 +34,16 @@ const throwers = {
     throw new Fault('fund-closed', 'It failed', { cause, details: { why: cause.message } })
   },
   plain() {
-    throw new Error(`It failed with TypeError: ${secret}`)
+    throw new Error(`It failed for ${secret}`)
   },
-  purpose() {
-    throw new RangeError('The amount is too large')
+  range() {
+    throw new RangeError(`The amount is too large for ${secret}`)
+  },
+  wrapped() {
+    throw Fault.wrap(new Error(secret), 'mail-failed', 'Cannot send')
+  },
+  text() {
+    throw secret
   },
 }
 function fail(how) {
@@ -43,7 +53,7 @@ function fail(how) {
 const fund = defineEntity('fund', {
   state: () => ({}),
   view: ({ how }) => fail(how),
-  accepts: { vet: { '~standard': { version: 1, vendor: 'test', validate: throwers.type } } },
+  accepts: { fail: anything, vet: { '~standard': { version: 1, vendor: 'test', validate: throwers.type } } },
   on: {
     vet() {},
     spoil: ({ state }) => void (state[secret] = () => {}),
@@ -97,21 +107,24 @@ async function failuresOf(service, user, how) {
   ]
 }
 
-test.each(['type', 'syntax', 'json'])('a user gets a reference to the log for a %s error', async (how) => {
-  const lines = []
-  const log = { level: 'error', sink: (line) => void lines.push(JSON.stringify(line)) }
-  await using service = await serveInProcess({ apps: [app], log })
-  for (const fault of await failuresOf(service, 'ada', how)) {
-    expect(JSON.stringify(fault)).not.toContain(secret)
-    await expect.poll(() => lines.find((line) => line.includes(fault.details.reference))).toContain(secret)
-  }
-  for (const { message } of await failuresOf(service, 'operator', how)) expect(message).toContain(secret)
-})
+test.each(['type', 'syntax', 'json', 'plain', 'range', 'wrapped', 'text'])(
+  'a user gets a reference to the log for a %s error',
+  async (how) => {
+    const lines = []
+    const log = { level: 'error', sink: (line) => void lines.push(JSON.stringify(line)) }
+    await using service = await serveInProcess({ apps: [app], log })
+    for (const fault of await failuresOf(service, 'ada', how)) {
+      expect(JSON.stringify(fault)).not.toContain(secret)
+      await expect.poll(() => lines.find((line) => line.includes(fault.details.reference))).toContain(secret)
+    }
+    for (const { message } of await failuresOf(service, 'operator', how)) expect(message).toContain(secret)
+  },
+)
 
 test.each([
-  ['purpose', 'The amount is too large'],
+  ['lookAlike', 'The hook is taken'],
   ['caught', 'The fund is closed'],
-])('an error that is thrown on purpose keeps its text: %s', async (how, text) => {
+])("an app's fault keeps its text: %s", async (how, text) => {
   await using service = await serveInProcess({ apps: [app] })
   for (const fault of await failuresOf(service, 'ada', how)) {
     expect(fault.message).toContain(text)
@@ -136,14 +149,16 @@ test("the mark tells an app's own text from a bug's", async () => {
     expect(fault).toMatchObject(whole)
     expect(fault).not.toHaveProperty('textMark')
   }
-  for (const how of ['quoted', 'detailed', 'plain'])
+  for (const how of ['quoted', 'detailed', 'plain', 'wrapped'])
     expect(JSON.stringify(await faultsOf(how))).not.toContain(secret)
 })
 
-test('a record without the mark is judged by its wording, also after it is copied', () => {
-  const { textMark, ...stored } = new Fault('ticket-exists', 'TypeError: no cart').toJSON()
-  const records = [{ ...stored, textMark }, stored].map((record) => Fault.from(record).toJSON())
-  expect(records.map((record) => quotesBug(record))).toEqual([false, true])
+test('a stored record without the mark is hidden if it quotes its cause, also after it is copied', () => {
+  const cause = { name: 'Error', message: secret }
+  const records = [`Cannot send: it threw Error: ${secret}`, 'Cannot send'].map((message) =>
+    Fault.from({ code: 'mail-failed', message, hint: '', cause }).toJSON(),
+  )
+  expect(records.map((record) => isShown(record))).toEqual([false, true])
 })
 
 test("a schema's bug, an unstorable state and the cause of a run's refusal stay hidden", async () => {
@@ -179,6 +194,10 @@ test('a paused run shows its bug only to operators', async () => {
       await client.query('job', {}),
       await settled(client.watchQuery('job', {})),
       await client.query('job', { groupBy: 'problem' }).catch(({ code }) => code),
+      await client.query('job', { where: { problem: { prefix: 'Cannot' } } }).then(
+        ({ rows }) => rows.length === 1 && 'TypeError',
+        ({ code }) => code,
+      ),
     ]
     expect(answers.map((answer) => JSON.stringify(answer).includes('TypeError'))).toEqual(
       answers.map(() => user === 'operator'),

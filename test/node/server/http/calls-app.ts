@@ -2,6 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defineActor, defineApp, defineCommand, param } from 'troupe'
+import { anything } from '../../../support/schemas.ts'
 
 function block(file: string) {
   writeFileSync(`${file}.begun`, '')
@@ -11,6 +12,7 @@ function block(file: string) {
 
 export const tally = defineActor('tally', {
   state: () => ({ count: 0 }),
+  accepts: { echo: anything },
   on: {
     add: (self) => ++self.state.count,
     addToState(self) {

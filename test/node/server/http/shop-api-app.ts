@@ -26,6 +26,6 @@ export const app = defineApp({
   entities: [cart, order],
   access: {
     cart: { role: 'public', messages: ['add', 'count'] },
-    order: { role: 'user', messages: ['start', 'signal'] },
+    order: { role: 'user', messages: ['start'], signals: ['paid'] },
   },
 })

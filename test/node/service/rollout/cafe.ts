@@ -3,6 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { defineApp, defineCommand, defineEntity, defineRead, defineWorkflow, param, topic } from 'troupe'
+import { anything } from '../../../support/schemas.ts'
 
 const { CAFE_RELEASE: release, CAFE_FOLDER: folder } = process.env
 const isSecond = release === '2'
@@ -31,6 +32,7 @@ const oven = defineEntity('oven', {
 const table = defineEntity('table', {
   state: () => ({}),
   connections: {},
+  accepts: { say: anything, ...(isSecond && { toast: anything }) },
   on: {
     say: (self, text) => self.broadcast(text),
     ponder: (_, ms) => sleep(ms),

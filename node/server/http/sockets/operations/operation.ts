@@ -7,6 +7,7 @@ import type { Codec } from '../../../../client/protocol.ts'
 import type { HttpContext } from '../../http-context.ts'
 import type { JsonObject } from '../../json.ts'
 import type { Subject } from '../../live/delivery-guard.ts'
+import type { SocketSeats } from '../../live/seat-guard.ts'
 import type { Recheck } from '../../login/authenticator.ts'
 import type { Seat } from '../../rooms/seat.ts'
 import type { MessageIntake } from '../message-intake.ts'
@@ -71,9 +72,20 @@ export abstract class Operation implements Claim {
   update?(value: unknown): void
   mark?(): Promise<void>
 
+  /** Of a presence at that path. Resolves once the room has admitted it, or it has ended. */
+  joined?(path: string): Promise<void> | undefined
+
   /** A room has closed this client's connection to the operation's subject. */
   closedByRoom(fault: Fault): void {
     this.controller.abort(fault)
+  }
+
+  protected get socketSeats(): SocketSeats {
+    const { seats, operations } = this.session
+    return {
+      holds: (path, caller) => seats.values().some((seat) => seat.path === path && seat.isHeldBy(caller)),
+      joined: (path) => Promise.all(Array.from(operations.values(), async (one) => await one.joined?.(path))),
+    }
   }
 
   /** Each delivery must pass the returned guard. */
@@ -83,7 +95,9 @@ export abstract class Operation implements Claim {
     this.subject = path
     return new DeliveryGuard(this.controller, () => {
       const seat = mayOvertake && seats.size > 0 ? seats.values().find((one) => one.path === path) : undefined
-      return decidesAccess ? Promise.all([recheck(caller, 'delivery'), seat?.caughtUp()]) : seat?.caughtUp()
+      return decidesAccess(caller)
+        ? Promise.all([recheck(caller, 'delivery'), seat?.caughtUp()])
+        : seat?.caughtUp()
     })
   }
 }

@@ -24,9 +24,14 @@ export class SubscriptionOperation extends Operation {
         controller.abort(error)
       }
     }
-    await using _ = await context.gateway.subscribe(topic, caller, listener, (subject) => {
-      guard = this.follow(caller, subject)
-    })
+    await using _ = await context.gateway.subscribe(
+      topic,
+      { caller, seats: this.socketSeats },
+      listener,
+      (subject) => {
+        guard = this.follow(caller, subject)
+      },
+    )
     const unwatch = login.watchAccess(this, caller)
     output.send({ type: 'subscribed', id })
     await ended

@@ -1,6 +1,5 @@
 // Serves the frames `watch`, `watch-query`, `watch-read` and `events`, as a channel of the live gateway.
 import { Fault } from '../../../../../runtime/fault.ts'
-import { quotesBug } from '../../../../../runtime/faults/bug-text.ts'
 import { watchWindow } from '../../../../client/protocol.ts'
 import { readName } from '../../client-message.ts'
 import { asObject } from '../../json.ts'
@@ -82,6 +81,7 @@ export class WatchOperation extends PacedOperation {
       otherReleases: context.otherReleases,
       hasMoved: () => session.hasMoved,
       isCompact: this.frame['acks'] === true,
+      seats: this.socketSeats,
       seated: (seat) => void seats.set(id, seat),
       admitted: () => undefined,
       inOrder: (path, accept) => intake.inOrder(path, accept),
@@ -90,7 +90,7 @@ export class WatchOperation extends PacedOperation {
       },
       send: (frame) =>
         output.send(
-          frame.type === 'stale' && (frame.error.textMark !== undefined || quotesBug(frame.error))
+          frame.type === 'stale'
             ? { ...frame, error: context.report(Fault.from(frame.error), caller).toJSON() }
             : frame,
         ),

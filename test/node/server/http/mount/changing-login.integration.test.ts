@@ -4,12 +4,14 @@ import { createServer } from 'node:http'
 import { afterAll, expect, test } from 'vitest'
 import { defineApp, defineEntity, startService } from '../../../../../index.ts'
 import { connect } from '../../../../../node/client/index.ts'
+import { anything } from '../../../../support/schemas.ts'
 import type { AddressInfo } from 'node:net'
 
 const diary = defineEntity('diary', {
   state: () => ({ count: 0 }),
   events: { wrote: (state, _text: string) => void state.count++ },
   view: ({ count }) => count,
+  accepts: { write: anything },
   on: { write: (self, text: string) => self.persist('wrote', text) },
 })
 const app = defineApp({

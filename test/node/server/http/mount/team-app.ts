@@ -1,11 +1,13 @@
 // An app whose teams decide who sees them, with a webhook that needs its raw body.
 import { createHash } from 'node:crypto'
 import { defineApp, defineEntity } from '../../../../../index.ts'
+import { anything } from '../../../../support/schemas.ts'
 
 export const team = defineEntity('team', {
   state: () => ({ members: ['ada', 'bob'], notes: [] as string[] }),
   view: ({ notes }, viewer) => `${viewer.id}: ${notes.join()}`,
   readOnly: ['has'],
+  accepts: { add: anything },
   on: {
     has: (self, user: string) => self.state.members.includes(user),
     add: (self, note: string) => self.state.notes.push(note),
