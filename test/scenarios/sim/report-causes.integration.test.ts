@@ -12,11 +12,11 @@ const causeAt = (bug: string) =>
 
 const otherJar = defineEntity('jar', {
   state: () => ({}),
-  accepts: { add: anything, later: anything, keyed: anything },
   on: { add: () => undefined },
 })
 const jar = defineEntity('jar', {
   state: () => ({ n: 0 }),
+  accepts: { add: anything, later: anything, keyed: anything },
   on: {
     add: ({ state }, n: number) => void (state.n += n),
     set: ({ state }, n: number) => void (state.n = n),

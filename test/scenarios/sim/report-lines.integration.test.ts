@@ -214,7 +214,8 @@ async function shelfReportOf(on, names: readonly string[], check = () => assert.
     tags: new Set(),
     byId: new Map([['x', { n: 0 }]]),
   })
-  const shelf = defineEntity('shelf', { state, on })
+  const accepts = Object.fromEntries(names.map((name) => [name, anything]))
+  const shelf = defineEntity('shelf', { state, accepts, on })
   const app = defineApp({
     name: 'shelves',
     entities: [shelf],
