@@ -131,7 +131,7 @@ function wireIncompatible({ name, wire }: ReceivedHello): Fault {
   return new Fault(
     'wire-incompatible',
     `Cannot connect to node "${escapeText(name, 80)}": it speaks wire version ${wire}, and this node needs ${versions.min}`,
-    { hint: 'Stop all nodes, then start them with the same release; see docs/reference/upgrade-earlier.md.' },
+    { hint: 'Stop all nodes, then start them with the same release; see docs/operations/upgrade-troupe.md.' },
   )
 }
 

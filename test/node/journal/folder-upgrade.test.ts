@@ -16,5 +16,5 @@ test('an app that does not load leaves the folder to the previous release', asyn
   )
   expect(readFileSync(file, 'utf8')).toBe(old)
   await (await startNode(options)).stop()
-  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ format: 7 })
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ format: 8 })
 })
