@@ -17,7 +17,7 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
   test('a node with a topic listener drains completely', async () => {
     await using venue = await Venue.open(nodes, { store })
     const [, edge] = venue.around()
-    await venue.through(venue.user('ada', [edge]).client.subscribe('hall/main', () => undefined).ready)
+    await venue.through(venue.user('ada', [edge]).client.subscribe('club/main', () => undefined).ready)
     const { staying } = await venue.through(venue.node(edge).node.apps.call('drain', { node: edge }))
     expect(staying).toEqual([])
   })
