@@ -5,6 +5,9 @@ import type { Clock } from './contracts/clock.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { Envelope } from './messaging/envelope.ts'
 
+/** Returns the idempotency key of the next message of this name to this receiver. Each attempt gets the same keys. */
+export type NextKey = (path: string, name: string) => string
+
 /** The actor or workflow run that answers for the promises and callbacks that its code leaves behind. */
 export interface Owner {
   readonly path: string
@@ -14,6 +17,8 @@ export interface Owner {
   usedFlow?(call: string): void
   /** The name of that step. */
   readonly step?: string
+  /** Set within a workflow step. */
+  readonly nextKey?: NextKey
   /** Set for the body of a workflow, which must do the same at each replay. */
   readonly isReplayed?: boolean
   /** The clock of an actor's thread, from which a simulation supplies dates and timers. */
@@ -31,6 +36,8 @@ export interface Errand {
   /** The key of a command's request, and the entities of its transactions with that key. */
   readonly idempotencyKey?: string | undefined
   keyedEntities?: Set<string>
+  /** Set while a command runs whose request has a key. */
+  nextKey?: NextKey | undefined
   /** Set while it may not send anything. Returns what to throw. */
   refuse?: (() => Error) | undefined
 }

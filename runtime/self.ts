@@ -24,7 +24,7 @@ import { callNode, nodeAccessOf, requestMove, servicesOf } from './work/node-acc
 import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
 import { subscribe, unsubscribe } from './work/subscriptions.ts'
 import { cancelTask, checkTask, startTask } from './work/tasks.ts'
-import { warnOnce } from './diagnostics/warn-once.ts'
+import { placeOfTimer } from './durable/timers/entity-timer.ts'
 import { noteEntityType } from './durable/keys/handler-asks.ts'
 import { uuidOf } from './durable/keys/digest.ts'
 import { strictReply } from './messaging/delivered-value.ts'
@@ -370,13 +370,10 @@ export class ActorSelf implements Self {
     const { host } = cell
     if (cell.definition.isAtomic) message = copyData(message)
     if (host.isStrict) checkPayload(host, `start timer "${message.key}" of "${cell.path}"`, message.payload)
-    if (host.isStrict && cell.definition.isAtomic && options?.durable === undefined)
-      warnOnce(
-        cell,
-        `The timer for "${message.name}" ends when the node restarts. Pass { durable: true } to store it, or { durable: false } if that is intended.`,
-      )
-    if (options?.durable === true) startDurableTimer(cell, message, time, options.catchUp)
-    else {
+    const asGiven = options?.durable === true ? 'journal' : 'memory'
+    const place = cell.definition.isAtomic ? placeOfTimer(cell, message, time, options) : asGiven
+    if (place === 'journal') startDurableTimer(cell, message, time, options?.catchUp)
+    else if (place === 'memory') {
       checkTimer(cell, message, time)
       unlessUndone(cell, () => startTimer(cell, message, time), { type: 'timer', message, time })
       cancelDurableTimer(cell, message.key)

@@ -1,5 +1,5 @@
 // The commands that change articles, comments, likes and whom a user follows.
-import { randomBytes, randomInt } from 'node:crypto'
+import { hash, randomUUID } from 'node:crypto'
 import { defineCommand, param } from 'troupe'
 import { z } from 'zod'
 import { article, comment, favorite, notFound, user } from './entities.ts'
@@ -25,11 +25,11 @@ export const writes = [
         z.object({ title: line, description: line, body: text, tagList: tagList.default([]) }),
       ),
     },
-    async run({ article: draft }, { node, caller }) {
+    async run({ article: draft }, { node, caller, idempotencyKey }) {
       const slug = `${draft.title
         .toLowerCase()
         .replaceAll(/[^a-z\d]+/g, '-')
-        .slice(0, 50)}-${randomBytes(8).toString('hex')}`
+        .slice(0, 50)}-${newId(idempotencyKey).toString('hex', 0, 8)}`
       await node.entity(article, slug).ask('publish', { ...draft, by: caller.id })
       return { slug }
     },
@@ -86,10 +86,10 @@ export const writes = [
     summary: 'Comment on an article.',
     role: 'user',
     parameters: { slug: slugParameter, comment: param.json('its text', z.object({ body: text.max(1_000) })) },
-    async run({ slug, comment: { body } }, { node, caller }) {
+    async run({ slug, comment: { body } }, { node, caller, idempotencyKey }) {
       await checkArticle(node, slug)
       const [me = notFound('user')] = (await node.query(user, { keys: [caller.id] })).rows
-      const id = randomInt(2 ** 47)
+      const id = newId(idempotencyKey).readUIntBE(0, 6)
       const { createdAt } = await node
         .entity(comment, `${slug}/${id}`)
         .ask('post', { slug, id, author: caller.id, body })
@@ -127,6 +127,11 @@ export const writes = [
     },
   }),
 ] as const
+
+/** Each attempt of a call that has a key gets the same bytes, so a retry reaches the entity that the first attempt made. */
+function newId(idempotencyKey: string = randomUUID()): Buffer {
+  return hash('sha256', idempotencyKey, 'buffer')
+}
 
 async function checkArticle(node: AppContext['node'], slug: string): Promise<void> {
   if ((await node.query(article, { keys: [slug] })).rows.length === 0) notFound('article')

@@ -48,19 +48,15 @@ const refund = defineCommand({
   summary: 'Return the seats of your order for store credit.',
   role: 'user',
   parameters: { order: param.text('the key of the checkout') },
-  async run({ order }, { node, caller, idempotencyKey }) {
+  async run({ order }, { node, caller }) {
     const { startedBy, result } = await node.entity(checkout, order).ask('details')
     if (startedBy !== caller.id || result === undefined)
       throw new Fault('order-unknown', 'You have no such completed order')
     const refs = seatKeys(order, result.labels).map((key) => node.entity(seat, key))
-    return await node.transact(
-      [node.entity(wallet, caller.id), ...refs],
-      async (purse, ...seats) => {
-        for (const one of seats) await one.ask('release', order)
-        return await purse.ask('deposit', result.credit + result.card)
-      },
-      { idempotencyKey },
-    )
+    return await node.transact([node.entity(wallet, caller.id), ...refs], async (purse, ...seats) => {
+      for (const one of seats) await one.ask('release', order)
+      return await purse.ask('deposit', result.credit + result.card)
+    })
   },
 })
 

@@ -26,6 +26,7 @@ export const payment = defineWorkflow(
     const reference = await flow.step('open', (step) => step.idempotencyKey, { compensate: cancelPayment })
     await flow.step('charge', (step) => post('/charges', { reference, amount, order: flow.id }, step), {
       retry: { attemptsMax: 6 },
+      needsCompensation: false,
     })
     const { name } = await flow.waitForAny(['paid', 'declined'], { timeoutMs: 900_000 })
     if (name === 'declined') throw new Fault('card-declined', 'The card was declined')

@@ -1,5 +1,6 @@
 // Makes the messages that an app's command sends carry the command's caller and its request's trace.
 import { contextErrand, withErrand } from '../../runtime/context.ts'
+import { derivedKeys } from '../../runtime/durable/keys/derived-keys.ts'
 import { system } from '../commands/framework/access.ts'
 import type { Errand } from '../../runtime/context.ts'
 import type { Caller } from '../commands/framework/access.ts'
@@ -14,12 +15,17 @@ export async function runAsCaller(
     traceparent === undefined
       ? undefined
       : { traceparent, ...(tracestate && { tracestate }), ...(baggage && { baggage }) }
-  const errand = { metadata: caller === system ? trace : { caller: caller.id, ...trace }, idempotencyKey }
+  const errand: Errand = {
+    metadata: caller === system ? trace : { caller: caller.id, ...trace },
+    idempotencyKey,
+    // A command that another one calls is repeated with it.
+    nextKey: idempotencyKey === undefined ? contextErrand()?.nextKey : derivedKeys(idempotencyKey),
+  }
   if (isStream) return readWithin(errand, (await withErrand(errand, run)) as AsyncIterable<unknown>)
   try {
     return await withErrand(errand, run)
   } finally {
-    errand.metadata = undefined
+    errand.metadata = errand.nextKey = undefined
   }
 }
 
@@ -34,6 +40,6 @@ async function* readWithin(errand: Errand, records: AsyncIterable<unknown>): Asy
     }
   } finally {
     await withErrand(errand, () => iterator.return?.())
-    errand.metadata = undefined
+    errand.metadata = errand.nextKey = undefined
   }
 }

@@ -48,8 +48,8 @@ const add = defineCommand({
     amount: param.optionOr(param.number('how much to add'), 1),
   },
   http: { method: 'POST', path: '/counters/:name' },
-  async run({ name, amount }, { node, idempotencyKey }) {
-    return { name, value: await node.entity(counter, name).ask('add', amount, { idempotencyKey }) }
+  async run({ name, amount }, { node }) {
+    return { name, value: await node.entity(counter, name).ask('add', amount) }
   },
 })
 

@@ -1,4 +1,5 @@
 // The kernel's interface to an incarnation's persistence.
+import type { VolatileEffect } from './atomic/volatile-effect.ts'
 import type { CarriedTransient, RoomContext } from './room-context.ts'
 import type { StuckItem, StuckRequest } from '../contracts/stuck.ts'
 import type { VolatileEffect } from './atomic/volatile-effect.ts'
@@ -105,8 +106,10 @@ export interface AtomicContext {
   readonly open:
     | {
         readonly asks: { store(durable: DurableContext, error: unknown): Promise<void> } | undefined
+        readonly described: readonly VolatileEffect[] | undefined
         hasUsedResources: boolean
         nextUuid(): string | undefined
+        isInStartHook: boolean
       }
     | undefined
   /** False while the running handler has applied events, before which no copy of the state was made. */

@@ -13,6 +13,7 @@ import { NEVER_EXISTED } from '../lifecycle/exit.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
 import { makeOffer } from './offer.ts'
 import { freezeDeep } from './payload.ts'
+import { contextKeys } from '../durable/keys/derived-keys.ts'
 import { gateOf } from '../durable/gate-of.ts'
 import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
 import { retryKeySuffix, retryOn } from './retry.ts'
@@ -151,6 +152,9 @@ export class LocalRef implements Ref {
       payload = this.prepare('ask', name, payload)
       const keyed = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
       if (keyed !== undefined) return keyed as Promise<never>
+      const nextKey = contextKeys(cause)
+      if (nextKey !== undefined && (options?.idempotencyKey ?? options?.retryKey) === undefined)
+        options = { ...options, retryKey: nextKey(this.path, name) }
       // The caller's typed ref determines the reply type.
       if (options === undefined && inheritedMetadata(cause) === undefined)
         return this.#startAsk(name, payload, timeoutMs, cause).promise as Promise<never>

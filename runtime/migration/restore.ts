@@ -97,7 +97,7 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
   if (data.durable !== undefined && data.durable.isReshaped !== true) {
     const { removed } = data.durable
     const initial = runHook(host, () => definition.spec.state?.(...data.args))
-    hasNewFields = gainsFields(initial, removed) && addNewFields(state, initial, removed)
+    hasNewFields = gainsFields(initial, removed) && addNewFields(state, initial, removed).length > 0
   }
   const behaviour = definition.behaviours.get(data.behaviour)
   if (behaviour === undefined) {

@@ -90,8 +90,14 @@ function runHandler(invocation: Invocation, payload: unknown): unknown {
 async function withStartHooks({ cell, self }: Invocation, result: unknown): Promise<unknown> {
   const reply: unknown = await result
   if (cell.atomic?.isMissing === true) return reply
-  await cell.definition.spec.recovered?.(self, { seq: cell.extras.durable?.seq ?? 0 })
-  await cell.definition.spec.started?.(self)
+  const open = cell.atomic?.open ?? { isInStartHook: false }
+  open.isInStartHook = true
+  try {
+    await cell.definition.spec.recovered?.(self, { seq: cell.extras.durable?.seq ?? 0 })
+    await cell.definition.spec.started?.(self)
+  } finally {
+    open.isInStartHook = false
+  }
   return reply
 }
 

@@ -211,7 +211,7 @@ class ReleaseCheck {
     if (body === undefined) {
       // The shape of a cron job's state is Troupe's own.
       if (!definition.understands('resolveStuck'))
-        for (const problem of shapeProblems(replay, entity.fresh())) add(problem)
+        for (const problem of shapeProblems(definition, replay, entity.fresh())) add(problem)
       add(await this.#replayProblem(store, definition, head, replay))
       if (definition.version === 1 && definition.spec.upgrade !== undefined)
         add({

@@ -36,6 +36,10 @@ export function loadProblem(error: unknown): Problem {
 }
 
 const warning = (claim: string): Problem => ({ level: 'warning', claim })
+const failure = (claim: string): Problem => ({
+  level: 'failure',
+  claim: `${claim} (raise version, and give an upgrade)`,
+})
 
 export function sizeProblem(
   { keepsState, version }: ActorDefinition,
@@ -53,36 +57,55 @@ export function sizeProblem(
 }
 
 /** Only top-level fields get their defaults, and nothing converts a field whose type or name has changed. */
-export function* shapeProblems({ state, conversion, removed }: Replay, initial: unknown): Generator<Problem> {
+export function* shapeProblems(
+  { keepsState }: ActorDefinition,
+  { state, conversion, removed, addedFields, lacksFields }: Replay,
+  initial: unknown,
+): Generator<Problem> {
   if (!isRecord(initial)) return
   if (!isRecord(state)) {
     if (conversion === 'upgraded' && state === undefined)
       yield { level: 'failure', claim: 'have no state, because upgrade returns nothing' }
     return
   }
+  // Events rebuild a renamed field, unless they were deleted. An upgrade is the author's word on the new shape.
+  const isUnconverted = conversion !== 'upgraded' && (keepsState || lacksFields)
+  const [added] = isUnconverted ? addedFields : []
   // A state that starts as an empty object is a dictionary.
   for (const field of Object.keys(initial).length === 0 ? [] : Object.keys(state))
     if (!Object.hasOwn(initial, field))
-      yield warning(`have the field "${escapeText(field, 64)}", which state() lacks`)
+      yield added === undefined
+        ? warning(`have the field "${escapeText(field, 64)}", which state() lacks`)
+        : failure(
+            `have the field "${escapeText(field, 64)}", which state() lacks, and would start "${added}" at its default`,
+          )
   for (const field of removed ?? [])
     if (Object.hasOwn(initial, field) && !Object.hasOwn(state, field))
       yield warning(`were stored without the field "${field}", so it gets no default`)
   for (const [field, value] of Object.entries(initial))
-    if (Object.hasOwn(state, field))
-      for (const claim of differences(state[field], value, field)) yield warning(claim)
+    if (Object.hasOwn(state, field)) yield* differences(state[field], value, field, conversion !== 'upgraded')
 }
 
-function* differences(stored: unknown, initial: unknown, path: string): Generator<string> {
-  if (Number.isNaN(stored) && !Number.isNaN(initial)) yield `have NaN in "${path}"`
-  if (stored === undefined && initial !== undefined) yield `have undefined in "${path}"`
+function* differences(
+  stored: unknown,
+  initial: unknown,
+  path: string,
+  isUnconverted: boolean,
+): Generator<Problem> {
+  if (Number.isNaN(stored) && !Number.isNaN(initial)) yield warning(`have NaN in "${path}"`)
+  if (stored === undefined && initial !== undefined) yield warning(`have undefined in "${path}"`)
   if (stored === null || stored === undefined || initial === null || initial === undefined) return
   if (typeOf(stored) !== typeOf(initial))
-    yield `have a value of type ${typeOf(stored)} in "${path}", where state() has ${typeOf(initial)}`
+    yield warning(`have a value of type ${typeOf(stored)} in "${path}", where state() has ${typeOf(initial)}`)
   if (!isRecord(stored) || !isRecord(initial)) return
+  const mayBeRenamed = Object.keys(stored).some((field) => !Object.hasOwn(initial, field))
   for (const [field, value] of Object.entries(initial)) {
-    if (Object.hasOwn(stored, field)) yield* differences(stored[field], value, `${path}.${field}`)
+    const claim = `lack the nested field "${path}.${field}", which only an upgrade can add`
+    if (Object.hasOwn(stored, field))
+      yield* differences(stored[field], value, `${path}.${field}`, isUnconverted)
+    // Arithmetic on a missing number gives NaN instead of an error.
     else if (value !== undefined)
-      yield `lack the nested field "${path}.${field}", which only an upgrade can add`
+      yield (isUnconverted && (mayBeRenamed || typeof value === 'number') ? failure : warning)(claim)
   }
 }
 

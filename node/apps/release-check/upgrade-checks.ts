@@ -59,16 +59,16 @@ export async function initialStateProblem(
   }
 }
 
-/** A field that the upgrade leaves out gets its default, although the entity had a value for it. */
+/** A field that the upgrade sets to undefined, as when it reads a misspelled one. */
 function lostField(entity: StoredActor, { data, version }: NonNullable<Commit['state']>): string | undefined {
   const [upgraded, initial] = [entity.definition.spec.upgrade?.(copyData(data), version), entity.fresh()]
   if (!isRecord(data) || !isRecord(upgraded) || !isRecord(initial)) return undefined
-  return Object.keys(initial).find((field) =>
-    Object.hasOwn(upgraded, field)
-      ? upgraded[field] === undefined &&
-        (initial[field] ?? null) !== null &&
-        !(Object.hasOwn(data, field) && data[field] === undefined)
-      : Object.hasOwn(data, field) && !isDeepStrictEqual(data[field], initial[field]),
+  return Object.keys(initial).find(
+    (field) =>
+      Object.hasOwn(upgraded, field) &&
+      upgraded[field] === undefined &&
+      (initial[field] ?? null) !== null &&
+      !(Object.hasOwn(data, field) && data[field] === undefined),
   )
 }
 

@@ -1,7 +1,8 @@
 // Decides what an aborted run must undo next, and how it ends.
 import { hasCompensation } from './steps/step-request.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { isOpen } from './history.ts'
+import { isOpen, parentMetadata } from './history.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Execution } from './execution.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { History, HistoryEvents, StepRecord } from './history.ts'
@@ -13,8 +14,38 @@ export function needsNoResult(execution: Execution, { key, blocked, kind }: Step
   return kind === 'step' && blocked === 'unrecorded' && (options?.compensate?.length ?? 0) === 0
 }
 
+/** The step about which an operator must decide before the run undoes anything, or ends. */
+export function uncertainStep(log: RunLog, execution: Execution): StepRecord | undefined {
+  const { history } = log
+  const undecided = stepThatMayNeedUndoing(history, execution)
+  if (undecided !== undefined) return undecided
+  const lasting = lastingStep(history, execution)
+  return lasting !== undefined && nextCompensation(log, execution) !== undefined ? lasting : undefined
+}
+
+/**
+ * A step of an aborted run whose effect nothing would undo, although the function has not seen it succeed: its outcome
+ * is unknown, or it has succeeded after the cancellation. Undoing the other steps could then refund what was paid out.
+ */
+export function lastingStep(
+  { steps, finished, abort }: History,
+  execution: Execution,
+): StepRecord | undefined {
+  if (abort === undefined || steps.values().some(({ kind }) => kind === 'compensation')) return undefined
+  const late = new Set(abort.isCancelled ? finished.slice(abort.visible) : [])
+  return steps.values().find((step) => {
+    const request = execution.requests.get(step.key)
+    if (request?.kind !== 'step' || step.status === 'running' || step.hadEffect !== undefined) return false
+    const isCovered = request.options.needsCompensation === false
+    if (request.isChild === true && step.status !== 'completed')
+      return !isCovered && step.fault?.details?.['hasLastingStep'] === true
+    if (isCovered || hasCompensation(request)) return false
+    return step.status === 'completed' ? late.has(step.key) : mayHaveEffect(step)
+  })
+}
+
 /** A step of a run that is aborted, or whose function has returned, that may or may not need its compensation. A child has settled that itself. */
-export function uncertainStep({ steps, abort }: History, execution: Execution): StepRecord | undefined {
+function stepThatMayNeedUndoing({ steps, abort }: History, execution: Execution): StepRecord | undefined {
   const { requests, outcome } = execution
   if (abort === undefined && (outcome === undefined || 'error' in outcome)) return undefined
   const retried = abort === undefined ? execution.unstarted : []
@@ -91,8 +122,23 @@ export function failedCompensations({ steps, finished, abort }: History): StepRe
     )
 }
 
-export function endAfterCompensation(history: History, path: string): HistoryEvents['ended'] {
-  const { abort, fault } = history
+/** A child that has nothing to undo does not pause for a lasting step, so its fault leaves that decision to its parent. */
+function faultForParent(history: History, execution: Execution): FaultRecord | undefined {
+  const { fault, metadata } = history
+  if (fault === undefined) return undefined
+  const hasLastingStep =
+    metadata?.[parentMetadata] !== undefined && lastingStep(history, execution) !== undefined
+  if (hasLastingStep === (fault.details?.['hasLastingStep'] === true)) return fault
+  return { ...fault, details: { ...fault.details, hasLastingStep } }
+}
+
+export function endAfterCompensation(
+  history: History,
+  execution: Execution,
+  path: string,
+): HistoryEvents['ended'] {
+  const { abort } = history
+  const fault = faultForParent(history, execution)
   const failed = failedCompensations(history)
   if (failed.length === 0) return { status: abort?.isCancelled === true ? 'cancelled' : 'failed', fault }
   const names = failed.map(({ name }) => `"${name}"`).join(', ')

@@ -6,11 +6,18 @@ import { Fault } from '../../../runtime/fault.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
 import { secretId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import { endAfterCompensation, needsNoResult, nextCompensation, uncertainStep } from './compensation.ts'
+import {
+  endAfterCompensation,
+  lastingStep,
+  needsNoResult,
+  nextCompensation,
+  uncertainStep,
+} from './compensation.ts'
 import {
   askMoved,
   isBugInBody,
   patchMissing,
+  stepLasting,
   stepUncertain,
   workflowBroken,
   workflowDiverged,
@@ -243,8 +250,11 @@ export class RunDriver {
         path,
         'its function awaits something other than a step, sleep or signal',
       ).toJSON()
-    const uncertain = uncertainStep(this.log.history, execution)
-    if (uncertain !== undefined) return stepUncertain(uncertain).toJSON()
+    const uncertain = uncertainStep(this.log, execution)
+    if (uncertain !== undefined)
+      return (uncertain === lastingStep(this.log.history, execution) ? stepLasting : stepUncertain)(
+        uncertain,
+      ).toJSON()
     const candidates = abort === undefined ? pending.map(({ key }) => steps.get(key)) : [...steps.values()]
     return candidates.find(
       (step) => step?.blocked !== undefined && (abort === undefined || !needsNoResult(execution, step)),
@@ -299,7 +309,7 @@ export class RunDriver {
     const next = compensation === undefined ? unfinished : [compensation]
     this.#awaited = new Set(next.map(({ key }) => key))
     if (next.length > 0) return steps.begin(next) || steps.fireDue(next)
-    const end = endAfterCompensation(log.history, this.#self.path)
+    const end = endAfterCompensation(log.history, execution, this.#self.path)
     const { fault } = end
     log.record('ended', end)
     if (fault?.code === 'compensation-failed') log.afterCommit(() => this.#self.log.error(fault.message))

@@ -118,6 +118,26 @@ export function stepUncertain({ name, fault }: WorkflowStep): Fault {
   )
 }
 
+export function stepLasting({ name, status, fault }: WorkflowStep): Fault {
+  const isLate = status === 'completed'
+  const problem = isLate
+    ? 'has succeeded after the cancellation, and cannot be undone'
+    : `may have taken effect, and cannot be undone. ${fault?.message ?? 'Its last attempt was interrupted'}`
+  const remedy = isLate
+    ? 'Send "retry" to complete the run after all'
+    : 'Check its effect. Send "resume" with { result } to continue the run from that step'
+  return new Fault('step-uncertain', `The step "${name}" ${problem}`, {
+    hint: `${remedy}, or "resume" with { forget: true } to undo the other steps.`,
+    details: { isLate },
+  })
+}
+
+export function startConflict(path: string, problem: string): Fault {
+  return new Fault('key-reused', `Cannot start "${path}": it was already started ${problem}`, {
+    hint: 'Use a new key for a new run. Send "status" to read an existing one.',
+  })
+}
+
 export function runActive(path: string): Fault {
   return new Fault('delete-conflict', `Cannot delete "${path}": it has not ended`, {
     hint: 'Cancel it first, so that its steps are compensated.',

@@ -28,13 +28,14 @@ export function retryOf(history: History, path: string, nowMs: number): HistoryE
   }
   const undone = steps.values().find(({ kind }) => kind === 'compensation')
   if (undone !== undefined) throw retryConflict(path, `its step "${undone.name}" was compensated`)
-  // The function failed on the last outcome that it saw, and it has not seen the later ones.
-  const unseen = finished.slice(Math.max(0, abort.visible - 1)).map((key) => steps.get(key) as StepRecord)
+  // Unless it was cancelled, the function failed on the last outcome that it saw. It has not seen the later ones.
+  const seen = abort.isCancelled ? abort.visible : Math.max(0, abort.visible - 1)
+  const unseen = finished.slice(seen).map((key) => steps.get(key) as StepRecord)
   const again = unseen.filter((step) => step.kind === 'step' && step.status === 'failed')
   return { status: 'running', steps: again.map((step) => reopened(step, nowMs)), fault: undefined }
 }
 
-function retryConflict(path: string, problem: string): Fault {
+export function retryConflict(path: string, problem: string): Fault {
   return new Fault('retry-conflict', `Cannot retry "${path}": ${problem}`, {
     hint: 'Start a new run under another key.',
   })

@@ -6,12 +6,14 @@ import { localRef } from '../../../runtime/messaging/ref.ts'
 import { isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
 import { leavingMetadata } from './child.ts'
 import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
-import { uncertainStep } from './compensation.ts'
+import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
+import { lastingStep, uncertainStep } from './compensation.ts'
 import { RunDriver } from './driver.ts'
 import {
   checkWorkflowName,
   runActive,
   runUnreported,
+  startConflict,
   workflowEnded,
   workflowFull,
   workflowInvalid,
@@ -19,14 +21,14 @@ import {
   workflowUnknown,
 } from './faults.ts'
 import { awaitsFix, callOf, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
-import { reopened, retryOf } from './reopen.ts'
+import { reopened, retryConflict, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
 import type { CancelReply, ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { WorkflowCode } from './driver.ts'
-import type { History, WaitingParent, WorkflowSelf } from './history.ts'
+import type { History, StepRecord, WaitingParent, WorkflowSelf } from './history.ts'
 import type { RunCondition } from './summary.ts'
 import type { AttemptResult } from './steps/step-runner.ts'
 import type { RunDetails, WorkflowSignal, WorkflowStatus } from './types.ts'
@@ -83,7 +85,10 @@ export class WorkflowRun {
   async start(input: unknown): Promise<WorkflowStatus> {
     const self = this.#self
     const { log } = this.#driver
-    if (self.state.status !== 'new') return this.status()
+    if (self.state.status !== 'new') {
+      this.#checkSameStart(input)
+      return this.status()
+    }
     const started = {
       input: log.copy(input),
       runId: secretId(localRef(self.ref).host.random),
@@ -93,6 +98,19 @@ export class WorkflowRun {
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))
+  }
+
+  /** Only a repeat of the first `start` gets the run's status. A parent makes its own checks of its child. */
+  #checkSameStart(input: unknown): void {
+    const { state, path, metadata } = this.#self
+    if (state.runId === '' || metadata[parentMetadata] !== undefined) return
+    const [first, caller] = [state.metadata?.['caller'], metadata['caller']]
+    if (first !== undefined && caller !== undefined && first !== caller)
+      throw startConflict(path, 'by another user')
+    // `continueAsNew` has replaced the first input.
+    if (state.generation !== undefined) return
+    if (payloadDigest(this.#driver.log.copy(input) ?? null) !== payloadDigest(state.input ?? null))
+      throw startConflict(path, 'with another input')
   }
 
   async signal(signal: WorkflowSignal): Promise<WorkflowStatus> {
@@ -188,9 +206,11 @@ export class WorkflowRun {
     return await this.#change(async () => {
       const execution = await replayer.replay()
       const code = log.history.divergence?.code
-      const uncertain = code === 'step-uncertain' ? uncertainStep(log.history, execution) : undefined
+      const uncertain = code === 'step-uncertain' ? uncertainStep(log, execution) : undefined
       const missing = code === 'workflow-diverged' ? replayer.missingStep(execution) : undefined
-      if (uncertain !== undefined)
+      if (uncertain !== undefined && hadEffect && uncertain === lastingStep(log.history, execution))
+        this.#continueFrom(uncertain, log.copy(result))
+      else if (uncertain !== undefined)
         log.record('stepSettled', { key: uncertain.key, hadEffect, result: log.copy(result) })
       else if (missing !== undefined) log.record('stepForgotten', missing.key)
       else throw workflowInvalid(`"${this.#self.path}" has no step to forget`)
@@ -198,12 +218,26 @@ export class WorkflowRun {
     })
   }
 
+  /** Takes back the failure or cancellation, because a step that cannot be undone has taken effect. */
+  #continueFrom(step: StepRecord, result: unknown): void {
+    const { log } = this.#driver
+    const { path } = this.#self
+    const retried = retryOf(log.history, path, this.#self.now())
+    if (step.status === 'failed' && !retried.steps.some(({ key }) => key === step.key))
+      throw retryConflict(path, `its function has gone on after the failure of "${step.name}"`)
+    log.record('retried', retried)
+    if (step.status !== 'completed')
+      log.record('stepChanged', { ...step, status: 'completed', result, fault: undefined })
+  }
+
   async retry(): Promise<WorkflowStatus> {
     const self = this.#self
     this.#checkKnown()
     const { divergence, abort } = self.state
     // Nothing has been undone yet, and the step's next attempt has the same idempotency key.
-    const mayRepeat = divergence?.code === 'step-uncertain' && abort?.isCancelled === false
+    const mayRepeat =
+      divergence?.code === 'step-uncertain' &&
+      (abort?.isCancelled === false || divergence.details?.['isLate'] === true)
     if (isActive(self.state) && !mayRepeat) {
       this.#checkRepeatable()
       if (divergence !== undefined) return await this.resume(undefined)

@@ -34,7 +34,7 @@ type EnlistedOf<L extends EntityList> = {
 
 export interface FlowAskOptions<T = unknown, Undo extends string = string> extends Pick<
   StepOptions<T>,
-  'compensationRetry'
+  'compensationRetry' | 'needsCompensation'
 > {
   /** The message that undoes it, which the same entity gets with the same payload; or a function, as for a step. */
   readonly compensate?: Undo | StepOptions<T>['compensate']
@@ -96,6 +96,11 @@ export interface StepOptions<T = unknown> extends Partial<QueuedAs> {
   isRefusal?(error: unknown): boolean
   /** Undoes the completed step if the workflow later fails or is cancelled. */
   compensate?(result: T, context: StepContext): unknown
+  /**
+   * `false` says that a step without `compensate` has no effect, or that an earlier step's compensation covers it. The
+   * run then undoes its other steps without an operator, whatever the outcome of this one.
+   */
+  readonly needsCompensation?: boolean
   /** The same as `retry`, for the compensation. Default: ten attempts. */
   readonly compensationRetry?: RetryPolicy
 }
@@ -110,7 +115,10 @@ export type ReceivedSignal<S = Record<string, unknown>> = {
   [K in keyof S]: { readonly name: K; readonly payload: S[K] }
 }[keyof S]
 
-export type ChildWorkflowOptions<R> = Pick<StepOptions<R>, 'compensate' | 'compensationRetry'>
+export type ChildWorkflowOptions<R> = Pick<
+  StepOptions<R>,
+  'compensate' | 'compensationRetry' | 'needsCompensation'
+>
 
 interface UntypedWaits {
   /** Returns the payload of the oldest unconsumed signal with this name. @throws {Fault} `signal-timeout` */

@@ -27,6 +27,8 @@ export class OpenMessage implements Gate {
   /** The state at the message's start, until the handler first looks at it. */
   unseen: { readonly state: unknown } | undefined = undefined
   hasUsedResources = false
+  /** It has created the entity, and now runs `recovered` and `started`. */
+  isInStartHook = false
   /** The state must be stored even if it is unchanged, because that makes the entity exist. */
   creates = false
   /** It runs although the entity does not exist, and must not bring it back. */

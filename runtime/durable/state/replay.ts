@@ -131,6 +131,8 @@ export class Replay {
   hasGap = false
   /** How the loaded definition has changed the last stored state. Until that is stored, each replay may give another result. */
   conversion: 'none' | 'added-fields' | 'upgraded' = 'none'
+  /** The factory's fields that the last stored state has gained. */
+  addedFields: readonly string[] = []
   /** The factory's fields that the last stored state had removed. */
   removed: readonly string[] | undefined = undefined
   readonly deliveryState: DeliveryState = new DeliveryState()
@@ -220,7 +222,7 @@ export class Replay {
     this.#failure = undefined
     this.#isDeliveryStateWhole = true
     this.conversion = 'none'
-    this.#unconverted = []
+    this.#unconverted = this.addedFields = []
     this.snapshotSeq = seq
     this.deliveryState.clear()
   }
@@ -246,10 +248,12 @@ export class Replay {
 
   /** @param values has the values of new fields @returns whether the factory has added fields */
   #restore(stored: NonNullable<Commit['state']>, fresh: unknown, values: unknown = fresh): boolean {
-    this.state = restoredState(this.#actor, this.seq, stored)
+    this.state = restoredState(this.#actor, this.seq, stored, fresh)
     this.removed = stored.removed
-    const hasNewFields =
-      gainsFields(fresh, stored.removed) && addNewFields(this.state, values, stored.removed)
+    this.addedFields = gainsFields(fresh, stored.removed)
+      ? addNewFields(this.state, values, stored.removed)
+      : []
+    const hasNewFields = this.addedFields.length > 0
     if (stored.version !== this.#actor.definition.version) this.conversion = 'upgraded'
     else this.conversion = hasNewFields ? 'added-fields' : 'none'
     return hasNewFields
@@ -291,6 +295,7 @@ function restoredState(
   { definition, id }: ReplayOf,
   seq: number,
   { version, data }: { readonly version: number; readonly data: unknown },
+  fresh: unknown,
 ): unknown {
   if (version === definition.version) return data
   if (!isUsable(definition, version)) {
@@ -301,7 +306,7 @@ function restoredState(
     )
   }
   try {
-    return checkedUpgrade(definition, data, version)
+    return checkedUpgrade(definition, data, version, fresh)
   } catch (error) {
     throw Fault.wrap(
       error,
@@ -312,13 +317,25 @@ function restoredState(
 }
 
 /** Refuses the results that only a mistake gives, before they replace good data. */
-function checkedUpgrade({ spec, keepsState }: ActorDefinition, old: unknown, version: number): unknown {
+function checkedUpgrade(
+  { spec, keepsState }: ActorDefinition,
+  old: unknown,
+  version: number,
+  fresh: unknown,
+): unknown {
+  const [had, wanted] = [fieldsOf(old), new Set(fieldsOf(fresh))]
   const hadNaN = fieldWithNaN(old) !== undefined
   const state = spec.upgrade?.(old, version)
   if (state instanceof Promise) throw new TypeError('upgrade must not be async')
   // Events can still replace what an upgrade has made of their initial state.
   if (!keepsState) return state
   if (state === undefined && isRecord(old)) throw new TypeError('upgrade has returned nothing')
+  const kept = new Set(fieldsOf(state))
+  const lost = had.find((one) => wanted.has(one) && !kept.has(one))
+  if (lost !== undefined)
+    throw new TypeError(
+      `upgrade has left out "${escapeText(lost, 64)}", which would reset its stored value; return that field too`,
+    )
   const field = hadNaN ? undefined : fieldWithNaN(state)
   if (field !== undefined && fieldWithNaN(spec.state?.('key')) === undefined)
     throw new TypeError(

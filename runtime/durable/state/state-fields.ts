@@ -33,14 +33,14 @@ export function gainsFields(initial: unknown, removed: readonly string[] | undef
   return !isDictionary(initial) || removed !== undefined
 }
 
-/** Copies the missing fields of `initial` into `state`, in place, and returns whether there were any. */
-export function addNewFields(state: unknown, initial: unknown, removed: readonly string[] = []): boolean {
-  if (!hasFields(state) || !hasFields(initial)) return false
+/** Copies the missing fields of `initial` into `state`, in place, and returns their names. */
+export function addNewFields(state: unknown, initial: unknown, removed: readonly string[] = []): string[] {
+  if (!hasFields(state) || !hasFields(initial)) return []
   const added = Object.keys(initial).filter(
     (field) => !Object.hasOwn(state, field) && !removed.includes(field),
   )
   for (const field of added) setOwn(state, field, initial[field])
-  return added.length > 0
+  return added
 }
 
 /** A state with only these of its fields, if it is a plain object. */

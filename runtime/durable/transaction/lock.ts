@@ -8,6 +8,7 @@ import { classifyAppFault } from '../../faults/look-alikes.ts'
 import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
 import { deadLetterFault } from '../../messaging/router.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
+import { isThenable } from '../../thenable.ts'
 import { invoke } from '../../work/invoke.ts'
 import { flushReplies, takeReplies } from '../../work/replies.ts'
 import { noteGate } from '../gate-of.ts'
@@ -191,7 +192,9 @@ export class Lock {
     operation.reached(cell)
     operations.load?.note(cell, this.request.metadata)
     try {
-      const reply = await invoke({ cell, self, envelope, handler })
+      const returned = invoke({ cell, self, envelope, handler })
+      // An `await` would let the promises that a synchronous handler has left behind run while the state is still its own.
+      const reply = isThenable(returned) ? await returned : returned
       if (this.#isOver) throw this.#givenUp()
       if (open?.failure !== undefined) throw open.failure.error
       if (cell.isStashing)

@@ -17,6 +17,7 @@ import { gateOf } from '../gate-of.ts'
 import { isKey, keyCharactersMax } from '../system-messages.ts'
 import { Coordinator, meteredAs } from './coordinator.ts'
 import { participantsMax, stepName, transactionInvalid } from './protocol.ts'
+import { contextKeys } from '../keys/derived-keys.ts'
 import { payloadDigest } from '../keys/digest.ts'
 import type { Host } from '../../cell.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
@@ -43,7 +44,9 @@ async function transact(
   const refs = checked(entities, body, options)
   const { retry, idempotencyKey } = options
   const key =
-    idempotencyKey ?? (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))
+    idempotencyKey ??
+    contextKeys(cause)?.(refs.map(({ path }) => path).toSorted()[0] ?? '', stepName) ??
+    (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))
   const once = key
     ? {
         key,

@@ -62,7 +62,7 @@ describe.each(['saved', 'events'])('an entity with %s', (kind) => {
       async act(self, fails) {
         add(self, 1)
         self.ref.tell('see', 'tell')
-        self.after(1, 'see', 'timer')
+        self.after(1, 'see', 'timer', { durable: false })
         self.task(() => seen.push('task'))
         await topic('news').publish(self, 'awaited')
         void topic('news').publish(self, 'unawaited')

@@ -113,3 +113,19 @@ test.each([{ timeoutMs: NaN }, { idempotencyKey: 'zoë' }])(
     expect(await balances(refs)).toEqual([101])
   },
 )
+
+test('a promise that a handler has left behind does not change the state', async () => {
+  const card = defineEntity('card', {
+    state: () => ({ number: '' }),
+    on: {
+      set({ state }, number: string) {
+        state.number = number
+        void Promise.resolve().then(() => (state.number = 'masked'))
+      },
+      number: ({ state }) => state.number,
+    },
+  })
+  await using node = await startTestNode()
+  await node.transact([node.entity(card, 'a')], (one) => one.ask('set', '4242'))
+  expect(await node.entity(card, 'a').ask('number')).toBe('4242')
+})

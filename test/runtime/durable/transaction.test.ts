@@ -20,8 +20,8 @@ const handlers = (change) => ({
   hear: (_, what: string) => void told.push(what),
   stir(self) {
     self.entity(account, 'log').tell('hear', 'plain')
-    self.after(10, 'hear', 'timer')
-    self.after(10, 'hear', 'cancelled', { key: 'other' })
+    self.after(10, 'hear', 'timer', { durable: false })
+    self.after(10, 'hear', 'cancelled', { key: 'other', durable: false })
     self.cancel('other')
     self.task(() => 'done', { done: 'ended', failed: 'ended' })
   },

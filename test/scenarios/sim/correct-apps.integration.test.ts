@@ -85,7 +85,9 @@ test("expected refusals, Troupe's own asks and an earlier step's compensation ar
     await flow.step('reference', ({ idempotencyKey }) => idempotencyKey, {
       compensate: async () => (await fetch('https://pay.test/undo', { method: 'POST' })).status,
     })
-    await flow.step('charge', async () => (await fetch('https://pay.test', { method: 'POST' })).status)
+    await flow.step('charge', async () => (await fetch('https://pay.test', { method: 'POST' })).status, {
+      needsCompensation: false,
+    })
     await flow.child(parcel, 'parcel')
     throw new Fault('order-rejected', 'Rejected')
   })

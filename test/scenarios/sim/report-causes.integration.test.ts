@@ -22,7 +22,7 @@ const jar = defineEntity('jar', {
     set: ({ state }, n: number) => void (state.n = n),
     read: ({ state }) => state.n,
     later(self, n: number) {
-      self.after(1_000, 'add', n, { durable: true }) // replaced
+      self.after(1_000, 'add', n, { key: 'add' }) // replaced
     },
     keyed(self, n: number) {
       self.after(1_000, 'add', n, { durable: true, key: `t${n}` })

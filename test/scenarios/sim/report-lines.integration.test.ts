@@ -45,7 +45,7 @@ const oven = defineEntity('oven', {
   accepts: { load: anything, store: anything, add: anything, pay: anything },
   on: {
     load(self, { id, ms }: { id: string; ms: number }) {
-      self.after(ms, 'baked', id, { key: id }) // timer
+      self.after(ms, 'baked', id, { key: id, durable: false }) // timer
     },
     baked: ({ state }, id: string) => void state.done.push(id),
     bake(self) {

@@ -50,7 +50,7 @@ export function subscriptionApp({ port, bug }: Variation): App {
         const number = billed.push(new Date().toISOString())
         self.entity(invoice, `${key}-${number}`).tell('start', undefined, { reliable: true })
         // A volatile timer of a whole month is refused at once, which would make the bug too easy to find.
-        if (bug === 'volatile timer') self.after(24 * dayMs, 'renew')
+        if (bug === 'volatile timer') self.after(24 * dayMs, 'renew', undefined, { durable: false })
         else self.after(monthMs, 'renew', undefined, { durable: true })
       },
     },

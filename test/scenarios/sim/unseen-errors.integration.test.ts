@@ -12,10 +12,10 @@ const calm = { seeds: 1, only: [], troubleMs: 1, workload() {} }
 const plan = defineEntity('plan', {
   state: () => ({ renewals: 0 }),
   on: {
-    open: (self) => void self.after(14 * dayMs, 'renew'),
+    open: (self) => void self.after(14 * dayMs, 'renew', undefined, { durable: false }),
     openDaily: (self) => void self.every(dayMs, 'renew', undefined, { durable: true }),
     renew: ({ state }) => ++state.renewals,
-    remind: (self) => void self.after(10, 'mail'),
+    remind: (self) => void self.after(10, 'mail', undefined, { durable: false }),
     mail: (_, user) => user.address,
   },
 })

@@ -109,6 +109,7 @@ export function askStep(
     }),
     options: {
       retry: { attemptsMax: 1 },
+      needsCompensation: !definition.readOnly.has(message),
       ...options,
       ...(typeof compensate === 'function' && { compensate }),
     },

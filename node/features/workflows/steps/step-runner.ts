@@ -4,6 +4,7 @@
 // happened. Its result waits in memory until the driver records it. A step that the history shows as running, and that
 // has no attempt here, was interrupted by a crash or a move, or waits for its child.
 import { classifyAppFault } from '../../../../runtime/faults/look-alikes.ts'
+import { derivedKeys } from '../../../../runtime/durable/keys/derived-keys.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
@@ -410,8 +411,9 @@ export class StepRunner {
       )
     self.task(
       (signal) =>
-        withOwner({ ...this.#owner, round: number, step: name, usedFlow }, () =>
-          withMetadata(history.metadata && metadata, () => task(signal)),
+        withOwner(
+          { ...this.#owner, round: number, step: name, usedFlow, nextKey: derivedKeys(idempotencyKey) },
+          () => withMetadata(history.metadata && metadata, () => task(signal)),
         ),
       { key, done: 'attemptEnded', failed: 'attemptEnded', context: number },
     )

@@ -8,7 +8,8 @@ import { Cell } from '../../../../runtime/cell.ts'
 import { contextErrand, contextMessage, contextOwner } from '../../../../runtime/context.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { LocalRef } from '../../../../runtime/messaging/ref.ts'
+import { isDurableByDefault } from '../../../../runtime/durable/timers/entity-timer.ts'
+import { LocalRef, localRef } from '../../../../runtime/messaging/ref.ts'
 import { ActorSelf } from '../../../../runtime/self.ts'
 import { currentMessage } from '../../../../runtime/work/activities.ts'
 import { queueLimits } from '../../../../node/features/patterns/queue.ts'
@@ -97,9 +98,12 @@ export class MessageRecorder implements Disposable {
         ActorSelf.prototype,
         kind,
         (self: Self, [ms, name, payload, options]: [number, string, unknown, TimerOptions?]) => {
+          const cell = localRef(self.ref).runningCell
           const timer = {
             ms,
-            isDurable: options?.durable === true,
+            isDurable:
+              options?.durable ??
+              (cell !== undefined && isDurableByDefault(cell, kind === 'every' ? ms : undefined)),
             catchesUp: options?.catchUp === 'each',
             hasOwnKey: options?.key !== undefined,
           }

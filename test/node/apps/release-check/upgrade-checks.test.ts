@@ -41,7 +41,6 @@ test.for([
 })
 
 test.for([
-  [() => ({ tier: 'plain' }), 2, /no value for "points"/],
   [(old) => ({ points: old.pionts }), 2, /no value for "points"/],
   [(old) => old, 3, /still have version 1/],
   [(old) => old, 2, /^$/],

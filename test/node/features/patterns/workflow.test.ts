@@ -25,7 +25,7 @@ test('a crash before any write neither loses nor reorders an effect', async () =
         })
         await flow.sleep('pause', 10_000)
       }
-      await flow.step('last', fail)
+      await flow.step('last', fail, { needsCompensation: false })
     }
     const { node, journal, run } = await open(body)
     const append = journal.append.bind(journal)
@@ -58,7 +58,7 @@ test('a replay keeps results and the winner of a race', async () => {
   })
   for (let count = 0; count < 2; count++) await run.ask('signal', { name: 'go', payload: 'early', id: 'x' })
   await run.ask('start', 'first')
-  await run.ask('start', 'second')
+  await run.ask('start', 'first')
   await node.advance(10_000)
   expect(node.runtime.cellAt(run.path)).toBeUndefined()
   const result = workflowResult(run)

@@ -89,7 +89,7 @@ test('a failed run is retried from its step, unless something was undone', async
     isUp[name] ? calls.push(name) : Promise.reject(new Error('down'))
   const body = async (flow, isUndone) => {
     await flow.step('charge', () => calls.push('charge'), isUndone ? { compensate: call('refund') } : {})
-    await Promise.race([flow.step('ship', call('ship')), flow.waitFor('skip')])
+    await Promise.race([flow.step('ship', call('ship'), { needsCompensation: false }), flow.waitFor('skip')])
   }
   const [plain, undone] = [await openRun(body), await openRun(body)]
   expect((await plain.send('start', false, 10_000)).status).toBe('failed')

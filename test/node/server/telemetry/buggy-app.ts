@@ -11,7 +11,7 @@ export const shelf = defineEntity('shelf', {
     byHttp: () => nothing.inHttp,
     bySocket: () => nothing.inSocket,
     enlisted: () => nothing.inTransaction,
-    arm: (self) => void self.after(1, 'ring'),
+    arm: (self) => void self.after(1, 'ring', undefined, { durable: false }),
     ring: () => nothing.inTimer,
     call: async (_, place) => await call(place),
     unencodable: () => () => {},

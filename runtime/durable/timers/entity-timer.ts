@@ -1,0 +1,68 @@
+// Decides where an entity keeps a new timer, and whether that timer may replace another.
+import { starting } from '../../cell-flags.ts'
+import { Fault } from '../../fault.ts'
+import { currentMessage } from '../../work/activities.ts'
+import { payloadDigest } from '../keys/digest.ts'
+import { timerOf } from './durable-timer.ts'
+import type { TimerOptions } from '../../actor.ts'
+import type { Cell } from '../../cell.ts'
+import type { ActorTimer, TimerMessage, TimerSchedule } from '../../scheduling/actor-timer.ts'
+
+/** A timer with a shorter period stays in memory by default, because each firing of a durable timer is a write. */
+const storedPeriodMs = 1_000
+
+interface WaitingTimer extends TimerMessage {
+  readonly periodMs?: number | undefined
+}
+
+/**
+ * @returns `already-stored` if a start hook only repeats a timer that a handler has stored
+ * @throws {Fault} `timer-invalid` it would replace the timer of another item
+ */
+export function placeOfTimer(
+  cell: Cell,
+  message: TimerMessage,
+  { periodMs }: TimerSchedule,
+  { key, durable }: TimerOptions = {},
+): 'journal' | 'memory' | 'already-stored' {
+  const isStarting = isInStartHook(cell)
+  const isDurable = durable ?? isDurableByDefault(cell, periodMs)
+  const context = cell.extras.durable
+  const stored = context && timerOf(context, message.key)
+  if (isStarting && durable === undefined && stored?.name === message.name && stored.periodMs === periodMs)
+    return 'already-stored'
+  if (!isStarting && key === undefined && periodMs === undefined)
+    // A durable timer may take over from one that a start hook has put in memory.
+    checkReplacement(cell, message, stored ?? (isDurable ? undefined : waitingInMemory(cell, message.key)))
+  return isDurable ? 'journal' : 'memory'
+}
+
+export function isDurableByDefault(cell: Cell, periodMs: number = Infinity): boolean {
+  return cell.definition.isAtomic && !isInStartHook(cell) && periodMs >= storedPeriodMs
+}
+
+function isInStartHook(cell: Cell): boolean {
+  return (cell.flags & starting) !== 0 || cell.atomic?.open?.isInStartHook === true
+}
+
+function checkReplacement(cell: Cell, { key, payload }: TimerMessage, old: WaitingTimer | undefined): void {
+  if (old === undefined || old.periodMs !== undefined) return
+  if (payloadDigest(old.payload) === payloadDigest(payload)) return
+  throw new Fault(
+    'timer-invalid',
+    `Cannot start timer "${key}" of "${cell.path}": it would replace a waiting timer that has another payload. Give each timer a key`,
+    {
+      hint: 'Pass { key: id } for one timer per item. To replace the timer on purpose, pass the same key each time.',
+    },
+  )
+}
+
+/** The timer as the open message has left it so far, unless that message is its firing. */
+function waitingInMemory(cell: Cell, key: string): WaitingTimer | undefined {
+  const change = cell.atomic?.open?.described?.findLast((effect) =>
+    effect.type === 'timer' ? effect.message.key === key : 'key' in effect && effect.key === key,
+  )
+  if (change !== undefined) return change.type === 'timer' ? { ...change.message, ...change.time } : undefined
+  const timer = cell.extrasIfAny?.timers?.get(key) as ActorTimer | undefined
+  return timer === currentMessage(cell)?.origin ? undefined : timer?.capture(cell.host.clock.now())
+}
