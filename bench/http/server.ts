@@ -9,6 +9,7 @@ async function start(
     const apps = [new URL('echo-app.ts', import.meta.url).href]
     return await startService({
       apps,
+      temporary: true,
       threads: Number(threads),
       latencies: process.argv[3] !== 'untimed',
       http: { listen: '0' },

@@ -15,7 +15,8 @@ const counter = defineActor('counter', {
 const modes = ['bare node', 'no viewer', 'one viewer'] as const
 type Mode = (typeof modes)[number]
 
-const serve = (): Promise<Service> => startService({ threads: 0, http: { listen: '127.0.0.1:0' } })
+const serve = (): Promise<Service> =>
+  startService({ temporary: true, threads: 0, http: { listen: '127.0.0.1:0' } })
 
 async function populate(node: Node, count: number): Promise<void> {
   for (let index = 0; index < count; index++) await node.spawn(counter, `counter/${index}`)

@@ -8,6 +8,8 @@ import type { Node } from '../node.ts'
 
 /** Unlike `startNode`, a service defaults to `threads: 'auto'`, `latencies: true` and a `threadStallMs` of 30,000. */
 export interface ServiceOptions extends NodeOptions {
+  /** Instead of `data`, uses a folder that is deleted when the service stops. For tests and examples. */
+  readonly temporary?: boolean
   readonly http?: HttpOptions
   /** A bearer token with every permission. Default: a random one. */
   readonly adminToken?: string | undefined

@@ -20,6 +20,7 @@ import { ClientMoves } from '../cluster/shutdown/client-moves.ts'
 import { namesPerLogLine } from '../cluster/shutdown/shutdown.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
+import { Fault } from '../../runtime/fault.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 import { ServerSpans } from '../server/telemetry/server-spans.ts'
 import type { HttpServer } from '../server/http/http-server.ts'
@@ -49,7 +50,17 @@ export async function openService(
   dev?: DevContext,
   shared?: SharedPort,
 ): Promise<Service> {
-  const { http = {}, adminToken: token = randomToken(), apps = [], backup, ...nodeOptions } = options
+  const {
+    http = {},
+    adminToken: token = randomToken(),
+    apps = [],
+    backup,
+    temporary,
+    ...nodeOptions
+  } = options
+  const { cluster, store } = options
+  const folder = options.data ?? (temporary === true ? undefined : cluster?.folder)
+  if ((folder ?? store) === undefined && temporary !== true) throw dataUnnamed()
   if (!/^[!-~]+$/.test(token))
     throw configInvalid('adminToken', 'expected ASCII characters without spaces', {})
   // Undone in reverse order, on a failed start as on a stop.
@@ -59,9 +70,8 @@ export async function openService(
   )
   if (dev === undefined) listener.holdRequests()
   const { url } = listener
-  const data = options.data ?? (await temporaryFolder(cleanup))
+  const data = folder ?? (await temporaryFolder(cleanup))
   const identity = familyModule('identity') === undefined ? [] : ['identity']
-  const { cluster, store } = options
   const node = cleanup.use(
     await startNode({
       threads: 'auto',
@@ -180,4 +190,14 @@ function unfinishedRequestsText({ runtime }: Node, count: number): string {
   const awaited =
     names.length === 0 ? '' : `; no reply yet from ${names.slice(0, namesPerLogLine).join(', ')}${more}`
   return `Stopping with ${count} requests still in progress${awaited}`
+}
+
+function dataUnnamed(): Fault {
+  return new Fault(
+    'config-invalid',
+    'Cannot start the service: it has no data, store or cluster to keep its writes in',
+    {
+      hint: "Name a folder with { data: './data' }, or pass { temporary: true } for one that is deleted at the stop.",
+    },
+  )
 }

@@ -45,7 +45,7 @@ async function withService(script) {
     `import { startService } from 'troupe'
     import { connect, fetchClient } from 'troupe/client'
     import { app } from './troupe-app.ts'
-    const service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+    const service = await startService({ apps: [app], temporary: true, threads: 0, http: { listen: '127.0.0.1:0' } })
     ${script}
     process.exit()`,
   )

@@ -8,6 +8,7 @@ import { defineActor } from '../../../runtime/definition.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { reportsBug } from '../../../runtime/durable/failure-kind.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
+import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { brokenRetryMs, codeIdOf } from './code-id.ts'
 import type { StuckFault, StuckRequest } from '../../../runtime/contracts/stuck.ts'
@@ -57,8 +58,8 @@ export interface CronStatus<P = unknown> {
   readonly runs: number
   readonly failures: number
   readonly lastFault?: FaultRecord
-  /** The occurrence `nextMs` has met a bug in this load of the code, and waits for another. */
-  readonly stuck?: { readonly codeId: string; readonly fault: StuckFault }
+  /** The occurrence `nextMs` has failed. It waits for another load of the code or, if its error may pass, until `retryMs`. */
+  readonly stuck?: { readonly codeId: string; readonly fault: StuckFault; readonly retryMs?: number }
 }
 
 type CronSelf<P> = Self<CronStatus<P>>
@@ -155,7 +156,7 @@ async function cancel<P>(self: CronSelf<P>): Promise<CronStatus<P>> {
 
 /** The state is saved with the timer change when the handler ends, so a crash repeats the run. */
 async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
-  const { key, job, nextMs: scheduledMs, attempts, runs, failures } = self.state
+  const { key, job, nextMs: scheduledMs, attempts, runs, failures, stuck } = self.state
   if (job === undefined || scheduledMs === undefined) return
   if (job.catchUp === 'skip' && attempts === 0 && self.now() - scheduledMs > cronLateMsMax) {
     self.log.warn('Skipped missed cron runs', { scheduledMs })
@@ -175,10 +176,12 @@ async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
       self.after(delayMs, 'due', undefined, { durable: true })
       return
     }
-    self.state = { ...self.state, failures: failures + 1 }
-    if (isBug(error) || reportsBug(fault)) {
+    if (stuck === undefined) self.state = { ...self.state, failures: failures + 1 }
+    const needsFix = isBug(error) || reportsBug(fault)
+    if (needsFix || !Fault.is(error) || isOutage(error)) {
+      const retry = needsFix ? undefined : { retryMs: self.now() + brokenRetryMs }
       const codeId = codeIdOf(spec, localRef(self.ref).host)
-      self.state = { ...self.state, stuck: { codeId, fault: stuckFaultOf(fault) } }
+      self.state = { ...self.state, stuck: { codeId, fault: stuckFaultOf(fault), ...retry } }
       if (!keepsWaiting(self, spec)) setNext(self, self.state.nextMs)
       return
     }
@@ -186,7 +189,7 @@ async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
   setNext(self, nextCronTime(job, job.catchUp === 'each' ? scheduledMs : Math.max(scheduledMs, self.now())))
 }
 
-/** A stuck occurrence waits for newly loaded code, unless the next occurrence supersedes it. */
+/** A stuck occurrence waits for newly loaded code or its next retry, unless the next occurrence supersedes it. */
 function keepsWaiting<P>(self: CronSelf<P>, spec: CronSpec<P>): boolean {
   const { job, nextMs, stuck } = self.state
   if (stuck === undefined || job === undefined || nextMs === undefined) return false
@@ -194,8 +197,11 @@ function keepsWaiting<P>(self: CronSelf<P>, spec: CronSpec<P>): boolean {
   const laterMs = job.catchUp === 'each' ? Infinity : (nextCronTime(job, nextMs) ?? Infinity)
   if (laterMs <= self.now()) setNext(self, laterMs)
   else if (stuck.codeId !== codeIdOf(spec, host)) clearStuck(self)
+  // It stays listed during this one attempt.
+  else if ((stuck.retryMs ?? Infinity) <= self.now()) return false
   else {
-    self.after(Math.max(0, Math.min(brokenRetryMs, laterMs - self.now())), 'due', undefined, {
+    const dueMs = Math.min(stuck.retryMs ?? self.now() + brokenRetryMs, laterMs)
+    self.after(Math.max(0, dueMs - self.now()), 'due', undefined, {
       durable: true,
     })
     cell?.extras.durable?.stuck.add({

@@ -146,9 +146,17 @@ export function endAfterCompensation(
     'compensation-failed',
     `Cannot undo ${names} of "${path}": every attempt failed`,
     {
-      hint: 'Send "retry" once the cause is fixed, or undo these steps manually; the status lists their faults.',
+      hint: 'Send "retry" once the cause is fixed, or delete the run and undo these steps manually; the status lists their faults.',
       details: { reason: fault },
     },
   )
   return { status: 'failed', fault: incomplete.toJSON() }
+}
+
+/** The compensations of an ended run that have failed without a refusal. They are tried again until they succeed. */
+export function stuckCompensations(history: History): StepRecord[] {
+  if (history.status !== 'failed' || history.fault?.code !== 'compensation-failed') return []
+  return failedCompensations(history).filter(
+    ({ kind, fault }) => kind === 'compensation' && fault?.outcome === 'unknown',
+  )
 }

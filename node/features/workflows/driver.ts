@@ -11,6 +11,7 @@ import {
   lastingStep,
   needsNoResult,
   nextCompensation,
+  stuckCompensations,
   uncertainStep,
 } from './compensation.ts'
 import {
@@ -331,6 +332,7 @@ export class RunDriver {
     const { steps, divergence, abort } = this.log.history
     const nowMs = this.#self.now()
     if (this.#hasContinued) return 0
+    if (stuckCompensations(this.log.history).length > 0) return brokenRetryMs
     if (hasEnded(this.log.history)) return Math.max(0, this.expiresMs - nowMs)
     if (this.#hasPostponed) return postponedRetryMs
     let delayMs = awaitsFix(this.log.history) ? brokenRetryMs : Infinity

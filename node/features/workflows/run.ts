@@ -7,7 +7,7 @@ import { isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts
 import { leavingMetadata } from './child.ts'
 import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { lastingStep, uncertainStep } from './compensation.ts'
+import { lastingStep, stuckCompensations, uncertainStep } from './compensation.ts'
 import { RunDriver } from './driver.ts'
 import {
   checkWorkflowName,
@@ -52,7 +52,7 @@ export class WorkflowRun {
   readonly #waiters: string[] = []
   /** Waiters that ask again, and get the current status before their ask would expire. */
   readonly #pollers: string[] = []
-  /** The key of the ask or transaction for which the run is listed as stuck. */
+  /** The key of the ask, transaction or compensation for which the run is listed as stuck. */
   #stuckStep: string | undefined = undefined
 
   constructor(self: WorkflowSelf, code: WorkflowCode) {
@@ -304,8 +304,10 @@ export class WorkflowRun {
     if (isActive(self.state)) throw runActive(self.path)
     if (owesReports(self)) await deliverReports(self, this.#driver.log)
     if (owesReports(self)) throw runUnreported(self.path)
+    const wasStuck = this.#isStuck
     await self.forget()
     self.state = newHistory(self.state.id)
+    if (wasStuck) this.#reportStuck()
     this.#driver = new RunDriver(self, this.#code)
     const { host, runningCell: cell } = localRef(self.ref)
     if (cell !== undefined) host.passivateSoon(cell)
@@ -323,10 +325,22 @@ export class WorkflowRun {
   async wake(): Promise<void> {
     const hasExpired = this.#self.now() >= this.#driver.expiresMs
     if (hasUnsentReports(this.#self.state)) await this.advance()
+    else if (stuckCompensations(this.#self.state).length > 0) await this.advance(() => this.#retryStuck())
     else if (hasExpired && owesReports(this.#self))
       this.#self.after(pollMs, 'advance', undefined, { durable: true })
     else if (hasExpired) await this.delete()
     else if (this.#self.state.status !== 'new') await this.advance()
+  }
+
+  /** Gives each stuck compensation one more attempt. */
+  #retryStuck(): void {
+    const { log, replayer } = this.#driver
+    const nowMs = this.#self.now()
+    const steps = stuckCompensations(log.history).map(
+      (step) => ({ ...step, status: 'waiting', dueMs: nowMs }) as const,
+    )
+    log.record('retried', { ...retryOf(log.history, this.#self.path, nowMs), steps })
+    replayer.discard()
   }
 
   repeatRequests(): void {
@@ -363,10 +377,10 @@ export class WorkflowRun {
   async advance(change?: () => unknown): Promise<void> {
     const hadFailed = hasFailed(this.#self.state)
     const hadEnded = hasEnded(this.#self.state)
-    const wasStuck = awaitsFix(this.#self.state) || this.#stuckStep !== undefined
+    const wasStuck = this.#isStuck || this.#stuckStep !== undefined
     await this.#driver.advance(change)
     const { host, runningCell: cell } = localRef(this.#self.ref)
-    if (wasStuck || awaitsFix(this.#self.state)) this.#reportStuck()
+    if (wasStuck || this.#isStuck) this.#reportStuck()
     if (!hadFailed && hasFailed(this.#self.state)) countFailure(host, this.#self.path)
     if (!hadFailed && !hadEnded && cell !== undefined) countRun(cell, this.#self.state)
     if (!hasEnded(this.#self.state)) return
@@ -375,9 +389,19 @@ export class WorkflowRun {
     if (!hadEnded && cell !== undefined) host.passivateSoon(cell)
   }
 
+  get #isStuck(): boolean {
+    return awaitsFix(this.#self.state) || stuckCompensations(this.#self.state).length > 0
+  }
+
   #reportStuck(): void {
     const { state, ref } = this.#self
     const { stuck } = localRef(ref).runningCell?.extras.durable ?? {}
+    const [undoing] = stuckCompensations(state)
+    if (undoing?.fault !== undefined) {
+      this.#stuckStep = undoing.key
+      const fault = stuckFaultOf(Fault.from(undoing.fault))
+      return stuck?.add({ kind: 'run', key: '', number: 0, name: undoing.name, fault })
+    }
     if (!awaitsFix(state) || state.divergence === undefined) {
       // Such a step is attempted every minute, and is stuck until an attempt ends well.
       if (this.#stuckStep !== undefined && state.steps.get(this.#stuckStep)?.status === 'running') return

@@ -4,6 +4,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { findMissingData, missingText } from '../../stores/backup/missing-data.ts'
 import { timeOf } from '../../commands/framework/date-text.ts'
+import { isUnder } from '../../commands/framework/dispatch/actor-lookup.ts'
 import * as param from '../../commands/framework/param.ts'
 import { entityTypes } from '../../commands/built-in/workflows/run-filter.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
@@ -15,6 +16,7 @@ import type { Moment } from './revert/past-states.ts'
 import type { Recovery } from './recovery.ts'
 
 const itemsListed = 1_000
+const entitiesNamed = 10
 
 interface Outcome {
   readonly path: string
@@ -38,13 +40,15 @@ export const revert: AppCommand = defineCommand({
   name: 'revert',
   summary: 'Return entities, or all of some types, to their states at an earlier time.',
   details:
-    'Appends each state with the event $reverted. Transactions among the selected entities are kept or undone whole, and those with other entities are listed. Timers, idempotency keys and sent messages stay as they are. Exits with 1 if an entity could not be reverted.',
+    'Appends each state with the event $reverted. Transactions among the selected entities are kept or undone whole, and one with another entity refuses the revert unless --with or --except names that entity. Timers, idempotency keys and sent messages stay as they are. Exits with 1 if an entity could not be reverted.',
   risk: 'high',
   role: 'admin',
   parameters: {
     actor: param.path('path of an entity, or an entity type'),
     with: param.repeated(param.path('another entity or type to revert with it; repeatable')),
-    except: param.repeated(param.path('an entity to leave as it is; repeatable')),
+    except: param.repeated(
+      param.path('an entity or type to leave as it is, even if that splits transactions; repeatable'),
+    ),
     at: param.option(param.text("a time, a period such as 2h, or one entity's record number; required")),
     dryRun: param.flag('only show the differences, and what crosses the boundary of the selection'),
   },
@@ -53,14 +57,19 @@ export const revert: AppCommand = defineCommand({
     const recovery = app.state as Recovery
     const { node } = recovery
     const isOne = actor.includes('/') && others.length === 0
-    const paths = await select(node, app, [actor, ...others], except)
+    const named = await select(node, app, [actor, ...others])
+    const paths = named.filter((path) => !except.some((one) => isUnder(path, one)))
     const moment = isOne && /^\d+$/.test(at) ? { seq: Number(at) } : pastMoment(at, app.clock.wall())
     const { PastStates } = await import('./revert/past-states.ts')
     const { Reversion } = await import('./revert/reversion.ts')
     await using states = new PastStates(recovery, isOne ? paths : revertibleTypes(node), moment)
     const reversion = new Reversion({ node, states, signal, progress })
     const { crossings, unexamined } = await reversion.plan(paths)
-    if (!dryRun) await reversion.apply()
+    requireKnown(except, [...named, ...crossings.flatMap(({ undoneIn, staysIn }) => [undoneIn, staysIn])])
+    if (!dryRun) {
+      requireWholeTransactions(crossings, except)
+      await reversion.apply()
+    }
     const { changes, failures } = reversion
     const failure = failures.get(actor)
     if (isOne && failure !== undefined) throw failure
@@ -91,24 +100,40 @@ function pastMoment(at: string, nowMs: number): Moment {
   })
 }
 
-async function select(
-  node: Node,
-  app: AppContext,
-  actors: readonly string[],
-  except: readonly string[],
-): Promise<string[]> {
+async function select(node: Node, app: AppContext, actors: readonly string[]): Promise<string[]> {
   const paths = new Set<string>()
   for (const actor of actors) {
     requireRevertible(node, actor)
     for (const path of actor.includes('/') ? [actor] : await storedEntities(node, app, actor)) paths.add(path)
   }
-  const unknown = except.find((path) => !paths.has(path))
-  if (unknown === undefined) return [...paths.difference(new Set(except))]
+  return [...paths]
+}
+
+function requireWholeTransactions(crossings: readonly Crossing[], except: readonly string[]): void {
+  const split = crossings.filter(
+    ({ kind, staysIn }) => kind === 'transaction' && !except.some((one) => isUnder(staysIn, one)),
+  )
+  const others = [...new Set(split.map(({ staysIn }) => staysIn))]
+  if (others.length === 0) return
+  const more = others.length > entitiesNamed ? ` and ${others.length - entitiesNamed} more` : ''
   throw new Fault(
     'argument-invalid',
-    `Cannot leave out "${escapeText(unknown, 120)}": it is not among the selected entities`,
+    `Cannot revert one side of a transaction: it would stay in ${others.slice(0, entitiesNamed).join(', ')}${more}`,
     {
-      hint: 'Give --except the whole path of an entity.',
+      hint: 'Revert those entities too with --with, or split the transactions on purpose with --except. Both take a path or a type.',
+    },
+  )
+}
+
+/** A misspelled path would otherwise revert the entity that it was meant to spare. */
+function requireKnown(except: readonly string[], paths: readonly string[]): void {
+  const unknown = except.find((one) => !paths.some((path) => isUnder(path, one)))
+  if (unknown === undefined) return
+  throw new Fault(
+    'argument-invalid',
+    `Cannot leave out "${escapeText(unknown, 120)}": it is not among the selected entities or their partners`,
+    {
+      hint: 'Give --except the whole path of an entity, or a type.',
     },
   )
 }

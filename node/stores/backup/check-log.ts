@@ -2,12 +2,13 @@
 import { open } from 'node:fs/promises'
 import { Fault } from '../../../runtime/fault.ts'
 import { DamageTracker } from '../../journal/damage-tracker.ts'
-import { frameHeadAt } from '../../journal/log/frame.ts'
+import { frameHeadAt, readRecords } from '../../journal/log/frame.ts'
 import { frameHeaderBytes, segmentNumber } from '../../journal/log/layout.ts'
 import { isUninitialized, listSegments, supersededSegments } from '../../journal/log/list-segments.ts'
 import { LogWalk } from '../../journal/log/log-walk.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { pathInBackup } from './manifest.ts'
+import type { WalkVisitor } from '../../journal/log/log-walk.ts'
 import type { BackupFile } from './manifest.ts'
 
 interface Place {
@@ -54,19 +55,40 @@ export async function gapsInLogs(
   return gaps
 }
 
-async function firstDamage(folder: string, indexedUpTo: number): Promise<Place | undefined> {
+/** Whether any node's log has a record that matches. */
+export async function hasRecord(
+  backup: string,
+  files: readonly Omit<BackupFile, 'sha256'>[],
+  matches: (record: { readonly id: string; readonly seq: number }) => boolean,
+): Promise<boolean> {
+  const logs = files.filter(({ path }) => path.startsWith('log/'))
+  let isFound = false
+  for (const file of new Map(logs.map((log) => [log.node, log])).values())
+    await walkLog(pathInBackup(backup, file).slice(0, -file.path.length - 1), {
+      frame: (_, frame) => void (isFound ||= readRecords(frame, 0).some(matches)),
+      torn() {},
+    })
+  return isFound
+}
+
+async function walkLog(folder: string, visitor: Pick<WalkVisitor, 'frame' | 'torn'>): Promise<LogWalk> {
   const disk = new SystemDurableDisk()
   const all = await listSegments(disk, `${folder}/log`, undefined)
   const superseded = supersededSegments(all)
   const found = all.filter(
     (one) => !superseded.includes(one) && !(one === all.at(-1) && isUninitialized(one)),
   )
+  const walk = new LogWalk(disk, `${folder}/log`, { after: 0, progress() {}, ...visitor })
+  for (const [index, one] of found.entries()) await walk.take(one, found[index + 1])
+  return walk
+}
+
+async function firstDamage(folder: string, indexedUpTo: number): Promise<Place | undefined> {
   const tails: Place[] = []
   const torn = (file: string, offset: number, bytes: number): void => void tails.push({ file, offset, bytes })
-  const walk = new LogWalk(disk, `${folder}/log`, { after: 0, frame() {}, progress() {}, torn })
-  for (const [index, one] of found.entries()) await walk.take(one, found[index + 1])
+  const walk = await walkLog(folder, { frame() {}, torn })
   walk.gaps.reach(indexedUpTo + 1)
-  const { resolvedUntil } = await DamageTracker.open(disk, folder)
+  const { resolvedUntil } = await DamageTracker.open(new SystemDurableDisk(), folder)
   const hole = walk.gaps.holes.find(({ toPosition }) => Math.max(1, toPosition - 1) > resolvedUntil)
   const [tail] = tails
   if (hole !== undefined || tail === undefined || tail.bytes < frameHeaderBytes) return hole

@@ -1,8 +1,10 @@
-// Checks that an identity key belongs to the service that is being backed up.
+// Finds the identity key of the service that is being backed up, and checks that it belongs to the journal.
 import { createHmac } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
+import { hasRecord } from './check-log.ts'
+import { readManifest } from './manifest.ts'
 import { chunksOf } from './write-backup.ts'
 import type { NodeFolders } from './file-snapshot.ts'
 import type { BackupSource } from './write-backup.ts'
@@ -49,12 +51,22 @@ async function search({ snapshot }: BackupSource, fingerprint: string): Promise<
   return hasStore ? 'store' : 'nothing'
 }
 
-async function ownKeys({ journal, cluster }: NodeFolders): Promise<(string | undefined)[]> {
+/** Whether a backup has users, tokens or secrets. The store's first record only names its key. */
+export async function needsIdentityKey(backup: string): Promise<boolean> {
+  return await hasRecord(
+    backup,
+    (await readManifest(backup)).files,
+    ({ id, seq }) => id === storePath && seq > 1,
+  )
+}
+
+/** The keys in the places where a service with these folders may keep its own. */
+export async function ownKeys({ journal, cluster }: NodeFolders): Promise<string[]> {
   const appFolders = [
     ...(journal === undefined ? [] : [join(journal, '../apps'), `${resolve(journal)}-apps`]),
-    ...(cluster === undefined ? [] : [join(cluster, 'apps')]),
+    ...(cluster === undefined ? [] : [join(cluster, 'apps'), join(cluster, '../apps')]),
   ]
-  return await Promise.all(appFolders.map(readKey))
+  return (await Promise.all(appFolders.map(readKey))).filter((key) => key !== undefined)
 }
 
 function readKey(apps: string): Promise<string | undefined> {

@@ -42,8 +42,8 @@ export interface BackupOptions {
   readonly clock: Clock
   readonly skipsAppFolders?: boolean
   readonly identityKey?: SealedKey | undefined
-  /** Runs before anything is written, and throws to refuse the backup. */
-  readonly verify?: ((sources: readonly BackupSource[]) => Promise<void>) | undefined
+  /** Runs before anything is written. Returns false to leave the key out, and throws to refuse the backup. */
+  readonly verifyKey?: ((sources: readonly BackupSource[]) => Promise<boolean>) | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -99,10 +99,10 @@ export async function writeBackup(
   options: BackupOptions,
   { missing = [] }: Pick<Manifest, 'missing'> = {},
 ): Promise<BackupSummary> {
-  const { backup, clock, identityKey } = options
+  const { backup, clock } = options
   const at = new Date(clock.wall()).toISOString()
   await requireEmpty(backup)
-  await options.verify?.(sources)
+  const identityKey = (await options.verifyKey?.(sources)) === false ? undefined : options.identityKey
   // All sources are read concurrently, so that no remote snapshot times out while it waits.
   const copied = await settleAll(sources.map((source) => copy(source, options)))
   const journals = sources.filter(({ kind }) => kind === 'journal')

@@ -51,6 +51,7 @@ test.each([
     await using service = await startService({
       apps: ['gateway'],
       config: { gateway },
+      temporary: true,
       threads: 0,
       http: { listen: '127.0.0.1:0' },
     })

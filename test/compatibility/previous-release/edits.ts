@@ -20,6 +20,27 @@ function addSchemas(file: string, type: string, schemas: string): Edit {
 }
 
 export const edits: readonly Edit[] = [
+  ...[
+    'docs/build/access.md',
+    'docs/build/building.md',
+    'docs/build/live.md',
+    'docs/build/reads.md',
+    'docs/build/rooms.md',
+    'docs/integrate/embedding.md',
+    'docs/integrate/http-api.md',
+    'docs/recipes/chargers.md',
+    'docs/recipes/graphql-subscriptions.md',
+    'docs/recipes/shared-editor.md',
+    'docs/recipes/tenants.md',
+    'docs/recipes/uploads.md',
+    'docs/recipes/webhooks.md',
+  ].map((file) => ({
+    row: 'A program that calls `startService` without `data`, `store` or `cluster`',
+    file,
+    find: '], threads: 0',
+    replace: '], temporary: true, threads: 0',
+  })),
+
   addSchemas('docs/build/access.md', 'team', 'invite: z.string()'),
   addSchemas('docs/build/live.md', 'list', 'add: z.string()'),
   addSchemas('docs/build/rooms.md', 'chat', 'say: z.string()'),

@@ -16,6 +16,7 @@ test.each([
 ])('$name', async ({ threads, strict = false, reloads, differences }) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-placement-'))
   await using service = await startService({
+    temporary: true,
     load,
     threads,
     strict,

@@ -8,7 +8,12 @@ import { afterAll, expect, test, vi } from 'vitest'
 import { shareWatch } from '../../../node/client/react/shared-watch.ts'
 import { app } from './notes-app.ts'
 
-const service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+const service = await startService({
+  apps: [app],
+  temporary: true,
+  threads: 0,
+  http: { listen: '127.0.0.1:0' },
+})
 const mount = service.mount(createServer(), { path: '/troupe' })
 afterAll(() => service.stop())
 

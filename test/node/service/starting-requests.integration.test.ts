@@ -11,7 +11,7 @@ async function beginStart(options) {
     start: () => (entered.resolve(), mayStart.promise),
     commands: [defineCommand({ name: 'greet', summary: 'Greet.', role: 'public', run: () => 'hello' })],
   })
-  const started = startService({ apps: [app], threads: 0, http: { listen }, ...options })
+  const started = startService({ apps: [app], temporary: true, threads: 0, http: { listen }, ...options })
   await entered.promise
   const status = async (path, init) => (await fetch(`http://${listen}${path}`, init)).status
   const headers = { 'content-type': 'application/json' }

@@ -254,3 +254,46 @@ test("a root's timer continues by itself after another service's outage", async 
   await node.advance(11 * minute)
   expect(polls).toBe(1)
 })
+
+test('a cron occurrence outlasts an outage of another service, and the next one still runs', async () => {
+  await using t = await setUp()
+  const mail = { isDown: true, sent: [] as number[] }
+  const cron = defineCron('hourly', {
+    run(_, { scheduledMs }) {
+      if (mail.isDown) throw new Error('Connection refused')
+      mail.sent.push(scheduledMs)
+    },
+  })
+  const job = t.node.entity(cron, 'job')
+  const { nextMs } = await job.ask('schedule', { pattern: '0 * * * *' } as never)
+  await t.node.advance(nextMs! - t.node.clock.wall() + 20 * minute)
+  expect((await t.call('stuck ls')).items).toMatchObject([{ kind: 'cron', path: 'hourly/job' }])
+  mail.isDown = false
+  await t.node.advance(hour)
+  expect(mail.sent).toEqual([nextMs, nextMs! + hour])
+  expect([(await t.call('stuck ls')).total, (await job.ask('status')).failures]).toEqual([0, 1])
+})
+
+test('a compensation outlasts an outage of another service, unless it is refused or its run is deleted', async () => {
+  await using t = await setUp()
+  const bank = { isDown: true, undone: [] as string[] }
+  const order = defineWorkflow('order', async (flow) => {
+    await flow.step('reserve', () => 1, { compensate: () => bank.undone.push(`release ${flow.id}`) })
+    await flow.step('charge', () => 1, {
+      compensate() {
+        if (bank.isDown) throw flow.id === 'refused' ? new Fault('card-closed', 'Closed') : new Error('502')
+        bank.undone.push(`refund ${flow.id}`)
+      },
+    })
+    throw new Fault('order-rejected', 'Rejected')
+  })
+  for (const key of ['kept', 'refused', 'deleted']) await t.node.entity(order, key).ask('start')
+  await t.node.advance(30 * minute)
+  const listed = async () => (await t.call('stuck ls')).items.map(({ path }) => path).toSorted()
+  expect([await listed(), bank.undone.length]).toEqual([['order/deleted', 'order/kept'], 3])
+  await t.node.entity(order, 'deleted').ask('delete')
+  bank.isDown = false
+  await t.node.advance(2 * minute)
+  expect([await listed(), bank.undone.slice(3)]).toEqual([[], ['refund kept']])
+  expect((await t.node.entity(order, 'kept').ask('status')).fault?.code).toBe('order-rejected')
+})

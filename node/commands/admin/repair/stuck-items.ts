@@ -96,7 +96,7 @@ export async function actOnItems(
   const run = entries.find(([, { kind }]) => kind === 'run')?.[0]
   if (action === 'discard' && run !== undefined)
     throw new Fault('delete-conflict', `Cannot discard the run "${run}": its steps may need compensation`, {
-      hint: `Use "workflow cancel ${run}".`,
+      hint: `Use "workflow cancel ${run}" or, if the run has ended, "workflow delete ${run}".`,
     })
   let count = 0
   const remaining = entries.values()

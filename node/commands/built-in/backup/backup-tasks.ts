@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { addressesOf, keyOptions, systemTrustContext } from '../../framework/trust-context.ts'
 import { backUpCluster } from '../../../stores/backup/cluster-backup.ts'
 import { backUpNode } from '../../../stores/backup/write-backup.ts'
-import { checkIdentityKey } from '../../../stores/backup/identity-key-check.ts'
+import { checkIdentityKey, needsIdentityKey, ownKeys } from '../../../stores/backup/identity-key-check.ts'
 import { readManifest } from '../../../stores/backup/manifest.ts'
 import { missingText } from '../../../stores/backup/missing-data.ts'
 import { Fault } from '../../../../runtime/fault.ts'
@@ -23,7 +23,7 @@ import { objectStore } from '../../../stores/backup/continuous/object-store.ts'
 import { timeOf } from '../../framework/date-text.ts'
 import type { ByteProgress } from '../../../stores/backup/durable-copy.ts'
 import type { Download } from '../../../stores/backup/continuous/download.ts'
-import type { BackupSource } from '../../../stores/backup/write-backup.ts'
+import type { BackupOptions } from '../../../stores/backup/write-backup.ts'
 import type { BackupSummary, Contents } from '../../../stores/backup/manifest.ts'
 import type { ClusterBackupSummary } from '../../../stores/backup/cluster-backup.ts'
 import type { Command } from '../../framework/define.ts'
@@ -48,11 +48,16 @@ interface BackupInput extends CommonInput {
   readonly allowPartial: boolean
 }
 
-export const backupTask: Command = defineCommand<BackupInput, ClusterBackupSummary>({
+interface BackedUp extends ClusterBackupSummary {
+  /** Why the backup lacks the identity key, although it has users or secrets. */
+  readonly keyProblem?: string
+}
+
+export const backupTask: Command = defineCommand<BackupInput, BackedUp>({
   name: 'backup',
   summary: 'Back up a running or stopped node, or a whole running cluster, to a new folder.',
   details:
-    'The backup has every write acknowledged before it began. Keys stay encrypted; journals are not encrypted.',
+    'The backup has every write acknowledged before it began. Keys stay encrypted; journals are not encrypted. Exits with 1 if the backup has logins or secrets, but not their key.',
   risk: 'medium',
   role: 'admin',
   parameters: {
@@ -66,10 +71,12 @@ export const backupTask: Command = defineCommand<BackupInput, ClusterBackupSumma
       'with --whole-cluster, proceed although some records are only on nodes that are down or untrusted',
     ),
     identityKey: option(
-      file("a service's apps/identity/cluster.key, to include encrypted with the passphrase"),
+      file(
+        "a service's apps/identity/cluster.key, to include encrypted with the passphrase; default the one beside the node's folders",
+      ),
     ),
     passphraseFile: option(
-      file('key passphrase for --whole-cluster and --identity-key; default TROUPE_PASSPHRASE_FILE'),
+      file('passphrase for --whole-cluster and the identity key; default TROUPE_PASSPHRASE_FILE'),
     ),
   },
   examples: [
@@ -79,39 +86,84 @@ export const backupTask: Command = defineCommand<BackupInput, ClusterBackupSumma
   ],
   runsIn: 'offline',
   async run(input, { signal, clock }) {
-    const { backup, journal, cluster, wholeCluster } = input
     const context = systemTrustContext(clock, process)
-    const key =
-      input.identityKey === undefined
-        ? undefined
-        : await context.disk.read(input.identityKey, identityKeyBytesMax)
-    const identityKey = key === undefined ? undefined : await sealKey(key, await passphraseOf(context, input))
-    const verify =
-      key === undefined
-        ? undefined
-        : (sources: readonly BackupSource[]) => checkIdentityKey(key, sources, input)
-    const options = { backup, clock, signal, identityKey, verify, allowPartial: input.allowPartial }
-    if (!wholeCluster) {
-      if ((journal ?? cluster) === undefined)
-        throw missing('backup', '--journal FOLDER, --cluster FOLDER or both')
-      return { ...(await backUpNode(input, options)), skipped: [] }
-    }
-    if (cluster === undefined) throw missing('backup --whole-cluster', '--cluster FOLDER')
-    const keys = await TrustFolder.open(`${cluster}/trust`, await keyOptions(context, input))
-    const addresses = await addressesOf(context, cluster)
-    return await withOperatorClient(keys, clock, (control) => backUpCluster(control, { addresses }, options))
+    const key = await identityKeyOf(input, context)
+    const options = { backup: input.backup, clock, signal, allowPartial: input.allowPartial, ...key }
+    const summary = await backUp(input, context, options)
+    if (summary.hasIdentityKey || !(await needsIdentityKey(input.backup))) return summary
+    return { ...summary, keyProblem: key.problem }
   },
+  exitCode: ({ keyProblem }) => Number(keyProblem !== undefined),
   view: {
     print(summary, style) {
-      const secrets = summary.hasIdentityKey
-        ? 'the passphrases of cluster nodes and of the identity key'
-        : 'the passphrases of cluster nodes and, with "troupe serve", apps/identity/cluster.key'
-      const done = `${summaryText('backed up', summary, style)}\nKeep separately: ${secrets}.\n${readableWarning}`
-      if (summary.skipped.length === 0) return done
-      return `${done}\n${style.paint('warning', `not included (down or untrusted): ${style.safe(summary.skipped.join(', '))}`)}`
+      const { hasIdentityKey, skipped, keyProblem } = summary
+      const secrets = `the passphrases of cluster nodes${hasIdentityKey ? ' and of the identity key' : ''}`
+      const lines = [
+        summaryText('backed up', summary, style),
+        `Keep separately: ${secrets}.`,
+        readableWarning,
+      ]
+      if (skipped.length > 0)
+        lines.push(
+          style.paint('warning', `not included (down or untrusted): ${style.safe(skipped.join(', '))}`),
+        )
+      if (keyProblem !== undefined)
+        lines.push(
+          style.paint(
+            'warning',
+            `This backup cannot restore logins and secrets, because it lacks the identity key. ${keyProblem}`,
+          ),
+        )
+      return lines.join('\n')
     },
   },
 })
+
+/** Only a key that the operator has named can refuse the backup. `problem` explains a backup that lacks the key. */
+async function identityKeyOf(
+  input: BackupInput,
+  context: TrustContext,
+): Promise<Pick<BackupOptions, 'identityKey' | 'verifyKey'> & { readonly problem: string }> {
+  const { identityKey: keyFile } = input
+  const [key] =
+    keyFile === undefined ? await ownKeys(input) : [await context.disk.read(keyFile, identityKeyBytesMax)]
+  const problem = "The node's folders do not have that key: name its file with --identity-key."
+  if (key === undefined) return { problem }
+  if (keyFile === undefined && (input.passphraseFile ?? context.passphraseFile) === undefined)
+    return { problem: 'Give --passphrase-file, so that the key can be encrypted.' }
+  return {
+    problem,
+    identityKey: await sealKey(key, await passphraseOf(context, input)),
+    async verifyKey(sources) {
+      try {
+        await checkIdentityKey(key, sources, input)
+        return true
+      } catch (error) {
+        if (keyFile === undefined && Fault.is(error) && error.code === 'key-invalid') return false
+        throw error
+      }
+    },
+  }
+}
+
+async function backUp(
+  input: BackupInput,
+  context: TrustContext,
+  options: BackupOptions,
+): Promise<ClusterBackupSummary> {
+  const { journal, cluster, wholeCluster } = input
+  if (!wholeCluster) {
+    if ((journal ?? cluster) === undefined)
+      throw missing('backup', '--journal FOLDER, --cluster FOLDER or both')
+    return { ...(await backUpNode(input, options)), skipped: [] }
+  }
+  if (cluster === undefined) throw missing('backup --whole-cluster', '--cluster FOLDER')
+  const keys = await TrustFolder.open(`${cluster}/trust`, await keyOptions(context, input))
+  const addresses = await addressesOf(context, cluster)
+  return await withOperatorClient(keys, context.clock, (control) =>
+    backUpCluster(control, { addresses }, options),
+  )
+}
 
 interface RestoreInput extends CommonInput {
   readonly node: string | undefined
@@ -146,7 +198,9 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     passphraseFile: option(
       file('passphrase of the identity key or the continuous backup; default TROUPE_PASSPHRASE_FILE'),
     ),
-    allowPartial: flag('restore a backup although it lacks some roots or shards'),
+    allowPartial: flag(
+      'restore a backup although it lacks some roots or shards, or without the passphrase of its identity key',
+    ),
     check: flag('only verify the checksums of all files and records'),
   },
   examples: [
@@ -169,8 +223,12 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
         action: 'verified',
         lacksIdentityKey: false,
       }
-    if (!input.allowPartial) requireWhole(cut ?? (await readManifest(backup)))
-    const keyFile = input.identityKey ?? (cut?.identityKey === undefined ? undefined : keyFileBeside(input))
+    const contents = cut ?? (await readManifest(backup))
+    if (!input.allowPartial) requireWhole(contents)
+    // Records must stay within reach if the passphrase is lost.
+    const skipsKey = input.allowPartial && (input.passphraseFile ?? context.passphraseFile) === undefined
+    const keyFile =
+      input.identityKey ?? (contents.identityKey === undefined || skipsKey ? undefined : keyFileBeside(input))
     const identityKey =
       keyFile === undefined ? undefined : { file: keyFile, passphrase: await passphraseOf(context, input) }
     const lacksIdentityKey = identityKey === undefined && input.journal !== undefined
@@ -231,10 +289,12 @@ export async function downloadCut(
   return await download(archive, { atMs, clock, node, wholeCluster, signal, progress })
 }
 
-/** Where a service with this journal in its data folder looks for the key, unless it has one. */
-function keyFileBeside({ journal = '' }: RestoreInput): string | undefined {
-  const keyFile = join(journal, '../apps/identity/cluster.key')
-  return basename(journal) === 'journal' && !existsSync(keyFile) ? keyFile : undefined
+/** Where a service with these folders looks for the key, unless it has one. */
+function keyFileBeside({ journal, cluster }: RestoreInput): string | undefined {
+  if (journal === undefined) return undefined
+  const data = basename(journal) === 'journal' ? join(journal, '..') : cluster
+  const keyFile = data === undefined ? undefined : join(data, 'apps/identity/cluster.key')
+  return keyFile === undefined || existsSync(keyFile) ? undefined : keyFile
 }
 
 async function passphraseOf(

@@ -1,6 +1,6 @@
 // Cron schedules: time zones, downtime and retries.
 import { expect, test } from 'vitest'
-import { defineCron, nextCronTime } from '../../../../index.ts'
+import { defineCron, Fault, nextCronTime } from '../../../../index.ts'
 import { MemoryJournal } from '../../../../node/journal/memory-journal.ts'
 import { ManualClock, startTestNode } from '../../../../scenarios/testing/index.ts'
 
@@ -41,7 +41,7 @@ test('failed runs and invalid requests leave the schedule in place', async () =>
   let calls = 0
   const cron = defineCron('cron', {
     run() {
-      if (++calls <= 4) throw new Error('down')
+      if (++calls <= 4) throw new Fault('report-refused', 'No data')
     },
   })
   await using node = await startTestNode()
@@ -55,7 +55,11 @@ test('failed runs and invalid requests leave the schedule in place', async () =>
   ])
     await expect(ref.ask('schedule', job)).rejects.toMatchObject({ code: 'cron-invalid' })
   await node.advance(2 * hourMs + 10_000)
-  expect(await ref.ask('status')).toMatchObject({ runs: 1, failures: 1, lastFault: { code: 'cron-failed' } })
+  expect(await ref.ask('status')).toMatchObject({
+    runs: 1,
+    failures: 1,
+    lastFault: { code: 'report-refused' },
+  })
 })
 
 test.for([

@@ -19,7 +19,14 @@ async function release(storage: object, index) {
     access: { order: { role: 'user', query: true } },
   })
   const http = { listen: '127.0.0.1:0' }
-  const service = await startService({ ...storage, apps: [app], threads: 0, log: false, http })
+  const service = await startService({
+    ...storage,
+    apps: [app],
+    temporary: true,
+    threads: 0,
+    log: false,
+    http,
+  })
   onTestFinished(() => service.stop())
   return { service, node: service.node, order }
 }

@@ -59,7 +59,12 @@ test('a refused watch starts with its seat, and the seat counts during its grace
 })
 
 test("a mount grants the operators' roles that it lists", async () => {
-  await using service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+  await using service = await startService({
+    apps: [app],
+    temporary: true,
+    threads: 0,
+    http: { listen: '127.0.0.1:0' },
+  })
   const mayCall = (operatorRoles, role, command) =>
     service
       .mount(createServer(), { path: '/t', operatorRoles, authenticate: () => ({ id: 'a', roles: [role] }) })

@@ -10,7 +10,12 @@ const admin = { authorization: `Bearer ${token}` }
 const large = 'x'.repeat(2_000_000)
 let service: Awaited<ReturnType<typeof startService>>
 beforeAll(async () => {
-  service = await startService({ threads: 0, adminToken: token, http: { port: 0, behindProxy: true } })
+  service = await startService({
+    temporary: true,
+    threads: 0,
+    adminToken: token,
+    http: { port: 0, behindProxy: true },
+  })
 })
 afterAll(() => service.stop())
 

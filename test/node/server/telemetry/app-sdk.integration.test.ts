@@ -29,7 +29,7 @@ const program = (version: 2 | 3) => `
   const run = () => api.trace.getTracer('shop').startSpan('charge').end()
   const pay = defineCommand({ name: 'pay', summary: 'Pay.', role: 'public', risk: 'low', run })
   const apps = [defineApp({ name: 'shop', commands: [pay] })]
-  const service = await startService({ apps, threads: 0, log: false, http: { listen: '127.0.0.1:0' } })
+  const service = await startService({ apps, temporary: true, threads: 0, log: false, http: { listen: '127.0.0.1:0' } })
   const headers = { 'content-type': 'application/json', traceparent: '00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01' }
   await (await fetch(service.url + '/api/v1/commands/pay', { method: 'POST', body: '{}', headers })).text()
   await Promise.race([ended.promise, new Promise((resolve) => setTimeout(resolve, 5000))])

@@ -11,7 +11,12 @@ test("publishes a bug in a mount's authenticate, and gives the visitor only its 
   subscribe('troupe:bug', listener)
   onTestFinished(() => void unsubscribe('troupe:bug', listener))
   const error = new TypeError('private')
-  await using service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+  await using service = await startService({
+    apps: [app],
+    temporary: true,
+    threads: 0,
+    http: { listen: '127.0.0.1:0' },
+  })
   const mount = service.mount(createServer(), { path: '/troupe', authenticate: () => Promise.reject(error) })
   const fault = await mount
     .readerFor({ cookie: 'sid=1' })

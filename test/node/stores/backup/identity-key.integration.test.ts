@@ -1,4 +1,4 @@
-// `troupe backup --identity-key` with the folders and keys of real services.
+// The identity key in `troupe backup`, with the folders and keys of real services.
 import { execFile } from 'node:child_process'
 import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -41,4 +41,43 @@ test("accepts only the key that encrypts the journal's users and secrets", async
   await expect(backUp('text')).rejects.toThrow('fewer than 32 characters')
   await expect(backUp(keyOf('other'))).rejects.toThrow('use another key')
   expect((await backUp('copy')).stdout).toContain('backed up')
+})
+
+test('a backup of logins has their key, or exits with 1', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'troupe-key-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  writeFileSync(join(cwd, 'pass'), 'a passphrase for tests only', { mode: 0o600 })
+  const troupe = (line: string) =>
+    promisify(execFile)(process.execPath, ['--conditions=troupe-source', program, ...line.split(' ')], {
+      cwd,
+    })
+  const login = { name: 'ada', password: 'a long enough password' }
+  const serve = async (name: string) => {
+    const { settings, ...apps } = await loadConfiguration(
+      { data: join(cwd, name), http: '127.0.0.1:0', threads: '0' },
+      {},
+    )
+    const config = { identity: { registration: 'user' } }
+    return await startService({ ...serviceOptionsOf(settings, {}), ...apps, config })
+  }
+  const post = async ({ url }, route: string) => {
+    const headers = { 'content-type': 'application/json' }
+    return (await fetch(`${url}/api/v1/${route}`, { method: 'POST', headers, body: JSON.stringify(login) }))
+      .status
+  }
+  {
+    await using service = await serve('own')
+    await eventually(() => expect(existsSync(join(cwd, keyOf('own')))).toBe(true))
+    await troupe('backup empty --journal own/journal')
+    expect(await post(service, 'register')).toBe(200)
+  }
+  await expect(troupe('backup keyless --journal own/journal')).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('cannot restore logins'),
+  })
+  expect(existsSync(join(cwd, 'keyless/nodes'))).toBe(true)
+  await troupe('backup whole --journal own/journal --passphrase-file pass')
+  await troupe('restore whole --journal new/journal --passphrase-file pass')
+  await using restored = await serve('new')
+  expect(await post(restored, 'login')).toBe(200)
 })

@@ -146,3 +146,19 @@ test.skipIf(postgresBin() === undefined)('PostgreSQL keeps past states for the d
   await service.call('kill', { actor: ada.path })
   expect(await ada.ask('get', undefined, { retry: true })).toMatchObject({ note: 'late' })
 })
+
+test('refuses to undo one side of a transaction, unless --except names the other', async () => {
+  await using service = await serveInProcess({ apps: [app], historyKeepMs: 86_400_000 })
+  const { node, call } = service
+  const at = await now()
+  await transfer(service, 0)
+  const before = await node.entity(account, 'a').ask('get')
+  await expect(call('revert', { actor: 'account', at })).rejects.toThrow('would stay in tally/a')
+  await expect(call('revert', { actor: 'account/b', at })).rejects.toThrow('would stay in account/a')
+  await expect(call('revert', { actor: 'account', except: ['taly'], at })).rejects.toThrow('Cannot leave out')
+  expect(await node.entity(account, 'a').ask('get')).toEqual(before)
+  expect(await call('revert', { actor: 'account', except: ['tally'], at })).toMatchObject({
+    changed: 2,
+    crossed: 1,
+  })
+})

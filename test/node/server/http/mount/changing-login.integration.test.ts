@@ -28,7 +28,12 @@ const app = defineApp({
     },
   },
 })
-const service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+const service = await startService({
+  apps: [app],
+  temporary: true,
+  threads: 0,
+  http: { listen: '127.0.0.1:0' },
+})
 const server = createServer()
 let isDown = false
 service.mount(server, {
@@ -99,6 +104,7 @@ test('a visitor does not see what authenticate has thrown', async () => {
 test('a request between two changes of cookies fails with caller-changed', async () => {
   await using own = await startService({
     apps: [app],
+    temporary: true,
     threads: 0,
     http: { listen: '127.0.0.1:0' },
   })

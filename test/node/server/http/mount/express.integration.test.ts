@@ -34,7 +34,12 @@ test.skipIf(!hasChromium)(
     })
     await using server = web.listen(0, '127.0.0.1')
     await once(server, 'listening')
-    await using service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+    await using service = await startService({
+      apps: [app],
+      temporary: true,
+      threads: 0,
+      http: { listen: '127.0.0.1:0' },
+    })
     service.mount(server, {
       path: '/troupe',
       authenticate: ({ cookies }) => sessions.get(cookies['sid'] ?? ''),

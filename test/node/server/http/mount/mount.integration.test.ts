@@ -19,7 +19,7 @@ import type { AddressInfo, Server } from 'node:net'
 import type { MountOptions } from '../../../../../index.ts'
 
 const http = { listen: '127.0.0.1:0', bodyBytesMax: 10_000 }
-const service = await startService({ apps: [app], threads: 0, http })
+const service = await startService({ apps: [app], temporary: true, threads: 0, http })
 const servers: Server[] = []
 afterAll(async () => {
   await service.stop()
@@ -186,7 +186,12 @@ test.each([
 })
 
 test('ignores cookies from an origin that only * allows, and answers 503 after a stop', async () => {
-  await using open = await startService({ apps: [app], threads: 0, http: { ...http, corsOrigins: ['*'] } })
+  await using open = await startService({
+    apps: [app],
+    temporary: true,
+    threads: 0,
+    http: { ...http, corsOrigins: ['*'] },
+  })
   const url = await mounted(plainServer(), login, open)
   expect(await add(url, { ...ada, origin: 'https://other.example' })).toBe('auth-required')
   await open.stop()

@@ -30,7 +30,12 @@ const app = defineApp({
     },
   },
 })
-const service = await startService({ apps: [app], threads: 0, http: { listen: '127.0.0.1:0' } })
+const service = await startService({
+  apps: [app],
+  temporary: true,
+  threads: 0,
+  http: { listen: '127.0.0.1:0' },
+})
 const server = createServer()
 const mount = service.mount<typeof app>(server, {
   path: '/t',
