@@ -5,7 +5,13 @@ import { tryActivate, activateAndDeliver, activateAndOffer } from './activation.
 import { checkAskCycle } from './ask-chain.ts'
 import { Cell } from '../cell.ts'
 import { absent, closed, detached, ended } from '../cell-flags.ts'
-import { contextMessage, outsideOfActors, contextOwner, inheritedMetadata } from '../context.ts'
+import {
+  contextErrand,
+  contextMessage,
+  outsideOfActors,
+  contextOwner,
+  inheritedMetadata,
+} from '../context.ts'
 import { kill, requestStop } from '../lifecycle/termination.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from '../fault.ts'
@@ -13,13 +19,19 @@ import { NEVER_EXISTED } from '../lifecycle/exit.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
 import { makeOffer } from './offer.ts'
 import { freezeDeep } from './payload.ts'
-import { contextKeys } from '../durable/keys/derived-keys.ts'
 import { gateOf } from '../durable/gate-of.ts'
 import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
 import { retryKeySuffix, retryOn } from './retry.ts'
 import { deadLetterFault, deliver } from './router.ts'
 import { lastExit, observe, withLastKnownExit } from '../lifecycle/watches.ts'
-import { callName, mergeMetadata, messageName, streamWindowDefault, withHeader } from './call-message.ts'
+import {
+  callName,
+  mergeMetadata,
+  messageName,
+  streamWindowDefault,
+  taskName,
+  withHeader,
+} from './call-message.ts'
 import { askCancellably, randomId, readStream } from './outgoing-call.ts'
 import { checkWritable } from '../work/activities.ts'
 import { checkPath, isPath } from '../path.ts'
@@ -29,6 +41,7 @@ import { runningResource } from '../lifecycle/resource-owner.ts'
 import type { SendVerb } from './delivered-value.ts'
 import type { CallHeader, Message } from './call-message.ts'
 import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../actor.ts'
+import type { NextKey } from '../context.ts'
 import type { Host } from '../cell.ts'
 import type { Addressable } from './envelope.ts'
 import type { Exit } from '../lifecycle/exit.ts'
@@ -504,6 +517,12 @@ export function keepsKeys(cause: Envelope | undefined): boolean {
     cause?.origin?.keepsKeys === true ||
     (cause?.to as Partial<Cell> | undefined)?.definition?.spec.retriesAsks === true
   )
+}
+
+/** Undefined unless the running code is a command whose call has a key, or a workflow's step. */
+export function contextKeys(cause: Envelope | undefined): NextKey | undefined {
+  if (cause === undefined) return contextErrand()?.nextKey
+  return cause.name === taskName ? contextOwner()?.nextKey : undefined
 }
 
 function headerFor(

@@ -107,7 +107,7 @@ function* ignoredStarts({ runs, handled }: Recording, time: TimeText): Generator
     yield {
       place: sent.place,
       text: `${messageText(one)} from ${sent.from} did nothing at ${time(one.atMs)}, because ${one.to} had been started with ${input.text}`,
-      advice: 'A key is one run, and starting it again changes nothing. Give each run its own key.',
+      advice: 'A key is one run, and a start with another input is refused. Give each run its own key.',
       actors: [one.to, sent.from],
       evidence: [...(sent.parent ? [sent.parent] : []), ...runs.filter(({ path }) => path === one.to)],
       weight: 2.75,
