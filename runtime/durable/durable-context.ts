@@ -1,5 +1,4 @@
 // The kernel's interface to an incarnation's persistence.
-import type { VolatileEffect } from './atomic/volatile-effect.ts'
 import type { CarriedTransient, RoomContext } from './room-context.ts'
 import type { StuckItem, StuckRequest } from '../contracts/stuck.ts'
 import type { VolatileEffect } from './atomic/volatile-effect.ts'

@@ -20,6 +20,12 @@ function addSchemas(file: string, type: string, schemas: string): Edit {
 }
 
 export const edits: readonly Edit[] = [
+  {
+    row: 'A workflow with compensations, and a step that has none',
+    file: 'examples/tickets/payment.ts',
+    find: 'retry: { attemptsMax: 6 },',
+    replace: 'retry: { attemptsMax: 6 }, needsCompensation: false,',
+  },
   ...[
     'docs/build/access.md',
     'docs/build/building.md',

@@ -69,7 +69,7 @@ test('a backup of logins has their key, or exits with 1', async () => {
     await using service = await serve('own')
     await eventually(() => expect(existsSync(join(cwd, keyOf('own')))).toBe(true))
     await troupe('backup empty --journal own/journal')
-    expect(await post(service, 'register')).toBe(200)
+    expect(await post(service, 'register')).toBe(201)
   }
   await expect(troupe('backup keyless --journal own/journal')).rejects.toMatchObject({
     code: 1,
