@@ -13,6 +13,7 @@ const options: Record<keyof ActorDefinition['spec'], true> = {
   concurrency: true,
   connections: true,
   creates: true,
+  recreates: true,
   down: true,
   downgrade: true,
   durability: true,
@@ -51,7 +52,13 @@ const options: Record<keyof ActorDefinition['spec'], true> = {
   version: true,
   view: true,
 }
-const entityOptions: ReadonlySet<string> = new Set(['connections', 'creates', 'reopensOnUndo', 'transient'])
+const entityOptions: ReadonlySet<string> = new Set([
+  'connections',
+  'creates',
+  'recreates',
+  'reopensOnUndo',
+  'transient',
+])
 
 /** Each continues a sentence that begins with the definition. */
 export function optionWarnings({ spec, isAtomic }: ActorDefinition): string[] {

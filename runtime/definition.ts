@@ -164,6 +164,10 @@ export class ActorDefinition {
     this.resources = Object.entries<(self: Self) => unknown>(spec.resources ?? {})
     if (isAtomic) checkList(name, 'creates', spec.creates, 'string')
     this.creates = isAtomic && spec.creates !== undefined ? new Set(spec.creates) : undefined
+    if (isAtomic) checkList(name, 'recreates', spec.recreates, 'string')
+    for (const message of isAtomic ? (spec.recreates ?? []) : [])
+      if (this.creates?.has(message) !== true)
+        refuse(name, `recreates lists "${escapeText(message, 40)}", which is not in creates`)
     for (const message of this.creates ?? [])
       if (!this.understands(message) || this.readOnly.has(message))
         refuse(name, `creates lists "${escapeText(message, 40)}", which has no handler or is read-only`)

@@ -13,6 +13,7 @@ export const newestFormatLevel = 10
 export const formatLevels = {
   idSecrets: 10,
   roomAttributeRequests: 10,
+  markedCreations: 10,
 } as const
 
 /**

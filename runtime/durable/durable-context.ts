@@ -115,7 +115,7 @@ export interface AtomicContext {
   readonly mayRead: boolean
   /** Its definition has `creates`, and it has not been created. */
   readonly isMissing: boolean
-  /** Call before a handler if there is `creates`. @returns whether the message creates the entity @throws {Fault} `entity-unknown` */
+  /** Call before a handler if there is `creates`. @returns whether the message creates the entity @throws {Fault} `entity-unknown` `entity-exists` */
   admit(envelope: Envelope): boolean
   /** Appends a record that has nothing of the open message. */
   appendAside(timers: NonNullable<Staged['timers']>): void

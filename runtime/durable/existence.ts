@@ -1,9 +1,16 @@
-// Decides whether an entity whose definition has `creates` exists.
+// Decides whether an entity whose definition has `creates` exists, and whether it may be created again.
 import { Fault } from '../fault.ts'
+import { formatLevels } from '../format-level.ts'
+import { parseCall } from '../messaging/call-message.ts'
 import { isSystemTimer } from './timers/durable-timer.ts'
+import type { Cell } from '../cell.ts'
+import type { Envelope } from '../messaging/envelope.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import type { Staged } from './durable-context.ts'
+
+/** In the metadata of the steps of a run that was stored when a creating message also reached an entity that exists. */
+export const recreationMetadata = 'workflow.mayRecreate'
 
 /**
  * An entity from before `creates` was declared may have stored nothing but a timer.
@@ -32,6 +39,21 @@ export function entityUnknown({
 }): Fault {
   return new Fault('entity-unknown', `Cannot use "${path}": it does not exist`, {
     hint: `Check the key, or create the entity with: ${[...(definition.creates ?? [])].join(', ')}.`,
+    details: { path },
+  })
+}
+
+/** Call for a message to an entity that exists. @throws {Fault} `entity-exists` */
+export function refuseRecreation({ definition, path, host }: Cell, { name, call, origin }: Envelope): void {
+  if (definition.creates?.has(name) !== true || definition.spec.recreates?.includes(name) === true) return
+  // Stored work keeps the meaning that it had when it was accepted. Until the cluster is finalized, a node may not mark it.
+  const isUnmarked =
+    origin?.isAsk === false && origin.receipt !== undefined
+      ? parseCall(call?.wrapper.payload)?.isCreation !== true
+      : origin?.keepsKeys === true && host.formatLevel() < formatLevels.markedCreations
+  if (isUnmarked || call?.metadata?.[recreationMetadata] !== undefined) return
+  throw new Fault('entity-exists', `Cannot create "${path}" with "${name}": it already exists`, {
+    hint: `Use another key. If this message may repeat, list it in the definition's "recreates".`,
     details: { path },
   })
 }

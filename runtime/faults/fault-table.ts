@@ -149,6 +149,7 @@ export const faultTable = {
   'entity-invalid': ['bug', 400, ...invalid],
   'entity-taken': ['refusal', 409, 'shown'],
   'entity-unhosted': ['outage', 503, 'error'],
+  'entity-exists': ['refusal', 409, 'shown'],
   'entity-unknown': ['refusal', 404, 'shown'],
   'erase-incomplete': ['refusal', 400],
   'erasure-unknown': ['refusal', 404, 'lasting'],

@@ -77,6 +77,8 @@ export interface CallHeader {
   readonly id?: string | undefined
   /** Equal in all attempts of an ask with `retry`. An entity takes it as the idempotency key, and other actors ignore it. */
   readonly retryKey?: string | undefined
+  /** Set on a reliable message that creates its receiver, which refuses it if it exists. */
+  readonly isCreation?: true | undefined
   /** Set if the caller reads a stream. */
   readonly window?: number | undefined
   /** The payload came from outside the app's trusted nodes and is not validated yet. */
@@ -124,9 +126,11 @@ export function messageName({
 
 /** Wraps a message only if its header has content. */
 export function withHeader(message: Message, header: CallHeader): Message {
-  const { metadata, id, retryKey, accessCheck, isExternal, isUntrusted } = header
+  const { metadata, id, retryKey, accessCheck, isCreation, isExternal, isUntrusted } = header
   const isPlain =
-    (metadata ?? id ?? retryKey ?? accessCheck) === undefined && isExternal !== true && isUntrusted !== true
+    (metadata ?? id ?? retryKey ?? accessCheck ?? isCreation) === undefined &&
+    isExternal !== true &&
+    isUntrusted !== true
   return isPlain ? message : { name: callName, payload: Object.assign({}, message, header) }
 }
 

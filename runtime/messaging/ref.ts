@@ -382,7 +382,14 @@ export class LocalRef implements Ref {
     // A message that is held or stored leaves its buffers with the sender.
     const transfer = gate === undefined && options?.reliable !== true ? options?.transfer : undefined
     const prepared = this.prepare('tell', message, data, transfer)
-    const { name, payload } = withHeader({ name: message, payload: prepared }, headerFor(cause, options))
+    const header = headerFor(cause, options)
+    const isCreation =
+      options?.reliable === true &&
+      this.#host.services?.findEntityType(this.path)?.creates?.has(message) === true
+    const { name, payload } = withHeader(
+      { name: message, payload: prepared },
+      isCreation ? { ...header, isCreation } : header,
+    )
     const cell = this.#cell
     if (options?.reliable === true) this.#tellReliably(name, payload, cause?.to)
     else if (gate !== undefined) {

@@ -44,7 +44,7 @@ export const appMutants = [
   {
     name: 'a queued run acts as the one before it',
     file: 'node/features/workflows/steps/step-runner.ts',
-    find: 'withMetadata(history.metadata && metadata, () => task(signal))',
+    find: 'withMetadata(metadata, () => task(signal))',
     plant: 'task(signal)',
     seenAs: /deep-equal/,
   },

@@ -110,6 +110,8 @@ export interface History {
   waitingCalls?: Set<string>
   /** Its children get their inputs as they were at the call. Before version 0.8.0, they got them as they were later. */
   copiesInputs?: boolean | undefined
+  /** Its creating messages are refused by an entity that exists. Absent before version 0.9.0. */
+  createsOnce?: boolean | undefined
   generation?: number
   /** When the current generation began. Absent before version 0.4.0. */
   continuedMs?: number | undefined
@@ -127,7 +129,14 @@ export interface History {
 export interface HistoryEvents {
   started: Pick<
     History,
-    'input' | 'runId' | 'startedMs' | 'metadata' | 'countsByEntity' | 'mayRefuseDelays' | 'copiesInputs'
+    | 'input'
+    | 'runId'
+    | 'startedMs'
+    | 'metadata'
+    | 'countsByEntity'
+    | 'mayRefuseDelays'
+    | 'copiesInputs'
+    | 'createsOnce'
   >
   continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
   queued: Ticket
@@ -193,7 +202,11 @@ export function copyHistory(history: History): History {
 }
 
 export const historyEvents: Events<History, HistoryEvents> = {
-  started(history, { input, runId, startedMs, metadata, countsByEntity, mayRefuseDelays, copiesInputs }) {
+  started(
+    history,
+    { input, runId, startedMs, metadata, countsByEntity, mayRefuseDelays, copiesInputs, createsOnce },
+  ) {
+    if (createsOnce === true) history.createsOnce = true
     if (copiesInputs === true) history.copiesInputs = true
     if (mayRefuseDelays === true) history.mayRefuseDelays = true
     if (countsByEntity === true) history.countsByEntity = true

@@ -95,6 +95,7 @@ export class WorkflowRun {
       startedMs: self.now(),
       countsByEntity: true,
       copiesInputs: true,
+      createsOnce: true,
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))

@@ -16,7 +16,7 @@ import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
 import { isSystemTimer } from '../timers/durable-timer.ts'
 import { reopenAfterUndo } from '../../lifecycle/resources.ts'
-import { entityUnknown, isMissing } from '../existence.ts'
+import { entityUnknown, isMissing, refuseRecreation } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
 import { warnOfLargeState } from './size-warning.ts'
 import { storedCopy } from '../state/stored-copy.ts'
@@ -113,6 +113,7 @@ export class Atomic implements AtomicContext, WriteMode {
       return false
     }
     if (isNew && creates?.has(name) !== true) throw entityUnknown(this.#cell)
+    if (!isNew) refuseRecreation(this.#cell, envelope)
     if (open !== undefined && !readOnly.has(name) && (isNew || this.#log.willHaveData === false))
       open.creates = true
     return isNew

@@ -226,7 +226,12 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     const contents = cut ?? (await readManifest(backup))
     if (!input.allowPartial) requireWhole(contents)
     // Records must stay within reach if the passphrase is lost.
-    const skipsKey = input.allowPartial && (input.passphraseFile ?? context.passphraseFile) === undefined
+    const lacksPassphrase =
+      input.allowPartial && (input.passphraseFile ?? context.passphraseFile) === undefined
+    // A node that rejoins gets the current key from its cluster.
+    const rejoins =
+      cut === undefined && !input.wholeCluster && contents.files.some(({ kind }) => kind === 'cluster')
+    const skipsKey = lacksPassphrase || rejoins
     const keyFile =
       input.identityKey ?? (contents.identityKey === undefined || skipsKey ? undefined : keyFileBeside(input))
     const identityKey =
@@ -290,9 +295,10 @@ export async function downloadCut(
 }
 
 /** Where a service with these folders looks for the key, unless it has one. */
-function keyFileBeside({ journal, cluster }: RestoreInput): string | undefined {
+function keyFileBeside({ journal, cluster, wholeCluster }: RestoreInput): string | undefined {
   if (journal === undefined) return undefined
-  const data = basename(journal) === 'journal' ? join(journal, '..') : cluster
+  const clusterData = wholeCluster ? cluster : undefined
+  const data = basename(journal) === 'journal' ? join(journal, '..') : clusterData
   const keyFile = data === undefined ? undefined : join(data, 'apps/identity/cluster.key')
   return keyFile === undefined || existsSync(keyFile) ? undefined : keyFile
 }

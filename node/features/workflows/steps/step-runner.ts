@@ -5,6 +5,7 @@
 // has no attempt here, was interrupted by a crash or a move, or waits for its child.
 import { classifyAppFault } from '../../../../runtime/faults/look-alikes.ts'
 import { derivedKeys } from '../../../../runtime/durable/keys/derived-keys.ts'
+import { recreationMetadata } from '../../../../runtime/durable/existence.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
@@ -404,7 +405,16 @@ export class StepRunner {
         watchingForHang(self, { request, number, stopped: signal }, body),
       )
     // Whoever woke the run, it acts as the caller that started it.
-    const { [parentMetadata]: _, [ancestorsMetadata]: __, ...metadata } = history.metadata ?? {}
+    const {
+      [parentMetadata]: _,
+      [ancestorsMetadata]: __,
+      [recreationMetadata]: ___,
+      ...starter
+    } = history.metadata ?? {}
+    const metadata =
+      history.createsOnce === true
+        ? history.metadata && starter
+        : { ...starter, [recreationMetadata]: 'true' }
     const usedFlow = (call: string): void =>
       log.warn(
         `The ${kind} "${name}" has called flow for ${call}, which a replay cannot repeat. Move that call out of the ${kind}, or use its own ask and transact.`,
@@ -413,7 +423,7 @@ export class StepRunner {
       (signal) =>
         withOwner(
           { ...this.#owner, round: number, step: name, usedFlow, nextKey: derivedKeys(idempotencyKey) },
-          () => withMetadata(history.metadata && metadata, () => task(signal)),
+          () => withMetadata(metadata, () => task(signal)),
         ),
       { key, done: 'attemptEnded', failed: 'attemptEnded', context: number },
     )

@@ -8,6 +8,7 @@ export const waits = { sleep: undefined }
 const club = defineEntity('club', {
   state: () => ({ members: [], lines: [] }),
   creates: ['create'],
+  recreates: ['create'],
   connections: {},
   transient: () => ({ draft: '' }),
   resources: { sessions: () => new Set() },

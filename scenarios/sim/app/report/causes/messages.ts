@@ -100,7 +100,7 @@ function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generat
       yield {
         place: again.place,
         text: `${messageText(second)} from ${again.from} took effect twice in ${second.to}, at ${time(first.atMs)} and ${time(second.atMs)}${earlier}. It was repeated ${key}`,
-        advice: 'Give every attempt the same idempotencyKey. A command passes on the one in its context.',
+        advice: 'Give every attempt the same idempotencyKey. Call a command with a key or with retry.',
         actors: [second.to],
         evidence: [first.sent, first, again, second],
         wrongChange: second,
