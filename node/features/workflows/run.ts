@@ -337,9 +337,8 @@ export class WorkflowRun {
   #retryStuck(): void {
     const { log, replayer } = this.#driver
     const nowMs = this.#self.now()
-    const steps = stuckCompensations(log.history).map(
-      (step) => ({ ...step, status: 'waiting', dueMs: nowMs }) as const,
-    )
+    const dueNow = (step: StepRecord): StepRecord => ({ ...step, status: 'waiting', dueMs: nowMs })
+    const steps = stuckCompensations(log.history).map(dueNow)
     log.record('retried', { ...retryOf(log.history, this.#self.path, nowMs), steps })
     replayer.discard()
   }
