@@ -93,8 +93,8 @@ export const backupTask: Command = defineCommand<BackupInput, BackedUp>({
     if (summary.hasIdentityKey || !(await needsIdentityKey(input.backup))) return summary
     return { ...summary, keyProblem: key.problem }
   },
-  exitCode: ({ keyProblem }) => Number(keyProblem !== undefined),
   view: {
+    isNo: ({ keyProblem }) => keyProblem !== undefined,
     print(summary, style) {
       const { hasIdentityKey, skipped, keyProblem } = summary
       const secrets = `the passphrases of cluster nodes${hasIdentityKey ? ' and of the identity key' : ''}`
@@ -234,6 +234,8 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
     const skipsKey = lacksPassphrase || rejoins
     const keyFile =
       input.identityKey ?? (contents.identityKey === undefined || skipsKey ? undefined : keyFileBeside(input))
+    if (cut === undefined && contents.identityKey !== undefined && !skipsKey && !input.allowPartial)
+      requireKeyPlace(input)
     const identityKey =
       keyFile === undefined ? undefined : { file: keyFile, passphrase: await passphraseOf(context, input) }
     const lacksIdentityKey = identityKey === undefined && input.journal !== undefined
@@ -295,12 +297,28 @@ export async function downloadCut(
 }
 
 /** Where a service with these folders looks for the key, unless it has one. */
-function keyFileBeside({ journal, cluster, wholeCluster }: RestoreInput): string | undefined {
-  if (journal === undefined) return undefined
-  const clusterData = wholeCluster ? cluster : undefined
-  const data = basename(journal) === 'journal' ? join(journal, '..') : clusterData
+function keyFileBeside(input: RestoreInput): string | undefined {
+  const data = dataFolderOf(input)
   const keyFile = data === undefined ? undefined : join(data, 'apps/identity/cluster.key')
   return keyFile === undefined || existsSync(keyFile) ? undefined : keyFile
+}
+
+function dataFolderOf({ journal, cluster, wholeCluster }: RestoreInput): string | undefined {
+  if (journal === undefined) return undefined
+  if (basename(journal) === 'journal') return join(journal, '..')
+  return wholeCluster ? cluster : undefined
+}
+
+/** @throws {Fault} `argument-missing` */
+function requireKeyPlace(input: RestoreInput): void {
+  if (input.journal === undefined || (input.identityKey ?? dataFolderOf(input)) !== undefined) return
+  throw new Fault(
+    'argument-missing',
+    "Cannot restore the identity key: the service's data folder is unknown",
+    {
+      hint: 'Add --identity-key DATA/apps/identity/cluster.key, or --allow-partial to do without logins and secrets.',
+    },
+  )
 }
 
 async function passphraseOf(

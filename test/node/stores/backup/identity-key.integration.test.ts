@@ -77,6 +77,9 @@ test('a backup of logins has their key, or exits with 1', async () => {
   })
   expect(existsSync(join(cwd, 'keyless/nodes'))).toBe(true)
   await troupe('backup whole --journal own/journal --passphrase-file pass')
+  await expect(troupe('restore whole --journal elsewhere --passphrase-file pass')).rejects.toThrow(
+    '--identity-key',
+  )
   await troupe('restore whole --journal new/journal --passphrase-file pass')
   await using restored = await serve('new')
   expect(await post(restored, 'login')).toBe(200)
