@@ -65,7 +65,7 @@ function seatPlayers(self: Match): void {
   for (const name of names)
     if (!players.has(name)) players.set(name, { at: anywhere(), heading: { x: 0, y: 0 }, coin: anywhere() })
   self.state.playing = names.size
-  if (names.size > 0) self.every(tickMs, 'tick', undefined, { durable: false })
+  if (names.size > 0) self.every(tickMs, 'tick')
   else self.cancel('tick')
 }
 
