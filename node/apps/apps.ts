@@ -24,6 +24,7 @@ import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
 import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
+import type { ExposureProblem } from './exposure-check.ts'
 import type { Log } from '../../runtime/actor.ts'
 import type { AppNode } from './app-node.ts'
 import type { NodeOptions } from '../node-options.ts'
@@ -191,7 +192,7 @@ export class Apps {
     return this.get(app.name)
   }
 
-  /** Loads the `apps` option and validates every app's configuration. Runs before the threads start. @internal */
+  /** Loads the `apps` option and validates every app's rules and configuration. Runs before the threads start. @internal */
   async prepare(): Promise<void> {
     const { definitions } = this.#node
     for (const app of this.#options.apps ?? []) {
@@ -199,6 +200,7 @@ export class Apps {
       else if (typeof app === 'string') await definitions.load(appModule(app))
       else throw appInvalid(app.name, 'it was not made by defineApp of this copy of Troupe')
     }
+    for (const app of loadedApps(definitions)) this.#checkRules(app, loadedApps(definitions))
     await this.#configure()
     // An app may still be added later, so this is no reason to refuse.
     for (const { name, problem } of misspelledApps(this.#options.config ?? {}, loadedApps(definitions)))
@@ -279,7 +281,9 @@ export class Apps {
     const { apps } = this.#node.definitions
     const pending = loadedApps({ apps }).filter(({ name }) => !this.has(name))
     try {
-      for (const app of pending) this.#checkExposure(app, loadedApps({ apps }))
+      for (const app of pending)
+        for (const { problem, hint } of this.#checkRules(app, loadedApps({ apps })))
+          logOf(this.#node, app.name).warn(`Check the app: ${problem}. ${hint}`)
       await this.#configure()
       for (const app of pending) await this.#declareFolders(app)
       for (const { definition, ...options } of pending.flatMap(({ entities }) => entities))
@@ -303,7 +307,8 @@ export class Apps {
       await declareFolder(resolve(upkeep.folder, 'files', name), folder, node)
   }
 
-  #checkExposure(app: App, apps: readonly App[]): void {
+  /** @returns the problems that only deserve a warning @throws {Fault} `app-invalid` */
+  #checkRules(app: App, apps: readonly App[]): ExposureProblem[] {
     const role = unknownRole(app, apps, this.access.roles)
     // An application's own authentication can grant roles that it has not declared.
     const hasOwnAuth = apps.some(({ name, spec }) => spec.auth !== undefined && name !== 'identity')
@@ -315,11 +320,7 @@ export class Apps {
         problems.map(({ problem }) => problem).join('; '),
         problems.map(({ hint }) => hint).join(' '),
       )
-    for (const { problem, hint } of [
-      ...(role ? [role] : []),
-      ...commandProblems(app, apps, this.access.roles),
-    ])
-      logOf(this.#node, app.name).warn(`Check the app: ${problem}. ${hint}`)
+    return [...(role ? [role] : []), ...commandProblems(app, apps, this.access.roles)]
   }
 
   async #startWithRequired(app: App, trail: readonly string[]): Promise<void> {

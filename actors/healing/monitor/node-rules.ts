@@ -56,7 +56,7 @@ export function nodeFindings(context: ActorContext): Finding[] {
     add(
       'entities-unindexed',
       'unindexed',
-      `Entities on ${node} cannot be indexed, so queries miss them (entities: ${unindexed}). The log has the errors`,
+      `Entities on ${node} cannot be indexed, so queries of their types fail (entities: ${unindexed}). The log has the errors`,
     )
   if (sample.slowness !== undefined) {
     const { cause, message, hint } = sample.slowness

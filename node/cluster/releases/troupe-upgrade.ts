@@ -111,5 +111,5 @@ function mixRefused({ name }: Member, facts: ClusterFacts): Fault {
 function stateOf({ formatLevel }: ClusterFacts): string {
   return formatLevel < oldestFormatLevel
     ? `the cluster is at format level ${formatLevel} instead of ${oldestFormatLevel}`
-    : 'the cluster has another compatibility than "0.8"'
+    : 'the compatibility of the cluster is not "0.8"'
 }

@@ -243,7 +243,7 @@ export interface WorkflowStatus<R = unknown> {
   readonly steps: readonly WorkflowStep[]
 }
 
-/** The fields by which runs can be queried. Times are null for runs of version 0.1.0. */
+/** The fields by which runs can be queried. Times are null for the oldest stored runs, which recorded none. */
 export interface RunFields {
   readonly status: WorkflowStatus['status']
   /** The caller of `start`. */

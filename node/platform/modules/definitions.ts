@@ -245,7 +245,11 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
     'file-unloadable',
     `${attempt}: ${message === '' ? name : `${name}: ${message}`}${where}`,
     {
-      hint: importHint(message) ?? installHint(error) ?? 'Fix the file and load it again.',
+      hint:
+        importHint(message) ??
+        installHint(error) ??
+        (Fault.is(error) ? error.hint : undefined) ??
+        'Fix the file and load it again.',
       cause: error,
       ...(place === undefined ? {} : { details: { ...place } }),
     },

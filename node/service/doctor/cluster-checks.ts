@@ -244,6 +244,12 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
       `${name} cannot read ${statistics.unreadable} of its stored entities`,
       'Deploy the release that wrote them, or one that passes "troupe check".',
     )
+  if ((statistics.unindexed ?? 0) > 0)
+    yield problem(
+      'index',
+      `${name} cannot index ${statistics.unindexed} of its entities, so queries of their types fail`,
+      'Run "query TYPE" to see them and the error. Fix the index, or erase them.',
+    )
   if ((statistics.stuckItems ?? 0) > 0)
     yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')
   for (const { message, hint } of statistics.failedProjections ?? [])
