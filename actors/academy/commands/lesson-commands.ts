@@ -34,6 +34,8 @@ export interface LessonRow extends Pick<Lesson, 'id' | 'title'> {
   readonly isPassed: boolean
   readonly task: string
   readonly hint: string
+  /** Present if the user may remove the lesson, or reset a built-in one that was replaced. */
+  readonly isRemovable?: true
 }
 
 export interface LessonPage extends Pick<Lesson, 'id' | 'title' | 'text' | 'hints' | 'starter'> {
@@ -67,12 +69,17 @@ export const lessonOperations: readonly Operation[] = [
     route: 'GET /lessons',
     run(_, { world, user }): LessonRow[] {
       const passed = world.users.get(user.id)?.lessons ?? []
+      const mayRemove = (id: string): boolean => {
+        const owner = world.lessons.get(id)?.owner
+        return owner !== undefined && (user.isAdmin || owner === user.id)
+      }
       return lessonsOf(world, user).map(({ id, title, text, hints: [hint = ''] }) => ({
         id,
         title,
         isPassed: passed.includes(id),
         task: text,
         hint,
+        ...(mayRemove(id) && { isRemovable: true }),
       }))
     },
     render: (rows) =>

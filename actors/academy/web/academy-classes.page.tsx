@@ -23,6 +23,7 @@ import {
 import { ClassCourse } from './class-course.tsx'
 import { plainError } from './code-editor.tsx'
 import { LessonEditor } from './lesson-editor.tsx'
+import { useLessonTitles } from './lesson-titles.ts'
 import { PupilDialog } from './pupil-dialog.tsx'
 import type { ReactNode } from 'react'
 import type { ClassSummary } from '../commands/class-commands.ts'
@@ -76,6 +77,7 @@ function Classes(): ReactNode {
 
 function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
   const learners = useCommand<LearnerProgress[]>('academy class show', { name }, { refreshMs: 1_000 })
+  const titleOf = useLessonTitles()
   const [watched, watch] = useState<string>()
   const learner = learners.data?.find((row) => row.name === watched)
   const [managed, manage] = useState<LearnerProgress>()
@@ -122,7 +124,7 @@ function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
                   cell: (row) => (row.isMuted ? t('{name} (muted)', { name: row.name }) : row.name),
                 },
                 { title: t('Passed'), cell: (row) => row.passed, numeric: true },
-                { title: t('On lesson'), cell: (row) => row.lesson },
+                { title: t('On lesson'), cell: ({ lesson }) => lesson !== null && titleOf(lesson) },
                 { title: t('Attempts'), cell: (row) => row.attempts, numeric: true },
                 { title: t('Last active'), cell: ({ atMs }) => atMs !== null && formatTime(atMs) },
                 { title: t('Last error'), cell: (row) => plainError(row.error ?? row.avatarError ?? '') },
@@ -144,7 +146,7 @@ function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
         <Card
           title={t('Code of {name} for {lesson}', {
             name: learner.name,
-            lesson: learner.lesson ?? t('no lesson'),
+            lesson: learner.lesson === null ? t('no lesson') : titleOf(learner.lesson),
           })}
         >
           <Code>{learner.code}</Code>

@@ -1,4 +1,5 @@
 // Self-registration.
+import { useEffect } from 'react'
 import {
   Card,
   Field,
@@ -12,7 +13,7 @@ import {
   useSession,
   useUrlState,
 } from 'troupe/inspector'
-import { JoinClass } from './join-class.tsx'
+import { JoinClass, keepInvitation } from './join-class.tsx'
 import type { ReactNode } from 'react'
 
 async function register({ name, password, code }: Record<string, string>): Promise<void> {
@@ -21,6 +22,7 @@ async function register({ name, password, code }: Record<string, string>): Promi
     password,
     code: code === '' ? undefined : code,
   })
+  keepInvitation('')
   await signIn(token)
   navigate('academy')
 }
@@ -28,6 +30,10 @@ async function register({ name, password, code }: Record<string, string>): Promi
 export default function Join(): ReactNode {
   const { caller, can } = useSession()
   const [code] = useUrlState('code')
+  const isGuest = caller.kind === 'anonymous'
+  useEffect(() => {
+    if (isGuest) keepInvitation(code)
+  }, [isGuest, code])
   return (
     <Page
       title={t('Join the academy')}

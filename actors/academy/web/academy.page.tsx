@@ -2,6 +2,7 @@
 import './academy.css'
 import { Page, Tabs, t, useCommand, useSession } from 'troupe/inspector'
 import { Build } from './build.tsx'
+import { useInvitation } from './join-class.tsx'
 import { Learn } from './learn.tsx'
 import { Nodes } from './nodes.tsx'
 import { Play } from './play.tsx'
@@ -13,6 +14,7 @@ import type { Statement } from '../commands/account-commands.ts'
 
 export default function Academy(): ReactNode {
   const { can } = useSession()
+  useInvitation()
   const account = useCommand<Statement>('academy account', can('developer') ? null : {}, { refreshMs: 5_000 })
   const mayBuild = can('developer') || account.data?.mayBuild === true
   const tabs = [

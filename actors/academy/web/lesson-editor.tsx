@@ -64,16 +64,18 @@ export function LessonEditor(): ReactNode {
     await call('academy lesson put', { lesson: id, file })
     setSaved(file)
   }
-  const actions = ({ id: lesson }: LessonRow) => (
+  const actions = ({ id: lesson, title, isRemovable }: LessonRow) => (
     <Row>
       <Button onClick={() => open(lesson)}>{t('Open')}</Button>
-      <Button
-        danger
-        confirm={t('Remove {id}?', { id: lesson })}
-        onClick={() => call('academy lesson remove', { lesson })}
-      >
-        {t('Remove')}
-      </Button>
+      {isRemovable && (
+        <Button
+          danger
+          confirm={t('Remove {id}?', { id: t(title) })}
+          onClick={() => call('academy lesson remove', { lesson })}
+        >
+          {t('Remove')}
+        </Button>
+      )}
     </Row>
   )
   return (

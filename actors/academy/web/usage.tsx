@@ -14,6 +14,8 @@ import {
   t,
   useCommand,
 } from 'troupe/inspector'
+import { useLessonTitles } from './lesson-titles.ts'
+import { memoText } from './statement-text.ts'
 import type { ReactNode } from 'react'
 import type { Statement } from '../commands/account-commands.ts'
 import type { UsageSample } from '../service/metering.ts'
@@ -30,6 +32,7 @@ const resources = () =>
 
 export function Usage(): ReactNode {
   const account = useCommand<Statement>('academy account', {}, live)
+  const titleOf = useLessonTitles()
   const totals = useCommand<UsageRecord[]>('academy usage', {}, live)
   const samples = useCommand<UsageSample[]>('academy usage', { history: true }, live).data ?? []
   return (
@@ -80,7 +83,10 @@ export function Usage(): ReactNode {
               empty={t('No usage yet')}
               columns={[
                 { title: t('User'), cell: (row) => row.user },
-                { title: t('Node'), cell: (row) => (row.isOffline ? `${row.node} (uploaded)` : row.node) },
+                {
+                  title: t('Node'),
+                  cell: (row) => (row.isOffline ? t('{node} (uploaded)', { node: row.node }) : row.node),
+                },
                 { title: t('Events'), cell: (row) => formatNumber(row.events), numeric: true },
                 ...resources().map(({ key, title, format }) => ({
                   title,
@@ -97,8 +103,11 @@ export function Usage(): ReactNode {
               empty={t('No entries yet')}
               columns={[
                 { title: t('Time'), cell: (row) => formatTime(row.atMs) },
-                { title: t('For'), cell: (row) => row.memo },
-                { title: t('Other account'), cell: (row) => row.other },
+                { title: t('For'), cell: (row) => memoText(row.memo, t, titleOf) },
+                {
+                  title: t('Other account'),
+                  cell: ({ other }) => (other === '(treasury)' ? t('(treasury)') : other),
+                },
                 { title: t('Credits'), cell: (row) => row.amount.toFixed(3), numeric: true },
               ]}
             />

@@ -61,7 +61,9 @@ function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
   const places = locations.map(({ id, name, node }) => ({
     ...box(
       id,
-      node === null ? t(name) : `${t(name)} (${node.replace(/^#/, 'node ')})`,
+      node === null
+        ? t(name)
+        : `${t(name)} (${node.startsWith('#') ? t('node {name}', { name: node.slice(1) }) : node})`,
       avatars.filter(({ location }) => location === id),
     ),
     cell: cells.get(id),
@@ -71,7 +73,7 @@ function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
     isOnline
       ? box(
           id,
-          `${name} (${kind})`,
+          `${name} (${t(kind)})`,
           avatars.filter(({ node }) => node === name),
         )
       : { id, label: `${name} (${kind})`, detail: t('offline'), tone: 'bad' as const },

@@ -106,7 +106,11 @@ function BallotCard({ proposal }: { proposal: Proposal }): ReactElement {
           )}
         </Stack>
         <Stack>
-          {status !== 'open' && <Notice tone={statusTones[status]}>{outcomes[status]}</Notice>}
+          {execution?.status === 'failed' ? (
+            <Notice tone="warn">The proposal was accepted, but it was not carried out.</Notice>
+          ) : (
+            status !== 'open' && <Notice tone={statusTones[status]}>{outcomes[status]}</Notice>
+          )}
           <VoteForm proposal={proposal} />
         </Stack>
       </Grid>

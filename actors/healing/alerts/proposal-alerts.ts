@@ -1,4 +1,4 @@
-// Tells the alert targets that a member's proposal needs votes, and later that it has closed.
+// Tells the alert targets that a member's proposal needs votes, and later what has come of it.
 import { hash } from 'node:crypto'
 import { governance } from 'troupe/governance'
 import { errorText } from '../../shared/error-text.ts'
@@ -9,6 +9,12 @@ import type { AlertTarget } from '../../shared/alerts/targets.ts'
 import type { Service } from '../service.ts'
 
 const keyOf = (target: AlertTarget): string => hash('sha256', JSON.stringify(target)).slice(0, 8)
+
+/** The error may quote the command's input, so it stays on the proposal's page. */
+const executionTexts: Record<string, string> = {
+  failed: ', but it was not carried out, because its command failed',
+  interrupted: ', but it may not have been carried out, because its node was lost',
+}
 
 export class ProposalAlerts {
   readonly #service: Service
@@ -53,7 +59,7 @@ export class ProposalAlerts {
     }
     for (const [id, told] of announced) {
       const proposal = await governance(node).get(id)
-      if (proposal.status === 'open') continue
+      if (proposal.status === 'open' || /pending|running/.test(proposal.execution?.status ?? '')) continue
       const left: string[] = []
       for (const target of config.alerts.filter((each) => told.includes(keyOf(each))))
         if (!(await this.#sender.send(target, this.#alertOf(proposal)))) left.push(keyOf(target))
@@ -61,10 +67,11 @@ export class ProposalAlerts {
     }
   }
 
-  #alertOf({ id, kind, title, proposer, status, deadlineMs }: ProposalSummary): Alert {
+  #alertOf({ id, kind, title, proposer, status, execution, deadlineMs }: ProposalSummary): Alert {
     const url = this.#service.config.inspectorUrl
     const isOpen = status === 'open'
-    const state = isOpen ? `The vote closes at ${new Date(deadlineMs).toISOString()}` : `Outcome: ${status}`
+    const outcome = `Outcome: ${status}${executionTexts[execution?.status ?? 'done'] ?? ''}`
+    const state = isOpen ? `The vote closes at ${new Date(deadlineMs).toISOString()}` : outcome
     return {
       id: `proposal-${id}`,
       status: isOpen ? 'firing' : 'resolved',

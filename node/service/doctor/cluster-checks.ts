@@ -13,6 +13,7 @@ import { inSyncMembers, shardKey } from '../../../runtime/cluster/state/replica-
 import { copyFindings } from './copy-checks.ts'
 import { expiryFindings, nextExpiries, tokenStoreFindings } from './expiries.ts'
 import { omittedFolders } from '../../stores/backup/app-folders.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { lateAgeMs } from '../../commands/admin/statistics/late-age.ts'
 import { troubledRows } from '../../commands/admin/statistics/troubled-actors.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -86,6 +87,7 @@ export const serviceCheck: AppCommand = defineCommand({
       ...domainFindings(members, cluster?.councilClient.council.voters ?? []),
       ...(await connectionFindings(node, members.length - untrusted.length)),
       ...(await lockFindings(node.storeEnvironment?.['TROUPE_STORE'])),
+      ...(await indexFindings(node, nodes)),
       ...(await node.queries.builds())
         .values()
         .map((message): Finding => ({ check: 'indexes', level: 'ok', message })),
@@ -179,6 +181,22 @@ function mailboxFindings(
   )
 }
 
+/** The statistics count unindexed entities with a delay, so this node's own are read now. */
+async function indexFindings(node: CommandNode, reports: readonly NodeReport[]): Promise<Finding[]> {
+  const backlogs = await within(
+    node.runtime.host.clock,
+    { ms: thresholds.decisionMs },
+    node.queries.backlogs(),
+  )
+  const own = backlogs === expired ? undefined : backlogs.reduce((sum, { failed = 0 }) => sum + failed, 0)
+  const hint = 'Run "query TYPE" to see them and the error. Fix the index, or erase them.'
+  return reports.flatMap(({ name, statistics }) => {
+    const count = (name === node.name ? own : undefined) ?? statistics?.unindexed ?? 0
+    const message = `${name} cannot index ${count} of its entities, so queries of their types fail`
+    return count > 0 ? problem('indexes', message, hint) : []
+  })
+}
+
 function hungFindings({ name: node, statistics }: NodeReport): Finding[] {
   const { total = 0, items = [] } = statistics?.hung ?? {}
   const hint = 'Run "stuck ls" to see or end it. If it needs that long, raise its stuckMs or timeoutMs.'
@@ -243,12 +261,6 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
       'release',
       `${name} cannot read ${statistics.unreadable} of its stored entities`,
       'Deploy the release that wrote them, or one that passes "troupe check".',
-    )
-  if ((statistics.unindexed ?? 0) > 0)
-    yield problem(
-      'index',
-      `${name} cannot index ${statistics.unindexed} of its entities, so queries of their types fail`,
-      'Run "query TYPE" to see them and the error. Fix the index, or erase them.',
     )
   if ((statistics.stuckItems ?? 0) > 0)
     yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')

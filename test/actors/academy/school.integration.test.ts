@@ -109,3 +109,44 @@ test.skipIf(!hasChromium)(
     await review(b.pupil, 'move')
   },
 )
+
+test.skipIf(!hasChromium)(
+  "a pupil with an account joins by a class's link, and the pages are in Russian",
+  async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const school = cleanup.adopt(await startAcademy(), (academy) => academy.stop())
+    for (const name of ['olga', 'vera']) await school.call('academy register', { name, password })
+    await school.call('user grant', { name: 'vera', role: 'teacher' })
+    const { code } = await school.call('academy class create', { name: '8A' })
+    async function signIn(name: string) {
+      const ui = cleanup.use(await openInspector({ url: school.url }, `academy-join?code=${code}`))
+      await ui.page.evaluate(() => localStorage.setItem('troupe-language', 'ru'))
+      await ui.page.reload()
+      await ui.page.getByRole('main').getByRole('link', { name: 'Войти' }).click()
+      await ui.page.locator('.sign-in [name=name]').fill(name)
+      await ui.page.locator('.sign-in [name=password]').fill(password)
+      await click(ui, 'Войти')
+      await ui.page.locator('.academy').waitFor()
+      return ui
+    }
+    const pupil = await signIn('olga')
+    await pupil.page.getByText('Вы в классе 8A').waitFor()
+    await pupil.goto('academy?tab=usage')
+    await pupil.page.getByRole('row', { name: 'начальные кредиты (казна)' }).waitFor()
+    await review(pupil, 'statement-ru')
+    await pupil.goto('academy?tab=map')
+    await pupil.page.getByText('нет аватаров').first().waitFor()
+    await review(pupil, 'map-ru')
+
+    const teacher = await signIn('vera')
+    await teacher.goto('academy-classes')
+    await teacher.page.locator('[name=name]').fill('8A')
+    await teacher.page.locator('[name=name]').press('Enter')
+    await teacher.page.getByText('Класс 8A уже есть').waitFor()
+    expect(await teacher.page.getByRole('navigation').innerText()).not.toMatch(/[a-z]/i)
+    await teacher.goto('academy-classes?tab=lessons')
+    await teacher.page.getByRole('row', { name: 'Выведите строку' }).waitFor()
+    expect(await teacher.page.getByRole('button', { name: 'Удалить' }).count()).toBe(0)
+    expect(await school.call('academy class show', { name: '8A' })).toMatchObject([{ name: 'olga' }])
+  },
+)

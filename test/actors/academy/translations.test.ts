@@ -7,6 +7,7 @@ import { gradeLesson } from '../../../actors/academy/course/grading.ts'
 import { hasEvents } from '../../../actors/academy/course/replay.ts'
 import { loadScene } from '../../../actors/academy/course/scene.ts'
 import { showLesson } from '../../../actors/academy/web/lesson-text.ts'
+import { memoText } from '../../../actors/academy/web/statement-text.ts'
 import { translateRow, worldTexts } from '../../../actors/academy/web/world-text.ts'
 import { Catalogue } from '../../../node/inspector/web/data/catalogue.ts'
 
@@ -118,6 +119,31 @@ describe('feedback in Russian', () => {
       expect(catalogue.message((await grade('print', source)).feedback)).toContain('Переключите раскладку')
     },
   )
+
+  test.each([
+    ['lesson print', 'урок «Первый»'],
+    ['rent on oslo', 'аренда на oslo'],
+    ['delivery of gem', 'доставка: самоцвет'],
+    ['payment', 'платёж'],
+  ])("translates the statement's entry %s", (memo, expected) => {
+    expect(
+      memoText(
+        memo,
+        (text, values) => catalogue.text(text, values) ?? text,
+        () => 'Первый',
+      ),
+    ).toBe(expected)
+  })
+
+  test.each([
+    'The connection to ws://127.0.0.1:8080/api/v1/socket was lost: it was closed',
+    'The request may have taken effect. Retry it if that is safe, or use an idempotency key.',
+    '1: "title" is missing',
+    'Correct it. The last valid version stays in use.',
+    'Cannot use "?" as a class name',
+  ])('translates the error %s', (english) => {
+    expect(catalogue.message(english)).not.toMatch(/[a-z] [a-z]/i)
+  })
 
   test('explains Russian quotation marks', async () => {
     const { feedback } = await grade('print', 'console.log(«Hello, world»)')

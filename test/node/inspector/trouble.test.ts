@@ -1,8 +1,10 @@
 // The statistics from which the overview and doctor name hung handlers, backlogs and crash loops.
 import { expect, test } from 'vitest'
+import { defineEntity, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { serviceCheck } from '../../../node/service/doctor/cluster-checks.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+import { temporaryFolder } from '../../actors/ledger/support.ts'
 import { app, printer, twin } from './trouble-app.ts'
 
 test('a hung handler is a problem for doctor', async () => {
@@ -15,6 +17,21 @@ test('a hung handler is a problem for doctor', async () => {
   const findings = (await cluster.through<any[]>(check)).filter((one) => one.check === 'stuck work')
   expect(findings).toMatchObject([
     { level: 'problem', message: expect.stringContaining('"probe" of twin/pump') },
+  ])
+})
+
+test('an entity that cannot be indexed is a problem for doctor', async () => {
+  const options = { data: temporaryFolder(), threads: 0 }
+  const spec = { state: () => ({ name: '' }), on: { rename: ({ state }, name) => void (state.name = name) } }
+  const earlier = await startNode(options)
+  await earlier.entity(defineEntity('user', spec), 'ada').ask('rename', null)
+  await earlier.stop()
+  await using node = await startNode(options)
+  const user = defineEntity('user', { ...spec, index: ({ name }) => ({ name: name.toLowerCase() }) })
+  await expect(node.query(user, {})).rejects.toMatchObject({ code: 'index-incomplete' })
+  const findings = await (serviceCheck as any).run({}, { node, app: { state: { node } } })
+  expect(findings.filter((one) => one.check === 'indexes' && one.level !== 'ok')).toMatchObject([
+    { level: 'problem', message: expect.stringContaining('cannot index 1 of') },
   ])
 })
 

@@ -45,7 +45,7 @@ export function Navigation({
                   requestAnimationFrame(() => reveal(currentTarget.parentElement))
                 }
               >
-                {group}
+                {t(group)}
               </summary>
               <div>{members.map(link)}</div>
             </details>

@@ -59,7 +59,7 @@ export function Sidebar({
             aria-label={t('Sign out')}
             title={t('Sign out')}
             onClick={() =>
-              void signOut().catch(() => toast('Cannot sign out: the node is unreachable', 'bad'))
+              void signOut().catch(() => toast(t('Cannot sign out: the node is unreachable'), 'bad'))
             }
           >
             <Icon name="exit" />
