@@ -9,6 +9,7 @@ const options: Record<keyof ActorDefinition['spec'], true> = {
   breakerKey: true,
   carries: true,
   checksEvents: true,
+  hasBuiltInHandlers: true,
   child: true,
   concurrency: true,
   connections: true,

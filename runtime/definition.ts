@@ -1,4 +1,5 @@
 // Validates actor definitions and compiles their handler tables.
+import { hidingNested } from './faults/nested-faults.ts'
 import { copyData } from './durable/state/copy-data.ts'
 import { Fault } from './fault.ts'
 import { escapeText } from './faults/escape.ts'
@@ -58,8 +59,9 @@ function compileHandler(name: string, run: Handler['run'], { spec, isAtomic }: H
   // What an entity puts into its state must not be shared with a sender in the same thread.
   const onCopy: Handler['run'] = (self, payload) => run(self, copyData(payload))
   const declaresPayload = run.length > 1
+  const own = isAtomic ? onCopy : run
   return {
-    run: isAtomic ? onCopy : run,
+    run: spec.hasBuiltInHandlers === true ? own : hidingNested(own),
     isAsync,
     isGenerator,
     mayWait,

@@ -1,4 +1,6 @@
 // The one decision whether a client may do something with an actor, a topic or a query, whatever the channel.
+import { planQuery } from '../features/queries/query-plan.ts'
+import { hideIfNested } from '../../runtime/faults/nested-faults.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { asRefusal, classifyAppFault } from '../../runtime/faults/look-alikes.ts'
@@ -150,6 +152,7 @@ async function counted<T>(
     operation.end(
       Fault.wrap(error, 'request-failed', `Cannot check the access to "${escapeText(path, 100)}"`),
     )
+    hideIfNested(error)
     // A refused watch must lose its value.
     if (isMessage !== true) throw asRefusal(error)
     classifyAppFault(error, host, path)
@@ -166,7 +169,12 @@ function refusalOf(
   const actor = escapeText(path, 100)
   if (rules.length > 0) return `is refused by the app's rule for "${actor}"`
   if (node.apps.access.hasRole(caller, 'view')) return undefined
-  return `has no access rule for "${escapeText(message?.name ?? operation, 100)}" of "${actor}"`
+  const missing = `has no access rule for "${escapeText(message?.name ?? operation, 100)}" of "${actor}"`
+  if (message === undefined) return missing
+  const { name } = Object(message.payload) as { name?: unknown }
+  return message.name === 'signal' && typeof name === 'string' && isRun(node, path)
+    ? `has no access rule for the signal "${escapeText(name, 100)}" of "${actor}"; a rule must list it in "signals"`
+    : `${missing}; a rule must list it in "messages"`
 }
 
 /**
@@ -187,21 +195,27 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
     .toSorted(byPrecedence)
   const unchecked = rules.filter(({ allows }) => allows === undefined)
   const rule = unchecked.find(({ query }) => query === true) ?? unchecked[0] ?? rules[0]
-  await access.authorize(caller, {
-    action: rule ? `query ${type}` : 'query',
-    role: rule?.role ?? 'view',
-    resource: type,
-  })
+  await access.authorize(
+    caller,
+    {
+      action: rule ? `query ${type}` : 'query',
+      role: rule?.role ?? 'view',
+      resource: type,
+    },
+    `has no access rule for queries of "${escapeText(type, 100)}"; a rule must have "query"`,
+  )
   const narrow = rule?.query
   const narrowed =
     rule !== undefined && typeof narrow === 'function'
-      ? await counted(node, { rule, caller, path: type }, () =>
-          inTime(node.runtime.host.clock, accessRuleMsMax, narrow(contextOf(node, caller))),
+      ? await counted(node, { rule, caller, path: type }, async () =>
+          checkedScope(
+            type,
+            await inTime(node.runtime.host.clock, accessRuleMsMax, narrow(contextOf(node, caller))),
+          ),
         )
       : {}
   return {
-    // A function that returns nothing must fail the query, and not widen it.
-    scope: narrowed ?? null,
+    scope: narrowed,
     mayShow:
       rule?.allows &&
       ((path) =>
@@ -212,6 +226,24 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
             (await allowingRules(node, { caller, operation: 'query', message: undefined, path }, rules))
               .length > 0,
         )),
+  }
+}
+
+/** Blames the rule for what its function has returned, and not the caller's query. @throws {Fault} `query-invalid` */
+function checkedScope(type: string, scope: unknown): unknown {
+  try {
+    // A function that returns nothing must fail the query, and not widen it.
+    planQuery(type, {}, scope ?? null)
+    return scope
+  } catch (error) {
+    if (!Fault.is(error)) throw error
+    throw new Fault(
+      'query-invalid',
+      `Cannot use the result of the "query" function in the access rule for "${type}". ${error.message}`,
+      {
+        hint: 'Return conditions as for "where", or throw a Fault to refuse the caller.',
+      },
+    )
   }
 }
 

@@ -1,4 +1,5 @@
 // Counts the outcome of each call of an app's command.
+import { hideIfNested } from '../../runtime/faults/nested-faults.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import type { Host } from '../../runtime/cell.ts'
@@ -18,6 +19,8 @@ export async function runCounted(
     meter.load?.note(undefined, { caller: context.caller.id })
   const fail = (error: unknown): never => {
     classifyAppFault(error, host, host.name)
+    // Nobody reads the fault of a cancelled call, and a hidden fault would be logged.
+    if (!context.signal.aborted) hideIfNested(error)
     // A shared read that turns out to need its caller ends with this code, and runs again for each watcher.
     const isRepeated = 'watched' in context && Fault.is(error) && error.code === 'access-lost'
     if (!context.signal.aborted && !isRepeated)

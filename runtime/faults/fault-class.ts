@@ -2,7 +2,7 @@
 import { faultDetails } from './fault-details.ts'
 import { describeCauses, describeThrown, installHint } from './thrown.ts'
 import { recordedKindOf, setSource, sourceOf } from './fault-source.ts'
-import { isShown, setShown, textMarkOf } from './text-mark.ts'
+import { setShown, textMarkOf, withTextOf } from './text-mark.ts'
 import type { FaultDetails } from './fault-details.ts'
 import type { Thrown } from './thrown.ts'
 
@@ -85,7 +85,7 @@ export class Fault extends Error {
           ...(cause === undefined ? {} : { cause: causeError(cause) }),
         }),
     )
-    return setSource(setShown(fault, isShown(record)), sourceOf(record))
+    return setSource(withTextOf(fault, record), sourceOf(record))
   }
 
   /**

@@ -43,6 +43,8 @@ export type FaultTrait =
   | 'error'
   /** An app's user may read its text, which speaks only of the request or of the service's load. */
   | 'shown'
+  /** Its text speaks only of the caller or of its request, so it stays `shown` when an app's code passes it on. */
+  | 'aboutCaller'
 
 export type FaultRow = readonly [kind: FaultKind, httpStatus: number, ...traits: FaultTrait[]]
 
@@ -52,7 +54,7 @@ export type FaultCode = keyof typeof faultTable
 const invalid = ['lasting', 'settings', 'unstartable'] as const
 
 export const faultTable = {
-  'access-denied': ['refusal', 403, 'shown'],
+  'access-denied': ['refusal', 403, 'shown', 'aboutCaller'],
   'access-lost': ['refusal', 503, 'unreached', 'resumable', 'error', 'shown'],
   'act-impossible': ['refusal', 400],
   'actor-failed': ['outage', 400, 'ambiguous', 'error', 'gone'],
@@ -76,8 +78,8 @@ export const faultTable = {
   'ask-cancelled': ['refusal', 400, 'final', 'shown'],
   'ask-cycle': ['bug', 400, 'error'],
   'ask-expired': ['outage', 504, 'error', 'shown'],
-  'auth-invalid': ['refusal', 401, ...invalid, 'shown'],
-  'auth-required': ['refusal', 401, 'lasting', 'shown'],
+  'auth-invalid': ['refusal', 401, ...invalid, 'shown', 'aboutCaller'],
+  'auth-required': ['refusal', 401, 'lasting', 'shown', 'aboutCaller'],
   'authority-foreign': ['refusal', 400],
   'authority-missing': ['refusal', 400, 'unstartable'],
   'backup-damaged': ['refusal', 500, 'unreadable', 'error'],
@@ -108,7 +110,7 @@ export const faultTable = {
   'cluster-secret-wrong': ['refusal', 400, 'settings'],
   'cluster-unfinalized': ['refusal', 400, 'shown'],
   'cluster-unreachable': ['refusal', 503, 'unreached', 'resumable', 'error'],
-  'command-cancelled': ['refusal', 400, 'final', 'shown'],
+  'command-cancelled': ['refusal', 400, 'final', 'shown', 'aboutCaller'],
   'command-failed': ['refusal', 500, 'error'],
   'command-invalid': ['refusal', 400, ...invalid],
   'command-malformed': ['refusal', 400, 'unreadable'],
@@ -230,7 +232,7 @@ export const faultTable = {
   'live-unavailable': ['refusal', 503, 'unreached', 'resumable', 'error', 'lagging', 'shown'],
   'local-failed': ['refusal', 400],
   'log-invalid': ['refusal', 400, ...invalid],
-  'login-forbidden': ['refusal', 403, 'shown'],
+  'login-forbidden': ['refusal', 403, 'shown', 'aboutCaller'],
   'mailbox-full': ['outage', 429, 'error', 'shown'],
   'member-draining': ['refusal', 503, 'resumable'],
   'member-ended': ['refusal', 400],
@@ -272,7 +274,7 @@ export const faultTable = {
   'operations-full': ['refusal', 429, 'shown'],
   'option-invalid': ['refusal', 400, ...invalid, 'shown'],
   'option-unknown': ['refusal', 400, 'lasting', 'settings', 'shown'],
-  'origin-forbidden': ['refusal', 403, 'shown'],
+  'origin-forbidden': ['refusal', 403, 'shown', 'aboutCaller'],
   'outbox-full': ['outage', 429, 'ambiguous'],
   'output-full': ['refusal', 429, 'shown'],
   'passphrase-invalid': ['refusal', 400, ...invalid],
@@ -310,7 +312,7 @@ export const faultTable = {
   'queue-invalid': ['refusal', 400, ...invalid],
   'quorum-invalid': ['refusal', 400, ...invalid],
   'quorum-unreached': ['refusal', 400],
-  'rate-limited': ['refusal', 429, 'resumable', 'shown'],
+  'rate-limited': ['refusal', 429, 'resumable', 'shown', 'aboutCaller'],
   'record-too-large': ['refusal', 413, 'unwritable', 'lasting'],
   'record-unknown': ['refusal', 404, 'lasting'],
   'records-unavailable': ['outage', 503, 'unreached', 'error'],
@@ -323,8 +325,8 @@ export const faultTable = {
   'reply-lost': ['refusal', 409, 'unreached', 'resumable', 'error', 'shown'],
   'reply-misused': ['bug', 400],
   'request-failed': ['refusal', 500, 'error'],
-  'request-invalid': ['refusal', 400, ...invalid, 'shown'],
-  'request-too-large': ['refusal', 413, 'lasting', 'shown'],
+  'request-invalid': ['refusal', 400, ...invalid, 'shown', 'aboutCaller'],
+  'request-too-large': ['refusal', 413, 'lasting', 'shown', 'aboutCaller'],
   'requests-full': ['refusal', 429, 'shown'],
   'restart-expired': ['refusal', 400, 'resumable'],
   'restarts-exhausted': ['refusal', 400, 'error'],

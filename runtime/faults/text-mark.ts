@@ -16,6 +16,9 @@ type Marked = FaultLike & { readonly cause?: unknown; readonly textMark?: unknow
 /** Has the faults that were wrapped or rebuilt, since nobody has written their text here. */
 const decisions = new WeakMap<Marked, boolean>()
 
+/** Has the rebuilt faults of an app. With a code that Troupe uses too, only the mark tells them from Troupe's. */
+const markedAsOwn = new WeakSet<Marked>()
+
 export function isTextMark(value: unknown): value is TextMark {
   return value === 'own' || value === 'bug'
 }
@@ -23,6 +26,16 @@ export function isTextMark(value: unknown): value is TextMark {
 export function setShown<F extends Marked>(fault: F, shown: boolean): F {
   decisions.set(fault, shown)
   return fault
+}
+
+/** Gives a rebuilt fault what its record says about the text. */
+export function withTextOf<F extends Marked>(fault: F, record: Marked): F {
+  if (record.textMark === 'own') markedAsOwn.add(fault)
+  return setShown(fault, isShown(record))
+}
+
+export function hasAppText(fault: Marked): boolean {
+  return sourceOf(fault) !== 'troupe' || markedAsOwn.has(fault)
 }
 
 export function isShown(fault: Marked): boolean {
@@ -41,6 +54,7 @@ export function isShown(fault: Marked): boolean {
 /** @param record of that fault, without a mark */
 export function textMarkOf(fault: Marked, record: Marked): TextMark | undefined {
   const shown = isShown(fault)
+  if (shown && hasAppText(fault) && !hasAppText(record)) return 'own'
   if (shown === isShown(record)) return undefined
   return shown ? 'own' : 'bug'
 }

@@ -1,4 +1,5 @@
 // Calls a handler through payload validation, interceptors and stream production.
+import { hideIfNested } from '../faults/nested-faults.ts'
 import { inTrace } from '../diagnostics/active-trace.ts'
 import { noteStarted } from '../durable/keys/ask-order.ts'
 import { inContextOf } from '../context.ts'
@@ -95,6 +96,9 @@ async function withStartHooks({ cell, self }: Invocation, result: unknown): Prom
   try {
     await cell.definition.spec.recovered?.(self, { seq: cell.extras.durable?.seq ?? 0 })
     await cell.definition.spec.started?.(self)
+  } catch (error) {
+    hideIfNested(error)
+    throw error
   } finally {
     open.isInStartHook = false
   }
@@ -106,7 +110,12 @@ async function produce({ cell, envelope }: Invocation, result: unknown): Promise
   if (Symbol.asyncIterator in Object(source)) {
     if (cell.atomic?.isOpenFor(envelope) === true)
       throw streamMisused(cell, envelope, 'the streams of an entity must be readOnly')
-    await findCall(cell, envelope.call?.id)?.produce(source as AsyncIterable<unknown>)
+    await findCall(cell, envelope.call?.id)
+      ?.produce(source as AsyncIterable<unknown>)
+      .catch((error: unknown) => {
+        hideIfNested(error)
+        throw error
+      })
     return
   }
   const isPassedOn = cell.isStashing || cell.extrasIfAny?.work?.isDeferred(envelope) === true

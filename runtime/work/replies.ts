@@ -1,4 +1,5 @@
 // Deferred and forwarded replies.
+import { hideIfNested } from '../faults/nested-faults.ts'
 import { transactionInvalid } from '../durable/transaction/protocol.ts'
 import { replying } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
@@ -142,6 +143,8 @@ async function relay(
     ask.operation?.sentBy(cell)
     origin.settle(await ask.promise)
   } catch (error) {
+    // A pool's worker stands for the pool.
+    if (cell.definition.pool === undefined) hideIfNested(error)
     origin.refuse(Fault.wrap(error, 'handler-failed', `Cannot forward to "${target.path}"`))
   }
 }

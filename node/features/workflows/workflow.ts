@@ -102,6 +102,7 @@ export function defineWorkflow<
     events: historyEvents,
     retriesAsks: true,
     checksEvents: true,
+    hasBuiltInHandlers: true,
     index: index === undefined ? runFields : indexWith(index as never),
     ...(indexVersion !== undefined && { indexVersion }),
     ...(view && {

@@ -1,4 +1,5 @@
 // Assembles the Fastify server: request checks, error responses, the API and the apps' routes.
+import { hidingNested } from '../../../runtime/faults/nested-faults.ts'
 import { fastifyCookie } from '@fastify/cookie'
 import { fastify } from 'fastify'
 import { escapeText } from '../../../runtime/faults/escape.ts'
@@ -164,6 +165,7 @@ async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContex
   for (const { spec, context } of node.apps.running) {
     await http.register(async (scope) => {
       if (!monitoringApps.has(spec.name)) countRoutes(scope, node.runtime.host.operations)
+      scope.addHook('onRoute', (route) => void (route.handler = hidingNested(route.handler)))
       const added: unknown = spec.routes?.(scope, context)
       // A returned Fastify instance is a thenable that must not be awaited here.
       if (added instanceof Promise) await added

@@ -3,6 +3,7 @@
 // An attempt's start is committed before its function runs, so that a recovery knows of every effect that may have
 // happened. Its result waits in memory until the driver records it. A step that the history shows as running, and that
 // has no attempt here, was interrupted by a crash or a move, or waits for its child.
+import { hideIfNested } from '../../../../runtime/faults/nested-faults.ts'
 import { classifyAppFault } from '../../../../runtime/faults/look-alikes.ts'
 import { derivedKeys } from '../../../../runtime/durable/keys/derived-keys.ts'
 import { recreationMetadata } from '../../../../runtime/durable/existence.ts'
@@ -389,6 +390,7 @@ export class StepRunner {
       } catch (error) {
         ends?.('threw', error)
         classifyAppFault(error, localRef(this.#self.ref).host, this.#self.path)
+        if (error !== controller.signal.reason && error !== stopped.reason) hideIfNested(error)
         const failure = thrownBy(attempt, error)
         // A declared refusal is an answer, and an attempt that was told to stop has not failed.
         if (!stopped.aborted && !controller.signal.aborted)
