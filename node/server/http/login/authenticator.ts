@@ -67,18 +67,7 @@ export class Authenticator {
       isChecking = true
       try {
         const now = await finding
-        if (
-          now.id !== caller.id ||
-          now.kind !== caller.kind ||
-          !caller.roles.every((role) => now.roles.includes(role))
-        )
-          throw new Fault(
-            'auth-required',
-            'Cannot continue: the token has expired, or its access was revoked',
-            {
-              hint: 'Log in again.',
-            },
-          )
+        requireSameLogin(caller, now)
         await recheck(now)
       } catch (error) {
         revoked(Fault.wrap(error, 'request-failed', 'Cannot check the token'))
@@ -86,6 +75,11 @@ export class Authenticator {
       isChecking = false
     }
     return this.#checks.add(login, (finding) => void check(finding))
+  }
+
+  /** For a write on an open connection, which must not wait for the next check of `watch`. @throws {Fault} `auth-required` */
+  async confirm({ token, request }: Login, caller: Caller): Promise<void> {
+    requireSameLogin(caller, await this.authenticate(token, request))
   }
 
   /** The cookie for a token. The administrator token itself is never stored in a browser. */
@@ -131,6 +125,18 @@ export class Authenticator {
       isEqual(token, Buffer.from(this.#session(expiresMs)))
     )
   }
+}
+
+function requireSameLogin(caller: Caller, now: Caller): void {
+  if (
+    now.id === caller.id &&
+    now.kind === caller.kind &&
+    caller.roles.every((role) => now.roles.includes(role))
+  )
+    return
+  throw new Fault('auth-required', 'Cannot continue: the token has expired, or its access was revoked', {
+    hint: 'Log in again.',
+  })
 }
 
 function isEqual(text: string, secret: Buffer): boolean {

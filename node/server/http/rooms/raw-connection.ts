@@ -29,6 +29,8 @@ export interface SocketTarget {
   readonly caller: Caller
   readonly hasOwnLogin: boolean
   readonly params: Readonly<Record<string, string>>
+  /** Rejects if the caller's login has ended. */
+  confirmLogin(this: void): Promise<void>
 }
 
 export class RawConnection implements Peer {
@@ -41,6 +43,9 @@ export class RawConnection implements Peer {
   readonly #window: number
   /** Frames that were read before the pause took effect. */
   readonly #waiting: (string | Uint8Array)[] = []
+  /** Frames that wait for a check of the login. A check is running whenever there are any. */
+  readonly #unchecked: (string | Uint8Array)[] = []
+  readonly #confirmLogin: () => Promise<void>
   #phase: 'joining' | 'open' | 'ended' = 'joining'
   #unanswered = 0
   /** Set when the client has gone. Its last frames are still delivered. */
@@ -49,12 +54,13 @@ export class RawConnection implements Peer {
   constructor(
     socket: WebSocket,
     context: HttpContext,
-    { definition, link, caller, hasOwnLogin, params }: SocketTarget,
+    { definition, link, caller, hasOwnLogin, params, confirmLogin }: SocketTarget,
   ) {
     const { random } = context.node.runtime.host
     this.#socket = socket
     this.#context = context
     this.#link = link
+    this.#confirmLogin = confirmLogin
     this.#limits = new ConnectionLimits(definition.spec.connections ?? {}, clockOf(context.node))
     this.#window = definition.messagesMax < mailboxMessagesDefault ? 1 : framesAhead
     this.#number = link.join(
@@ -113,8 +119,23 @@ export class RawConnection implements Peer {
     if (this.#phase === 'ended') return
     try {
       this.#limits.countFrame(data.length)
-      this.#waiting.push(isBinary ? new Uint8Array(data) : data.toString())
-      this.#forward()
+      this.#unchecked.push(isBinary ? new Uint8Array(data) : data.toString())
+      if (this.#unchecked.length === 1) void this.#checkLogin()
+      else this.#forward()
+    } catch (error) {
+      this.failed(error)
+    }
+  }
+
+  /** One check covers all frames that arrived before it began. */
+  async #checkLogin(): Promise<void> {
+    try {
+      while (this.#unchecked.length > 0 && this.#phase !== 'ended') {
+        const count = this.#unchecked.length
+        await this.#confirmLogin()
+        for (const frame of this.#unchecked.splice(0, count)) this.#waiting.push(frame)
+        this.#forward()
+      }
     } catch (error) {
       this.failed(error)
     }
@@ -123,8 +144,9 @@ export class RawConnection implements Peer {
   #forward(): void {
     if (this.#phase !== 'open') return
     for (const frame of this.#waiting.splice(0, this.#window - this.#unanswered)) void this.#send(frame)
-    if (this.#departure !== undefined && this.#unanswered === 0) this.closed(1000, '')
-    else if (this.#waiting.length > 0) this.#socket.pause()
+    if (this.#departure !== undefined && this.#unanswered + this.#unchecked.length === 0)
+      this.closed(1000, '')
+    else if (this.#waiting.length > 0 || this.#unchecked.length > framesAhead) this.#socket.pause()
     else if (this.#socket.isPaused) this.#socket.resume()
   }
 

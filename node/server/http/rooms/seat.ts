@@ -29,6 +29,8 @@ export interface SeatChannel {
   readonly controller: AbortController
   readonly socket: WebSocket
   readonly otherReleases: OtherReleases | undefined
+  /** @throws {Fault} `auth-required` the caller's login has ended */
+  confirmLogin(): Promise<void>
   /** Keeps the order with the client's other messages to this receiver. */
   inOrder(path: string, accept: () => Promise<void>): Promise<void>
   /** Ends the socket's operations that deliver this entity's data. The room itself decides on seats that are still joining. */
@@ -45,6 +47,8 @@ export interface SeatRequest {
 }
 
 interface SeatFrame {
+  /** Counts the seat's frames from 1. */
+  readonly number: number
   readonly name: string
   readonly payload: unknown
   /** The payload as the client has sent it. */
@@ -64,6 +68,9 @@ export class Seat implements Peer {
   #phase: 'joining' | 'admitted' | 'ended' = 'joining'
   #backlogBytes = 0
   #unconfirmedBytes = 0
+  #framesReceived = 0
+  /** One check of the login covers all frames that arrived before it began. */
+  #framesWithLogin = 0
 
   constructor(node: Node, channel: SeatChannel, { entity, link, id, data, secret, opened }: SeatRequest) {
     this.opened = () => {
@@ -101,6 +108,7 @@ export class Seat implements Peer {
         throw liveUnavailable(this.#entity.path, 'it is too far behind this client')
       this.#backlogBytes += weight
       const frame = {
+        number: ++this.#framesReceived,
         name: messageName(readName('message', name)),
         json,
         payload: decodePayload(json, 'exact'),
@@ -175,6 +183,11 @@ export class Seat implements Peer {
 
   async #forward(frame: SeatFrame, weight: number): Promise<void> {
     try {
+      if (frame.number > this.#framesWithLogin) {
+        const received = this.#framesReceived
+        await this.#channel.confirmLogin()
+        this.#framesWithLogin = received
+      }
       await this.#authorize(frame)
       this.#link.tell(this.#number, frame.name, frame.payload)
       if ((this.#unconfirmedBytes += weight) >= confirmBytes) void this.#confirm()

@@ -76,6 +76,9 @@ export async function acceptSocket(
       caller,
       hasOwnLogin: endpoint.authenticate !== undefined,
       params,
+      // An endpoint's own login may be as costly as a password hash, so it is only repeated periodically.
+      confirmLogin: () =>
+        endpoint.authenticate === undefined ? authenticator.confirm(login, caller) : Promise.resolve(),
     })
     connection.listen()
     socket.on(

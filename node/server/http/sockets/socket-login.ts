@@ -85,6 +85,11 @@ export class SocketLogin {
     return true
   }
 
+  /** @throws {Fault} `auth-required` the operation's token no longer gives that caller */
+  confirm({ token }: Claim, caller: Caller): Promise<void> {
+    return this.#context.authenticator.confirm({ token, request: this.#request }, caller)
+  }
+
   withAddress(caller: Caller): Caller {
     return this.#context.guard.withAddress(caller, this.#request)
   }

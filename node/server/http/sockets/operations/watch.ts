@@ -84,6 +84,7 @@ export class WatchOperation extends PacedOperation {
       seats: this.socketSeats,
       seated: (seat) => void seats.set(id, seat),
       admitted: () => undefined,
+      confirmLogin: () => session.login.confirm(this, caller),
       inOrder: (path, accept) => intake.inOrder(path, accept),
       endAll(path, fault) {
         for (const other of operations.values()) if (other.subject === path) other.closedByRoom(fault)
