@@ -73,6 +73,11 @@ export const app = defineApp({
   name: 'arena',
   requires: ['identity'],
   entities: [match],
-  access: { match: { role: 'user', presence: true, watch: true, query: true, messages: ['steer'] } },
+  access: {
+    match: [
+      { role: 'user', presence: true, watch: true, messages: ['steer'] },
+      { role: 'user', query: true },
+    ],
+  },
   web: { dir: new URL('dist/', import.meta.url) },
 })

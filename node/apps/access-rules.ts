@@ -104,7 +104,8 @@ function checkShape(app: string, glob: string, rule: object, shape: Shape): void
         `its rule for "${glob}" cannot have "${key}"`,
         `Use: ${Object.keys(shape).join(', ')}.`,
       )
-    if (value === undefined && key !== 'role') continue
+    // An `allows` that is undefined by mistake, as after a wrong import, would open the rule to everybody.
+    if (value === undefined && key !== 'role' && key !== 'allows') continue
     if (!kinds.includes(Array.isArray(value) ? 'list' : typeof value))
       throw appInvalid(app, `its rule for "${glob}" has no valid "${key}"`, `Use a ${kinds.join(' or a ')}.`)
   }

@@ -15,7 +15,7 @@ export interface TypeProblem extends ExposureProblem {
 /** At most one problem of each kind for each type. */
 export function* looseRules(app: App, apps: readonly App[]): Generator<TypeProblem> {
   for (const [definition, rules] of rulesByDefinition(app, apps))
-    for (const find of [missingSchemas, unnamedSignals, rivalQueries]) {
+    for (const find of [missingSchemas, unnamedSignals, seatlessQueries, rivalQueries]) {
       const found = find(definition, rules, apps)
       if (found !== undefined) yield { ...found, type: definition.name }
     }
@@ -49,6 +49,18 @@ function unnamedSignals(definition: ActorDefinition, rules: readonly Rule[]): Ex
   return {
     problem: `a rule opens "signal" of "${definition.name}" without naming the signals`,
     hint: `In that rule, replace 'signal' in "messages" by: signals: ['NAME'].`,
+  }
+}
+
+/** All else in a `presence` rule needs a seat. A query reads many rooms without asking them, so it cannot check one. */
+function seatlessQueries(definition: ActorDefinition, rules: readonly Rule[]): ExposureProblem | undefined {
+  const isLoose = rules.some(
+    ({ presence, query, allows }) => presence === true && query === true && allows === undefined,
+  )
+  if (!admitsByHandler(definition) || !isLoose) return undefined
+  return {
+    problem: `a rule with "presence" opens queries of "${definition.name}", which also show the rooms where the caller has no seat`,
+    hint: 'Narrow them with a "query" function. To list every room, move "query: true" to a rule of its own.',
   }
 }
 

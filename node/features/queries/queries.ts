@@ -107,6 +107,8 @@ export async function runQuery(
   const { offset = 0, limit = 0 } = query
   const end = hasMore ? offset + limit : plan.limit
   const last = hasMore ? found[end - 1] : undefined
+  // The backlog counts the entities of the whole type.
+  const seesAllRows = mayShow === undefined && Object.keys(scope ?? {}).length === 0
   return {
     rows: found.slice(offset, end).map(({ id, data }) => ({
       key: decodeKey(id.slice(type.length + 1)) ?? '',
@@ -120,7 +122,7 @@ export async function runQuery(
       query.limit,
     ),
     isComplete,
-    ...(!isComplete && { waiting: waitingIn(parts) }),
+    ...(!isComplete && seesAllRows && { waiting: waitingIn(parts) }),
   }
 }
 

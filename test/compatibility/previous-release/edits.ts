@@ -21,6 +21,13 @@ function addSchemas(file: string, type: string, schemas: string): Edit {
 
 export const edits: readonly Edit[] = [
   {
+    row: 'A `presence` rule with `query: true` and no `allows`, in a room with `connected`',
+    file: 'examples/arena/app.ts',
+    find: "{ role: 'user', presence: true, watch: true, query: true, messages: ['steer'] }",
+    replace:
+      "[{ role: 'user', presence: true, watch: true, messages: ['steer'] }, { role: 'user', query: true }]",
+  },
+  {
     row: 'A workflow with compensations, and a step that has none',
     file: 'examples/tickets/payment.ts',
     find: 'retry: { attemptsMax: 6 },',

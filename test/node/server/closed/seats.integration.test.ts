@@ -1,6 +1,9 @@
 // What the generated test leaves out: a seat's data, and a watch before the seat and during its grace period.
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { defineApp, defineEntity, startService } from 'troupe'
+import { stripTypeScriptTypes } from 'node:module'
+import { compileFunction } from 'node:vm'
+import { defineApp, defineEntity, Fault, startService } from 'troupe'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { serveInProcess } from '../../../support/serve.ts'
@@ -78,4 +81,28 @@ test("a mount grants the operators' roles that it lists", async () => {
   expect(await mayCall(['operate'], 'admin', 'ls')).toBe('access-denied')
   expect(await mayCall(undefined, 'view', 'ls')).toBe('access-denied')
   expect(() => mayCall(['clerk'], 'view', 'ls')).toThrow('mount.operatorRoles')
+})
+
+test("a member who is removed from the manual's private room loses the seat and the view", async () => {
+  const page = readFileSync(new URL('../../../../docs/build/rooms.md', import.meta.url), 'utf8')
+  const [, example] = /## A private room.*?```ts\n(.*?)```/s.exec(page)
+  const body = stripTypeScriptTypes(example)
+    .replaceAll(/^import .*/gm, '')
+    .replace('export const app =', 'return')
+  const imports = { defineApp, defineEntity, Fault, z }
+  const clubs = compileFunction(body, Object.keys(imports))(...Object.values(imports))
+  await using service = await serveInProcess({ apps: [app, clubs] })
+  const [ada, bob] = ['ada', 'bob'].map((user) => service.client(user).entity('club', 'one'))
+  await ada.ask('create', ['bob'])
+  const seat = bob.presence()
+  await seat.caughtUp()
+  await expect(bob.ask('remove', 'ada')).rejects.toMatchObject({ code: 'club-denied' })
+  await ada.ask('remove', 'bob')
+  await expect.poll(() => seat.state.error?.code).toBe('connection-closed')
+  await expect(bob.ask('say', 'hello')).rejects.toMatchObject({ code: 'access-denied' })
+  const watch = bob.watch()
+  await expect.poll(() => watch.state.error?.code).toBe('access-denied')
+  const again = bob.presence()
+  await again.caughtUp()
+  expect(again.state.error.code).toBe('club-denied')
 })

@@ -73,3 +73,46 @@ test("a pool needs schemas only for its worker's payloads", async () => {
   await using service = await serve(['ready'])
   expect(await service.client('ada').actor('workers').ask('ready')).toBe(true)
 })
+
+test('a rule with presence cannot open every row of a room that admits by its handler', async () => {
+  const club = defineEntity('club', {
+    state: () => ({ members: [] }),
+    index: (state) => state,
+    connections: {},
+    on: { connected() {} },
+  })
+  const serve = (...rules) =>
+    serveInProcess({ apps: [appWith({ entities: [club], access: { club: rules } })] })
+  const seated = { role: 'user', presence: true }
+  await expect(serve({ ...seated, query: true })).rejects.toMatchObject({
+    code: 'app-invalid',
+    hint: expect.stringContaining('a rule of its own'),
+  })
+  for (const rules of [
+    [seated, { role: 'user', query: true }],
+    [{ ...seated, query: true, allows: () => true }],
+    [{ ...seated, query: ({ caller }) => ({ members: { contains: caller.id } }) }],
+  ]) {
+    await using service = await serve(...rules)
+    expect((await service.client('ada').query('club', {})).rows).toEqual([])
+  }
+})
+
+test.each([
+  { access: { account: { role: 'user', messages: ['close'], allows: undefined } } },
+  { expose: [{ path: 'account/*', role: 'user', messages: ['close'], allows: undefined }] },
+  { topics: [{ topic: 'news', role: 'user', allows: undefined }] },
+])('an undefined allows is refused: %j', (spec) => {
+  expect(() => appWith(spec)).toThrow('no valid "allows"')
+})
+
+test('a refusal names the key that a rule lacks', async () => {
+  const app = appWith({ access: { order: { role: 'user', signals: ['cancelled'] } } })
+  await using service = await serveInProcess({ apps: [app] })
+  const client = service.client('ada')
+  await expect(client.query('account', {})).rejects.toThrow('queries of "account"; a rule must have "query"')
+  await expect(client.entity('account', 'a').ask('close')).rejects.toThrow(/"close".*"messages"/)
+  await expect(client.entity('order', 'a').ask('signal', { name: 'paid' })).rejects.toThrow(
+    /"paid".*"signals"/,
+  )
+})
