@@ -4,7 +4,7 @@ import { modelRequestMsMax } from './keys/accounting.ts'
 import { internalKey } from './keys/key-store.ts'
 import { ChatCollector, normalizeChat } from './protocol/chat-collector.ts'
 import { badResponse } from './protocol/errors.ts'
-import { parseResponse } from './protocol/events.ts'
+import { keepAliveFrame, parseResponse } from './protocol/events.ts'
 import { PartCollector } from './protocol/reply-parts.ts'
 import { newId } from './system-sources.ts'
 import type { Self } from 'troupe'
@@ -78,7 +78,7 @@ export async function complete(
       mode,
       onEnd: (ended) => (costUsd = ended.costUsd),
       write(frames) {
-        hasStreamed = true
+        hasStreamed ||= frames !== keepAliveFrame
         collect(frames)
         return undefined
       },

@@ -1,7 +1,9 @@
 // Serves an OpenAI client from an Anthropic provider.
-import { untranslatable } from './errors.ts'
+import { inOriginalOrder, isThinking, thinkingWithOrder } from './block-order.ts'
+import { badResponse, untranslatable } from './errors.ts'
 import { isObject, parseJson } from './json.ts'
 import { annotationOf, describeBlock } from './part-details.ts'
+import { reduceSchema } from './reduce-schema.ts'
 import type {
   Block,
   ChatMessage,
@@ -16,11 +18,23 @@ import type {
   ToolCall,
 } from './types.ts'
 
-const finishReasons: Record<string, string> = {
-  max_tokens: 'length',
-  model_context_window_exceeded: 'length',
-  tool_use: 'tool_calls',
-  refusal: 'content_filter',
+/** The stop reasons of a usable reply. Any other, such as `schema_enforcement_failed`, is a failure. */
+const finishReasons: ReadonlyMap<string, string> = new Map([
+  ['end_turn', 'stop'],
+  ['stop_sequence', 'stop'],
+  ['tool_use', 'tool_calls'],
+  ['max_tokens', 'length'],
+  ['model_context_window_exceeded', 'length'],
+  ['pause_turn', 'length'],
+  ['server_timeout', 'length'],
+  ['compaction', 'length'],
+  ['refusal', 'content_filter'],
+])
+
+export function checkStopReason(event: StreamEvent): void {
+  const reason = (event.delta ?? event).stop_reason
+  if (reason && !finishReasons.has(reason))
+    throw badResponse(`it ended with "${reason.slice(0, 60)}"`, { blame: 'unsuitable' })
 }
 
 export function request(input: RequestBody): Json {
@@ -53,6 +67,12 @@ export function request(input: RequestBody): Json {
   if (body.response_format?.type === 'json_object')
     system.push({ type: 'text', text: 'Reply with one JSON object and nothing else.' })
   const schema = body.response_format?.json_schema?.schema
+  const reduced = schema && reduceSchema(schema)
+  if (schema && !reduced)
+    system.push({
+      type: 'text',
+      text: `Reply with nothing but JSON of this schema: ${JSON.stringify(schema)}`,
+    })
   return {
     messages,
     system: system.length > 0 ? system : undefined,
@@ -64,15 +84,21 @@ export function request(input: RequestBody): Json {
     inference_geo: body['inference_geo'] ?? undefined,
     stop_sequences: body['stop'] ? [body['stop']].flat() : undefined,
     ...(body.tools?.length && {
-      tools: body.tools.map(({ function: { name, description, parameters, strict } }) => ({
-        name,
-        description: description ?? undefined,
-        strict: strict ?? undefined,
-        input_schema: { type: 'object', ...parameters },
-      })),
+      tools: body.tools.map(toolOf),
       tool_choice: toolChoice(body),
     }),
-    output_config: schema && { format: { type: 'json_schema', schema } },
+    output_config: reduced && { format: { type: 'json_schema', schema: reduced } },
+  }
+}
+
+function toolOf({ function: tool }: NonNullable<ChatRequest['tools']>[number]): Json {
+  const schema = { type: 'object', ...(tool.parameters ?? (tool.strict && { properties: {} })) }
+  const reduced = tool.strict ? reduceSchema(schema) : undefined
+  return {
+    name: tool.name,
+    description: tool.description ?? undefined,
+    strict: tool.strict ? reduced !== undefined : (tool.strict ?? undefined),
+    input_schema: reduced ?? schema,
   }
 }
 
@@ -103,10 +129,10 @@ function blocksOf(message: ChatMessage, name: string | undefined): Json[] {
     return [
       { type: 'tool_result', tool_use_id: tool_call_id, content: blocks.length > 0 ? blocks : undefined },
     ]
-  const said = [...blocks, ...(tool_calls ?? []).map(earlierToolUseOf)]
-  return said.length === 0
-    ? []
-    : [...(thinking_blocks ?? []), ...(name ? [{ type: 'text', text: `${name}:` }] : []), ...said]
+  const calls = (tool_calls ?? []).map(earlierToolUseOf)
+  if (blocks.length + calls.length === 0) return []
+  const label = name ? [{ type: 'text', text: `${name}:` }] : []
+  return inOriginalOrder(thinking_blocks ?? [], [...label, ...blocks], calls)
 }
 
 /** A conversation can hold a call whose arguments were not a JSON object, which Anthropic cannot represent. */
@@ -166,17 +192,15 @@ export function usageOf({ input, output, cacheRead = 0 }: Tokens): Record<string
   }
 }
 
-const isThinking = ({ type }: Block) => type === 'thinking' || type === 'redacted_thinking'
-
 export function response(body: unknown, tokens: Tokens, _request: RequestBody, atMs: number): Json {
   const { id, model, content, stop_reason } = body as MessagesResponse
   const choice = {
     index: 0,
     message: {
       ...assistantMessageOf(content),
-      ...(content.some(isThinking) && { thinking_blocks: content.filter(isThinking) }),
+      ...(content.some(isThinking) && { thinking_blocks: thinkingWithOrder(content) }),
     },
-    finish_reason: finishReasons[stop_reason] ?? 'stop',
+    finish_reason: finishReasons.get(stop_reason) ?? 'stop',
   }
   return {
     id,
@@ -193,7 +217,7 @@ export function stream({ stream_options }: RequestBody, atMs: number): StreamEnc
   const chunk = (delta: Json, finish_reason: string | null = null): StreamEvent[] => [
     { ...head, choices: [{ index: 0, delta, finish_reason }] },
   ]
-  const thoughts: Block[] = []
+  const blocks: Block[] = []
   let index = -1
   let lacksArguments = false
   const argumentsChunk = (text: string) => {
@@ -207,11 +231,12 @@ export function stream({ stream_options }: RequestBody, atMs: number): StreamEnc
         head.model = message.model ?? ''
         return chunk({ role: 'assistant', content: '' })
       }
-      if (block && isThinking(block)) thoughts.push({ ...block })
-      const thought = thoughts.at(-1)
-      if (thought?.type === 'thinking') {
-        thought.thinking += delta?.thinking ?? ''
-        thought.signature = delta?.signature ?? thought.signature
+      if (block) blocks.push({ ...block })
+      const open = blocks.at(-1)
+      if (open?.type === 'text') open.text += delta?.text ?? ''
+      if (open?.type === 'thinking') {
+        open.thinking += delta?.thinking ?? ''
+        open.signature = delta?.signature ?? open.signature
       }
       if (block?.type === 'tool_use') {
         lacksArguments = true
@@ -226,7 +251,8 @@ export function stream({ stream_options }: RequestBody, atMs: number): StreamEnc
       if (delta?.text) return chunk({ content: delta.text })
       if (!delta?.stop_reason) return []
       // The blocks are sent once and whole, because SDKs replace unknown fields instead of appending to them.
-      return chunk(thought ? { thinking_blocks: thoughts } : {}, finishReasons[delta.stop_reason] ?? 'stop')
+      const thinking = blocks.some(isThinking) ? { thinking_blocks: thinkingWithOrder(blocks) } : {}
+      return chunk(thinking, finishReasons.get(delta.stop_reason))
     },
     end: (tokens) =>
       stream_options?.include_usage ? [{ ...head, choices: [], usage: usageOf(tokens) }] : [],

@@ -1,6 +1,7 @@
 // One call to one target: sends the request, relays the response and counts its tokens.
 import { Fault } from 'troupe'
 import { checkFinished, normalizeChat } from '../protocol/chat-collector.ts'
+import { checkStopReason } from '../protocol/chat-to-messages.ts'
 import { badResponse, budgetEnded } from '../protocol/errors.ts'
 import {
   doneFrame,
@@ -8,7 +9,6 @@ import {
   frame,
   hasContent,
   hasStopReason,
-  keepAliveFrame,
   outputBytesOf,
   parseResponse,
   passThrough,
@@ -19,6 +19,7 @@ import { isObject } from '../protocol/json.ts'
 import { asksForReasoning } from '../protocol/request.ts'
 import { readUsage } from '../protocol/usage.ts'
 import { providerFault } from './failures.ts'
+import { KeptAliveStream } from './keep-alive.ts'
 import { providerRequest, withOutputLimit } from './provider-request.ts'
 import { readBody } from './provider.ts'
 import { readService, requestedService } from './service.ts'
@@ -32,8 +33,8 @@ import type { Mode, ProviderRequest } from './provider-request.ts'
 import type { Target } from './routing.ts'
 import type { Service } from './service.ts'
 
-/** While a provider sends nothing that the client can be given, the client gets a comment at this interval. */
-const keepAliveMs = 5_000
+/** A request is corrected at most once for each thing that a model can refuse, and twice for its output limit. */
+const triesMax = 7
 /** Unparsed frames are kept up to this length, because their size matters only if no usage follows. */
 const unmeasuredLength = 65_536
 /** How long the gateway reads on for the usage of a finished answer that is no longer wanted. */
@@ -142,12 +143,13 @@ export class Attempt {
 
   /** Returns the response body, or the last frames of a stream. */
   async run(): Promise<string> {
-    const { signal } = this.#call
+    const { body, clock, signal } = this.#call
     const cancel = () => this.#cancel()
     signal.throwIfAborted()
     signal.addEventListener('abort', cancel)
+    const stream = body.stream ? new KeptAliveStream(clock, (text) => this.#write(text)) : undefined
     try {
-      const text = await this.#exchange()
+      const text = await this.#exchange(stream)
       const { output = 0, reasoning = 0 } = this.#reported
       const peak = this.target.peakTokens
       this.target.peakTokens = {
@@ -161,6 +163,7 @@ export class Attempt {
     } finally {
       signal.removeEventListener('abort', cancel)
       this.#usageTimer?.cancel()
+      await stream?.close()
     }
   }
 
@@ -199,11 +202,11 @@ export class Attempt {
     return hasBudget && hasClientLeft ? typicalOutputTokens : 0
   }
 
-  async #exchange(): Promise<string> {
+  async #exchange(stream: KeptAliveStream | undefined): Promise<string> {
     const { api, body: request, redaction } = this.#call
     const response = await this.#post()
     const { translations } = this.#request
-    if (request.stream) return this.#relay(response)
+    if (stream) return this.#relay(response, stream)
     this.#progress = 'stopped'
     const text = await readBody(response)
     this.#isAccepted = false
@@ -231,12 +234,13 @@ export class Attempt {
   }
 
   async #post(): Promise<ProviderResponse> {
-    const { provider, health } = this.target
+    const { provider, health, refusals } = this.target
     const { signal } = this.#upstream
     const { beta, mode, clock } = this.#call
+    let request = refusals.avoid(this.#request.body, this.#request.api === 'messages')
     for (let tries = 1; ; tries++) {
       const startedMs = this.#call.clock.now()
-      const body = withOutputLimit(this.#request, this.target, this.#limit)
+      const body = withOutputLimit({ ...this.#request, body: request }, this.target, this.#limit)
       const response = await provider
         .post(
           mode === 'compact' ? mode : this.#request.api,
@@ -271,7 +275,12 @@ export class Attempt {
         response.headers['retry-after'],
         clock.wall(),
       )
-      if (tries === 3 || response.statusCode !== 400 || !this.#fitLimit(fault.message)) throw fault
+      if (tries === triesMax || response.statusCode !== 400) throw fault
+      if (this.#fitLimit(fault.message)) continue
+      const error = fault.details?.['providerError'] as Json | undefined
+      const corrected = refusals.correct(request, String(error?.['message']))
+      if (!corrected) throw fault
+      request = corrected
     }
   }
 
@@ -305,7 +314,8 @@ export class Attempt {
   /** Reads the stop reason of a response or an event. */
   #observe(event: StreamEvent): void {
     const body = event.response ?? event
-    checkFinished(event)
+    if (this.#request.api === 'messages') checkStopReason(event)
+    else checkFinished(event)
     if (this.#request.translations.length > 0) normalizeChat(event)
     const { source, tokens } = this.#call.limit
     if (source !== 'budget' || this.#limit !== tokens) return
@@ -333,7 +343,7 @@ export class Attempt {
     }
   }
 
-  async #relay(response: ProviderResponse): Promise<string> {
+  async #relay(response: ProviderResponse, stream: KeptAliveStream): Promise<string> {
     const { api, body, redaction, signal } = this.#call
     const encoders = this.#request.translations.map((translation) =>
       translation.stream(body, this.#call.clock.wall()),
@@ -349,7 +359,7 @@ export class Attempt {
     }
     let unsent = ''
     let hasBegun = false
-    let writtenMs = this.#call.clock.now()
+    stream.begin()
     for await (const events of readEvents(response, faultOf, keepsFrames)) {
       for (const event of events) {
         this.#advance(event)
@@ -385,11 +395,9 @@ export class Attempt {
       // The opening events wait for the first content, so that another target can still take over.
       if (hasBegun && unsent !== '') {
         this.hasOutput = true
-        await this.#write(unsent)
+        await stream.write(unsent)
         unsent = ''
-      } else if (this.#call.clock.now() - writtenMs >= keepAliveMs) await this.#write(keepAliveFrame)
-      else continue
-      writtenMs = this.#call.clock.now()
+      }
     }
     if (this.#failure) throw this.#failure
     if (this.#isCutByBudget) throw budgetEnded(this.#call.limit.tokens)

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { CircuitBreaker } from './circuit-breaker.ts'
 import { costOf } from './prices.ts'
 import { Provider, invalidConfig } from './provider.ts'
+import { Refusals } from './refusals.ts'
 import { randomFraction } from '../system-sources.ts'
 import type { AppClock } from 'troupe'
 import type { GatewayConfig, ModelConfig, Price, TargetConfig } from '../config.ts'
@@ -12,6 +13,7 @@ import type { ReadSecret } from './provider.ts'
 export interface Target extends Omit<TargetConfig, 'provider'> {
   readonly provider: Provider
   readonly breaker: CircuitBreaker
+  readonly refusals: Refusals
   readonly health: { requests: number; failures: number; latencyMs: number; lastError: string }
   /** The model's own output limit, once its provider has named it in an error. */
   outputTokensMax?: number
@@ -61,6 +63,7 @@ export function buildRoutes(
       provider,
       peakTokens: old?.peakTokens,
       breaker: old?.breaker ?? new CircuitBreaker(clock, config.breaker),
+      refusals: old?.refusals ?? new Refusals(),
       health: old?.health ?? { requests: 0, failures: 0, latencyMs: 0, lastError: '' },
     }
   }

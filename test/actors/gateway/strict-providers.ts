@@ -1,4 +1,5 @@
 // Loopback providers that refuse what the hosted APIs refuse, and answer with a scripted turn.
+import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 
@@ -7,7 +8,64 @@ const pieces = (text) => text.match(/.{1,5}/gs) ?? []
 const frame = (event) => `${event.type ? `event: ${event.type}\n` : ''}data: ${JSON.stringify(event)}\n\n`
 export const modelOutputTokens = 8_192
 
-function messagesProblem({ messages, tools = [], temperature, top_p, max_tokens }) {
+const isThinking = ({ type }) => type === 'thinking'
+const withoutCaching = ({ cache_control: _, ...block }) => block
+const visible = (content) =>
+  list(content)
+    .map(withoutCaching)
+    .filter((block) => !isThinking(block))
+const digest = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16)
+
+/** A signature binds its block to the prompt, the tools, the earlier messages and the previous thinking block. */
+function signatureOf({ system, tools = [], messages }, index, position, previous) {
+  const earlier = messages.slice(0, index).map(({ role, content }) => [role, visible(content)])
+  const prefix = digest([visible(system), tools.map(withoutCaching), earlier])
+  return `signed:${position}:${prefix}:${previous ? digest(previous) : ''}`
+}
+
+function thinkingProblem(body) {
+  const last = body.messages.findLastIndex(({ role }) => role === 'assistant')
+  let previous
+  for (const [index, { content }] of body.messages.entries())
+    for (const [position, block] of list(content).entries()) {
+      if (!isThinking(block)) continue
+      const place = `messages.${index}.content.${position}`
+      if (Object.keys(block).length > 3) return `${place}: Extra inputs are not permitted`
+      const [, origin, prefix, link] = block.signature.split(':')
+      if (index === last && Number(origin) !== position)
+        return `${place}: \`thinking\` or \`redacted_thinking\` blocks in the latest assistant message cannot be modified.`
+      const [, , expectedPrefix, expectedLink] = signatureOf(body, index, position, previous).split(':')
+      // Thinking may be left out from the start, but not between other blocks.
+      if (prefix !== expectedPrefix || (previous && link !== expectedLink))
+        return `${place}: Invalid \`signature\` in \`thinking\` block. The block is bound to a different conversation.`
+      previous = block.signature
+    }
+}
+
+const schemaKeywords =
+  /^(type|enum|const|anyOf|allOf|\$ref|\$defs|definitions|description|title|default|properties|required|additionalProperties|format|pattern|items|minItems)$/
+
+function schemaProblem(schema) {
+  const keyword = Object.keys(schema).find((name) => !schemaKeywords.test(name))
+  if (keyword || schema.minItems > 1) return `'${keyword ?? 'minItems'}' is not supported`
+  if (!['type', 'enum', 'const', 'anyOf', 'allOf', '$ref'].some((name) => name in schema)) return 'no type'
+  if (schema.type === 'object' && schema.additionalProperties !== false)
+    return "'additionalProperties' must be false"
+  const { properties, $defs, definitions, anyOf, allOf, items } = schema
+  return [properties, $defs, definitions, anyOf, allOf, items && [items]]
+    .flatMap((inner) => Object.values(inner ?? {}))
+    .map(schemaProblem)
+    .find(Boolean)
+}
+
+/** Models whose name starts with `claude-` take no sampling options, like the current ones. */
+function messagesProblem(body, refusals) {
+  const { model, messages, tools = [], temperature, top_p, max_tokens, output_config } = body
+  const option = ['temperature', 'top_p'].find((name) => (body[name] ?? 1) !== 1)
+  if (option && model.startsWith('claude-')) return `\`${option}\` is deprecated for this model.`
+  const schemas = [output_config?.format?.schema, ...tools.map((tool) => tool.strict && tool.input_schema)]
+  const problem = schemas.filter(Boolean).map(schemaProblem).find(Boolean)
+  if (problem) return `Invalid schema: ${problem}`
   if (!max_tokens) return 'max_tokens: Field required'
   if (max_tokens > modelOutputTokens)
     return `max_tokens: ${max_tokens} > ${modelOutputTokens}, which is the maximum allowed number of output tokens`
@@ -35,10 +93,13 @@ function messagesProblem({ messages, tools = [], temperature, top_p, max_tokens 
       ids.add(block.id)
       if (!list(messages[index + 1]?.content).some((next) => next.tool_use_id === block.id))
         return 'tool_use has no tool_result'
-      if (block.id.startsWith('toolu_') && content[0].signature !== 'signed')
+      // Stricter than the API, to notice thinking that is lost without a reason.
+      const mayLackThinking = refusals.some((refusal) => refusal.includes('`thinking`'))
+      if (block.id.startsWith('toolu_') && !isThinking(content[0]) && !mayLackThinking)
         return 'Expected a thinking block'
     }
   }
+  return thinkingProblem(body)
 }
 
 function chatProblem({ messages, tools, tool_choice, max_tokens }) {
@@ -110,31 +171,43 @@ function chatReply({
   }
 }
 
-function messagesReply({
-  name,
-  text,
-  calls,
-  isCut,
-  parts = [],
-  extra,
-  usage = { input_tokens: 10, output_tokens: 5 },
-}) {
-  const content = [
-    ...(calls.length > 0 ? [{ type: 'thinking', thinking: 'Hm.', signature: 'signed' }] : []),
+function messagesReply(
+  {
+    name,
+    text,
+    calls,
+    isCut,
+    reason,
+    blocks: given,
+    parts = [],
+    extra,
+    usage = { input_tokens: 10, output_tokens: 5 },
+  },
+  request,
+) {
+  const unsigned = given ?? [
+    ...(calls.length > 0 ? [{ type: 'thinking', thinking: 'Hm.' }] : []),
     ...(text ? [{ type: 'text', text }] : []),
     ...calls.map((json, index) => ({ type: 'tool_use', id: `toolu_${index}`, name, input: json })),
     ...parts,
   ]
-  const stop_reason = isCut ? 'max_tokens' : calls.length > 0 ? 'tool_use' : 'end_turn'
+  let previous = request.messages.flatMap(({ content }) => list(content)).findLast(isThinking)?.signature
+  const content = unsigned.map((block, position) => {
+    if (!isThinking(block)) return block
+    previous = signatureOf(request, Infinity, position, previous)
+    return { ...block, signature: previous }
+  })
+  const hasCalls = content.some(({ type }) => type === 'tool_use')
+  const stop_reason = reason ?? (isCut ? 'max_tokens' : hasCalls ? 'tool_use' : 'end_turn')
   const head = { id: 'm', type: 'message', role: 'assistant', model: 'm', usage, ...extra }
   const blocks = content.flatMap((block, index) => {
     const [start, ...deltas] = {
-      text: () => [{ text: '' }, ...pieces(text).map((part) => ({ type: 'text_delta', text: part }))],
+      text: () => [{ text: '' }, ...pieces(block.text).map((part) => ({ type: 'text_delta', text: part }))],
       bash_code_execution_tool_result: () => [{}],
       thinking: () => [
         { thinking: '', signature: '' },
-        { type: 'thinking_delta', thinking: 'Hm.' },
-        { type: 'signature_delta', signature: 'signed' },
+        { type: 'thinking_delta', thinking: block.thinking },
+        { type: 'signature_delta', signature: block.signature },
       ],
       tool_use: () => [
         { input: {} },
@@ -228,24 +301,26 @@ const apis = {
 
 /**
  * `script(body, text, response)` returns `{ text, calls, name, isCut, usage, hold }`, or nothing if it responds itself.
- * Chat also takes `{ reason, extra, audio }`, Messages `{ parts, extra }` and Responses `{ parts }`.
+ * Chat also takes `{ reason, extra, audio }`, Messages `{ reason, blocks, parts, extra }` and Responses `{ parts }`.
  * The frame that contains `hold.at` waits for the promise `hold.until`.
  */
 export async function startStrictProvider(script) {
+  const refusals = []
   const server = createServer(async (request, response) => {
     const text = (await Array.fromAsync(request.setEncoding('utf8'))).join('')
     const body = JSON.parse(text)
     response.setHeader('request-id', 'req_1').setHeader('x-ratelimit-remaining-tokens', '7')
     if (/(count|input)_tokens$/.test(request.url)) return void response.end('{"input_tokens":12}')
     const [problemOf, replyOf] = apis[request.url]
-    const message = problemOf(body)
+    const message = problemOf(body, refusals)
+    if (message) refusals.push(message)
     if (message)
       return void response
         .writeHead(400)
         .end(JSON.stringify({ error: { type: 'invalid_request_error', message } }))
     const turn = await script(body, text, response)
     if (turn === undefined) return
-    const reply = replyOf({ name: 'send', text: '', calls: [], ...turn })
+    const reply = replyOf({ name: 'send', text: '', calls: [], ...turn }, body)
     for (const part of body.stream ? reply.frames : [reply.body]) {
       if (turn.hold && part.includes(turn.hold.at)) await turn.hold.until
       response.write(part)
@@ -255,6 +330,7 @@ export async function startStrictProvider(script) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {
     url: `http://127.0.0.1:${server.address().port}/v1`,
+    refusals,
     close: () => new Promise((resolve) => server.close(resolve).closeAllConnections()),
   }
 }
