@@ -1,6 +1,7 @@
 // Parses Markdown for the index and the page, and finds its links and tags. The browser uses this module too.
 import { Marked, Tokenizer } from 'marked'
 import type { MarkedExtension, Token, Tokens } from 'marked'
+import type { RedirectedLink } from './model.ts'
 
 export interface WikiLink {
   readonly target: string
@@ -22,15 +23,29 @@ export function parseWikiLink(inside: string): WikiLink {
   }
 }
 
+/** Whether `[[name]]` has this name as its target. */
+export const isWikiTarget = (name: string): boolean =>
+  !/[[\]]/.test(name) && parseWikiLink(name).target === name
+
+export const redirectText = ({ target, was, now }: RedirectedLink): string =>
+  `the link to "${target}" now leads to "${now}" instead of "${was}"`
+
+export const isPicture = (name: string): boolean => /\.(png|jpe?g|gif|webp)$/i.test(name)
+
 /** Returns undefined for a URL with a scheme. */
 export function parseLocalLink(url: string): WikiLink | undefined {
   // Logseq labels a link to a page as [label]([[page]]).
   if (/^\[\[.+\]\]$/.test(url)) return parseWikiLink(url.slice(2, -2))
   if (/^([a-z][\w+.-]*:|\/\/)/i.test(url)) return undefined
+  // An escaped # or | is part of a name.
+  const link = parseWikiLink(url)
   try {
-    return parseWikiLink(decodeURIComponent(url))
+    const [target = '', heading, alias] = [link.target, link.heading, link.alias].map(
+      (part) => part && decodeURIComponent(part),
+    )
+    return { target: target.trim(), heading, alias }
   } catch {
-    return parseWikiLink(url)
+    return link
   }
 }
 
@@ -173,8 +188,8 @@ export function replaceLinks(
     const probe = `${text.slice(0, offset)}\uE000${text.slice(offset)}`
     if (!findLinks(probe).some((link) => link.target.startsWith('\uE000'))) return written
     const path = replacement + (/\.(md|markdown)$/i.exec(written)?.[0] ?? '')
-    if (isWiki || text[offset - 1] === '<') return path
-    return path.replace(/[\s%()#]/g, (sign) =>
+    if (isWiki) return path
+    return path.replace(text[offset - 1] === '<' ? /[%#|<>]/g : /[\s%()#|[]/g, (sign) =>
       /[()]/.test(sign) ? `%2${sign === '(' ? 8 : 9}` : encodeURIComponent(sign),
     )
   })

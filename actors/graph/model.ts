@@ -56,6 +56,15 @@ export interface EdgeOperation extends Omit<Edge, 'properties'> {
 
 export type Operation = PutOperation | EdgeOperation | { readonly op: 'delete'; readonly id: string }
 
+/** A link that has come to lead to another node, because that node or the earlier one has changed its names. */
+export interface RedirectedLink {
+  readonly from: string
+  /** As it is written in the note. */
+  readonly target: string
+  readonly was: string
+  readonly now: string
+}
+
 export interface Revision {
   readonly version: number
   readonly atMs: number

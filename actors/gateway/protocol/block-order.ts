@@ -31,15 +31,10 @@ export function inOriginalOrder(thinking: readonly Block[], content: Json[], cal
     return [...thoughts, ...content, ...calls]
   const lengths = order.filter((entry) => typeof entry === 'number')
   if (lengths.length === 0 && content.length > 0) return [...thoughts, ...content, ...calls]
-  const sources = {
-    thinking: thoughts.values(),
-    call: calls.values(),
-    text: split(content, lengths).values(),
-  }
-  return order.flatMap((entry: unknown): Json | Json[] => {
-    const source = entry === 'thinking' || entry === 'call' ? sources[entry] : sources.text
-    return source.next().value ?? []
-  })
+  const [others, texts] = [{ thinking: [...thoughts], call: [...calls] }, split(content, lengths)]
+  return order.flatMap((entry: unknown): Json[] =>
+    entry === 'thinking' || entry === 'call' ? others[entry].splice(0, 1) : (texts.shift() ?? []),
+  )
 }
 
 /** A text whose length has changed, as by redaction, stays whole in the place of the first one. */

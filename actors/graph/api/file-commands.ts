@@ -1,6 +1,7 @@
 // Commands for import, export and attachments. Paths on the node need the admin role.
 import { basename } from 'node:path'
 import { defineCommand, param } from 'troupe'
+import { freeFileName } from '../files/names.ts'
 import { noPassphraseWarning } from '../keys/warnings.ts'
 import { fileBeside } from '../store/shared-files.ts'
 import { deviceOf, editor, nodeId, serviceOf } from './command-parts.ts'
@@ -69,7 +70,8 @@ export const fileCommands: readonly AppCommand[] = [
       const { graph } = deviceOf(context)
       graph.get(id)
       const stored = graph.storeFile(file.bytes, context.caller.id)
-      const name = basename(file.name || 'attachment')
+      const wanted = basename(file.name || 'attachment')
+      const name = linked ? freeFileName(graph.index, wanted) : wanted
       const put = linked
         ? fileBeside(id, name, stored)
         : ({ op: 'put', id, attachments: { [name]: stored } } as const)

@@ -1,7 +1,8 @@
 // What the page needs to move between notes: the folder tree, names for links, mentions and daily notes.
 import { posix } from 'node:path'
-import { findLinks, fold } from '../markup.ts'
-import { aliasesOf } from '../store/link-index.ts'
+import { exactPath } from '../files/keep-links.ts'
+import { findLinks, fold, isWikiTarget } from '../markup.ts'
+import { aliasesOf } from '../store/link-names.ts'
 import { defaultTitle } from '../store/node-state.ts'
 import type { Graph } from '../store/graph.ts'
 
@@ -52,12 +53,12 @@ export function linkTargets(graph: Graph, from: string, typed: string): { target
     namesShown,
   )
   return ids.map((id) => {
-    const names = [...aliasesOf(graph.get(id)), defaultTitle(id)].filter((name) => !/[[\]#|]/.test(name))
+    const names = [...aliasesOf(graph.get(id)), defaultTitle(id)].filter(isWikiTarget)
     // Other editors know a note by its file name, except that Logseq encodes a title in it.
     if (!/___|%|^journals\//.test(id)) names.unshift(defaultTitle(id))
     const leadsThere = (name: string): boolean =>
       foldTyped(name).includes(part) && links.resolve(from, name)?.id === id
-    return { target: names.find(leadsThere) ?? id, id }
+    return { target: [...names, id].find(leadsThere) ?? exactPath(from, id), id }
   })
 }
 

@@ -1,7 +1,7 @@
 // What the explorer shows around a node: resolved links, backlinks and its neighbourhood.
 import { findLinks, findTags } from '../markup.ts'
 import { borrowersOf, findAttachments } from '../store/shared-files.ts'
-import type { Attachment, Conflict, Edge, GraphNode } from '../model.ts'
+import type { Attachment, Conflict, Edge, GraphNode, RedirectedLink } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 
 export const edgesShown = 500
@@ -16,6 +16,8 @@ export interface NoteView extends GraphNode {
   readonly borrowed?: readonly [target: string, file: Attachment][]
   /** The other notes that link to this note's attachments. */
   readonly lent?: readonly [name: string, id: string][]
+  /** The links that have come to lead to another node since the note was last changed. */
+  readonly redirected?: readonly RedirectedLink[]
   readonly edges: readonly Edge[]
   readonly backlinks: readonly Edge[]
 }
@@ -36,8 +38,10 @@ export function noteView(graph: Graph, id: string, at?: number): NoteView {
   const unresolved = names.filter((name) => !resolved.has(name))
   const borrowed = [...findAttachments(graph.index, unresolved)]
   const lent = at === undefined ? borrowersOf(graph.index, node) : []
+  const redirected = at === undefined ? graph.index.links.redirectedIn(id) : []
   return {
     ...node,
+    ...(redirected.length > 0 && { redirected }),
     ...(borrowed.length > 0 && { borrowed }),
     ...(lent.length > 0 && { lent }),
     conflicts: at === undefined ? (graph.conflicts({ id })[0]?.conflicts ?? []) : [],

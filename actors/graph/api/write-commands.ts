@@ -1,6 +1,11 @@
 // Commands that change the graph.
 import { randomUUID } from 'node:crypto'
 import { Fault, defineCommand, param } from 'troupe'
+import { keepLinks } from '../files/keep-links.ts'
+import { checkLinkable } from '../files/names.ts'
+import { renameNode } from '../files/rename.ts'
+import { redirectText } from '../markup.ts'
+import { parseOperations } from '../store/operations.ts'
 import { anyCount, deviceOf, editor, nodeId } from './command-parts.ts'
 import { dailyNoteId } from './navigation.ts'
 import type { AppCommand, AppCommandContext } from 'troupe'
@@ -19,17 +24,26 @@ const ends = { from: nodeId, type: param.text('the type of the edge'), to: nodeI
 const versionParameter = param.count('a version from "graph history"', anyCount)
 const writes = {
   ...editor,
-  render: ({ version, changed, conflicted = [] }: UpdateResult) =>
+  render: ({ version, changed, conflicted = [], redirected = [] }: UpdateResult) =>
     [
       changed.length === 0
         ? 'Nothing changed.'
         : `Version ${version} changed ${changed.length > 3 ? `${changed.length} nodes` : changed.join(', ')}.`,
       ...conflicted.map((id) => `${id} has a conflict. See "graph conflicts".`),
+      ...redirected.map((link) => `In ${link.from}, ${redirectText(link)}.`),
     ].join('\n'),
 }
 
 function update(context: AppCommandContext, operations: readonly Operation[]): UpdateResult {
   return deviceOf(context).graph.update(operations, context.caller.id)
+}
+
+function updateKeepingLinks(context: AppCommandContext, operation: Operation): UpdateResult {
+  const { graph } = deviceOf(context)
+  return graph.transact((transaction) => {
+    for (const checked of parseOperations([operation])) transaction.apply(checked)
+    keepLinks(graph, transaction)
+  }, context.caller.id)
 }
 
 export const writeCommands: readonly AppCommand[] = [
@@ -39,10 +53,10 @@ export const writeCommands: readonly AppCommand[] = [
     ...writes,
     http: { method: 'POST', path: '/nodes', status: 201 },
     parameters: { id: param.optional(nodeId), ...fields },
-    run: ({ id = randomUUID(), ...node }, context) => ({
-      id,
-      ...update(context, [{ op: 'put', id, ...node, ifVersion: 0 }]),
-    }),
+    run({ id = randomUUID(), ...node }, context) {
+      if ((node.type ?? 'note') === 'note') checkLinkable(deviceOf(context).graph.index, id)
+      return { id, ...updateKeepingLinks(context, { op: 'put', id, ...node, ifVersion: 0 }) }
+    },
   }),
   defineCommand({
     name: 'graph daily',
@@ -53,7 +67,7 @@ export const writeCommands: readonly AppCommand[] = [
       if (new Date(date).toJSON()?.slice(0, 10) !== date)
         throw new Fault('argument-invalid', `"${date}" is not a date`, { hint: 'Write it as YYYY-MM-DD.' })
       const id = dailyNoteId(deviceOf(context).graph, date)
-      return { id, ...update(context, [{ op: 'put', id }]) }
+      return { id, ...updateKeepingLinks(context, { op: 'put', id }) }
     },
     render: ({ id }) => id,
   }),
@@ -76,18 +90,15 @@ export const writeCommands: readonly AppCommand[] = [
     ...writes,
     http: { method: 'DELETE', path: '/nodes/:id' },
     parameters: { id: nodeId },
-    run: ({ id }, context) => update(context, [{ op: 'delete', id }]),
+    run: ({ id }, context) => updateKeepingLinks(context, { op: 'delete', id }),
   }),
   defineCommand({
     name: 'graph rename',
     summary: 'Give a node and its file a new name, and update the links to it.',
     ...writes,
     http: { method: 'POST', path: '/nodes/:id/rename' },
-    parameters: { id: nodeId, to: param.text('the new ID') },
-    async run({ id, to }, context) {
-      const { renameNode } = await import('../files/rename.ts')
-      return renameNode(deviceOf(context).graph, id, to, context.caller.id)
-    },
+    parameters: { id: nodeId, to: param.text('the new ID, or a folder that ends with /') },
+    run: ({ id, to }, context) => renameNode(deviceOf(context).graph, id, to, context.caller.id),
   }),
   defineCommand({
     name: 'graph link',

@@ -10,6 +10,7 @@ import { openStage } from '../tables/open-stage.ts'
 import { isTable, placeOf } from '../tables/table-stage.ts'
 import { commandCancelled, messageOf } from '../validation.ts'
 import { ImportWriter, edgeName } from './import-writer.ts'
+import { linkNotes } from './link-notes.ts'
 import { isLogseqFolder, listFiles } from './listing.ts'
 import { readMarkdown } from './markdown.ts'
 import { readAttachment } from './read-file.ts'
@@ -105,6 +106,7 @@ class Importer {
   async run(only: string | undefined): Promise<ImportReport> {
     const { files, problems } =
       only === undefined ? await listFiles(this.#root) : { files: [only], problems: [] }
+    const { version } = this.#graph
     this.#report.problems.push(...problems)
     if (only === undefined) {
       this.#noteIds = new Set(files.filter(isMarkdown).map(idOf))
@@ -148,6 +150,7 @@ class Importer {
           file,
           note: `the file is gone, but the node "${id}" is kept until you delete it`,
         })
+    this.#report.notes.push(...linkNotes(this.#graph.index, version))
     return this.#report
   }
 

@@ -24,15 +24,37 @@ export function setPageProperty(block: string, key: string, value: unknown): str
   return changed.length === 0 ? '' : changed.join('\n') + (/\n+$/.exec(block)?.[0] ?? '\n\n')
 }
 
+export const configId = 'logseq/config.edn'
+
+/** Reads the format of days' titles from the text of `config.edn`, in which a semicolon starts a comment. */
+export function dayFormatOf(config: string): string | undefined {
+  return /^[^;\n]*:(?:journal\/page-title-format|date-formatter)\s+"([^"\n]{1,100})"/m.exec(config)?.[1]
+}
+
+/** Undefined unless the ID is a journal's. */
+export function dayTitle(id: string, format: string): string | undefined {
+  const [, year, month = '', day = ''] = /^journals\/(\d{4})_(\d\d)_(\d\d)$/.exec(id) ?? []
+  const date = new Date(`${year}-${month}-${day}`)
+  if (year === undefined || Number.isNaN(date.getTime())) return undefined
+  return format.replaceAll(/'([^']*)'|do|y+|M+|d+|E+/g, (token, quoted: string | undefined) => {
+    const width = token.length < 4 ? 'short' : 'long'
+    if (quoted !== undefined) return quoted
+    if (token === 'do')
+      return `${Number(day)}${ordinals[new Intl.PluralRules('en', { type: 'ordinal' }).select(Number(day))] ?? 'th'}`
+    if (token[0] === 'y') return token === 'yy' ? year.slice(2) : year
+    if (token[0] === 'd') return token === 'd' ? String(Number(day)) : day
+    if (/^MM?$/.test(token)) return token === 'M' ? String(Number(month)) : month
+    return date.toLocaleDateString('en-US', {
+      [token[0] === 'E' ? 'weekday' : 'month']: width,
+      timeZone: 'UTC',
+    })
+  })
+}
+
 /** `a___b` is the page `a/b`, and a journal is named by its date in Logseq's default format. */
 export function pageTitle(id: string): string {
-  const date = new Date(/^journals\/(\d{4}_\d\d_\d\d)$/.exec(id)?.[1]?.replaceAll('_', '-') ?? NaN)
-  if (!Number.isNaN(date.getTime())) {
-    const suffix = ordinals[new Intl.PluralRules('en', { type: 'ordinal' }).select(date.getUTCDate())] ?? 'th'
-    return date
-      .toLocaleDateString('en-US', { dateStyle: 'medium', timeZone: 'UTC' })
-      .replace(',', `${suffix},`)
-  }
+  const day = dayTitle(id, 'MMM do, yyyy')
+  if (day !== undefined) return day
   const name = defaultTitle(id).replaceAll('___', '/')
   try {
     return decodeURIComponent(name)

@@ -1,4 +1,4 @@
-// Finds attachments by their name. The table for that is temporary, so the index keeps the format of earlier releases.
+// Finds attachments by their name. The table for that is temporary, and is built on first use.
 import type { Attachment } from '../model.ts'
 import type { Database } from './database.ts'
 

@@ -81,6 +81,10 @@ export class DocumentIndex {
     )
   }
 
+  deletedIds(): string[] {
+    return this.#database.column('SELECT id FROM documents WHERE NOT live')
+  }
+
   wanting(id: string): DocumentRow[] {
     return this.#database.all('SELECT * FROM documents WHERE wanted = ? AND live ORDER BY name', id)
   }

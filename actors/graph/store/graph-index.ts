@@ -1,4 +1,5 @@
 // Maintains and reads the tables that are derived from the log.
+import { configId, dayFormatOf } from '../files/logseq.ts'
 import { findTags, fold } from '../markup.ts'
 import { conflictsOf } from './conflicts.ts'
 import { DocumentIndex } from './document-index.ts'
@@ -222,7 +223,9 @@ export class GraphIndex {
       const nodes = [...this.documents.apply(version, others)].flatMap(
         ([id, state]) => this.#setNode(version, id, state) ?? [],
       )
-      this.links.flush()
+      const isMove = (was: string, now: string): boolean =>
+        this.documents.namedAt(was, version - 1) === this.documents.named(now)?.name
+      this.links.flush(version, isMove)
       const documents = nodes.map((node) => ({
         id: node.id,
         title: node.title,
@@ -290,6 +293,8 @@ export class GraphIndex {
       database.run('DELETE FROM terms WHERE node = ?', key)
       database.run('DELETE FROM conflicts WHERE node = ?', key)
     }
+    if (id === configId)
+      this.links.setDayFormat(dayFormatOf(state?.file?.content ?? ''), () => this.#journals())
     this.links.update(key, before, node)
     if (state === undefined || node === undefined) {
       database.run('UPDATE nodes SET type = NULL, version = NULL, text = NULL WHERE key = ?', key)
@@ -313,6 +318,13 @@ export class GraphIndex {
     if (conflicts.length > 0)
       database.run('INSERT INTO conflicts VALUES (?, ?)', key, JSON.stringify(conflicts))
     return node
+  }
+
+  #journals(): [key: number, node: NodeContent][] {
+    const sql = "SELECT key, id FROM nodes WHERE id GLOB 'journals/*' AND +type IS NOT NULL"
+    return this.database
+      .all<{ key: number; id: string }>(sql)
+      .map(({ key, id }) => [key, this.get(id) as GraphNode])
   }
 
   #idAt(document: number, version: number): string | undefined {

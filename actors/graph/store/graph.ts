@@ -6,6 +6,8 @@ import { pack, unpack } from 'msgpackr'
 import { Fault } from 'troupe'
 import { ArrivalGate } from '../attachments/arrival-gate.ts'
 import { Attachments } from '../attachments/attachments.ts'
+import { keepLinks } from '../files/keep-links.ts'
+import { yieldTakenNames } from '../files/names.ts'
 import { place } from '../files/node-file.ts'
 import { decrypt, encrypt } from '../keys/crypto.ts'
 import { messageOf, nodeUnknown } from '../validation.ts'
@@ -24,7 +26,15 @@ import type { Announcement } from '../attachments/arrival-gate.ts'
 import type { AttachmentEntry } from '../attachments/attachments.ts'
 import type { ChunkStore } from '../attachments/chunk-store.ts'
 import type { Roster } from '../keys/roster.ts'
-import type { Attachment, Difference, Edge, GraphNode, Operation, Revision } from '../model.ts'
+import type {
+  Attachment,
+  Difference,
+  Edge,
+  GraphNode,
+  Operation,
+  RedirectedLink,
+  Revision,
+} from '../model.ts'
 import type { Entry, FeedLog } from './feed-log.ts'
 import type { EdgeFilter, GraphIndex, NodeConflicts, NodeUpdate, Paging } from './graph-index.ts'
 import type { QueryEngine } from '../query/engine.ts'
@@ -34,6 +44,7 @@ import type { Query, QueryResult } from '../query/query.ts'
 const graphUpdateBytesMax = 16_777_216
 /** The largest table that a graph imports, and the largest attachment that it takes from memory. */
 export const graphFileBytesMax = 268_435_456
+const redirectsListed = 100
 const indexingSliceMs = 50
 const slicePauseMs = 5
 /** Received entries are applied in groups of this size, until the time of a slice is over. */
@@ -53,6 +64,8 @@ export interface UpdateResult {
   readonly changed: readonly string[]
   /** Those of them that have unresolved conflicts. Absent if there are none. */
   readonly conflicted?: readonly string[]
+  /** The first 100 links in other nodes that now lead to another node. Absent if there are none. */
+  readonly redirected?: readonly RedirectedLink[]
 }
 
 interface GraphParts {
@@ -183,13 +196,15 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     }, author)
   }
 
-  /** Makes an earlier state of a node and its outgoing edges the newest version. */
+  /** Makes an earlier state of a node and its outgoing edges the newest version. Other notes' links keep their targets. */
   restore(id: string, version: number, author?: string): UpdateResult {
     this.get(id, version)
     return this.transact((transaction) => {
       const state = transaction.document(this.index.documents.namedAt(id, version) ?? id)
       const earlier = this.index.stateAt(id, version)
       replaceContent(state, state.exists ? place(earlier, state.id, state.file?.file) : earlier)
+      yieldTakenNames(this.index, transaction)
+      keepLinks(this, transaction)
     }, author)
   }
 
@@ -198,6 +213,8 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     this.#checkVersion(version)
     return this.transact((transaction) => {
       for (const name of this.index.documents.changedIn(version)) transaction.undo(name, version)
+      yieldTakenNames(this.index, transaction)
+      keepLinks(this, transaction)
     }, author)
   }
 
@@ -223,7 +240,14 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     const changed = [
       ...new Set(updates.flatMap(({ id }, index) => [earlierIds[index] ?? [], idOf(id)].flat())),
     ]
-    return { version, changed, ...(conflicted.length > 0 && { conflicted }) }
+    const redirected =
+      updates.length > 0 ? this.index.links.redirectedAfter(version - 1, redirectsListed) : []
+    return {
+      version,
+      changed,
+      ...(conflicted.length > 0 && { conflicted }),
+      ...(redirected.length > 0 && { redirected }),
+    }
   }
 
   /** Stores content once per hash. Put the result in a node's `attachments`. */

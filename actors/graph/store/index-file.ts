@@ -44,6 +44,17 @@ const derivedTables = [
   'chunks',
 ]
 
+const laterTables = [
+  'conflicts',
+  'documents',
+  'holders',
+  'contents',
+  'imports',
+  'uses',
+  'manifests',
+  'counts',
+]
+
 const migrations = [
   schema,
   'DROP INDEX nodes_by_type; CREATE INDEX nodes_by_type ON nodes (type, version)',
@@ -71,6 +82,13 @@ const migrations = [
   CREATE TABLE manifests (hash TEXT, secret TEXT, size INTEGER, usedAtMs INTEGER, PRIMARY KEY (hash, secret)) WITHOUT ROWID`,
   // Every edge has `source > 0`. SQLite uses that index only for statements that say so, and never to find a node's edges.
   `CREATE INDEX nodes_by_title ON nodes (title); CREATE INDEX edges_by_type ON edges (type) WHERE source > 0; ${countsSchema}`,
+  // Only a graph with escapes in links or with Logseq's settings gets other edges, and so indexes its log again.
+  `CREATE TABLE day_format (format TEXT);
+  CREATE TABLE redirects (node INTEGER, target TEXT, was TEXT, now TEXT, version INTEGER, PRIMARY KEY (node, target)) WITHOUT ROWID;
+  CREATE TEMP TABLE outdated AS SELECT 1 FROM nodes WHERE id = 'logseq/config.edn'
+    OR text || properties LIKE '%!%23%' ESCAPE '!' OR text || properties LIKE '%!%7C%' ESCAPE '!' LIMIT 1;
+  ${[...derivedTables, ...laterTables].map((table) => `DELETE FROM ${table} WHERE EXISTS (SELECT 1 FROM outdated);`).join('')}
+  DROP TABLE outdated`,
 ]
 
 /** A graph with more versions gets a warning if its index is in memory. */

@@ -118,7 +118,7 @@ export class Transaction {
     this.moveDocument(this.documentOf(from), to)
   }
 
-  /** Returns the document, which is another one only in format 2. @internal */
+  /** Returns the document. @internal */
   moveDocument(name: string, to: string, path?: string): string {
     const state = this.document(name)
     const from = this.#index.documents.get(name)?.id ?? state.id
@@ -156,9 +156,13 @@ export class Transaction {
     return this.#drafts.get(name)?.state.exists ?? this.#index.typeOf(id) !== undefined
   }
 
-  /** The documents that have been read so far, before and after the changes. @internal */
-  drafts(): { readonly before: NodeState; readonly state: NodeState }[] {
-    return [...this.#drafts.values()]
+  /** The documents that have been read so far, before and after the changes, each with its ID in the index. @internal */
+  drafts(): { readonly id: string | undefined; readonly before: NodeState; readonly state: NodeState }[] {
+    return Array.from(this.#drafts, ([name, { before, state }]) => ({
+      id: this.#index.documents.get(name)?.id,
+      before,
+      state,
+    }))
   }
 
   hasChanged(id: string): boolean {

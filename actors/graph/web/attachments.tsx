@@ -1,12 +1,10 @@
 // Attaches files to a note without replacing any, and shows and removes them.
 import { Button, Row, call, formatBytes, useCommand } from 'troupe/inspector'
-import { findLinks, fold } from '../markup.ts'
+import { findLinks, fold, isPicture } from '../markup.ts'
 import { NoteLink, upload } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
 import type { GraphNode } from '../model.ts'
-
-export const isPicture = (name: string): boolean => /\.(png|jpe?g|gif|webp)$/i.test(name)
 
 /** Uploads take turns, so that two files cannot choose the same name. */
 let lastUpload: Promise<unknown> = Promise.resolve()
@@ -15,8 +13,8 @@ let lastUpload: Promise<unknown> = Promise.resolve()
 export function attach(id: string, file: File, linked: boolean = false): Promise<string> {
   const send = async (): Promise<string> => {
     const name = await freeName(id, file.name.normalize('NFC').replaceAll(/[[\]#|^]/g, '-'))
-    await call('graph attach', { id, file: { ...(await upload(file)), name }, linked })
-    return name
+    const input = { id, file: { ...(await upload(file)), name }, linked }
+    return (await call<{ name: string }>('graph attach', input)).name
   }
   const sent = lastUpload.then(send, send)
   lastUpload = sent

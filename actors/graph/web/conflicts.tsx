@@ -1,6 +1,6 @@
 // The notes that have conflicts, and the choice between the versions of each.
 import { Button, Notice, Row, Stack, call, formatBytes } from 'troupe/inspector'
-import { isPicture } from './attachments.tsx'
+import { isPicture } from '../markup.ts'
 import { NoteLink, useLive } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'

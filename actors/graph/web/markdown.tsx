@@ -6,6 +6,7 @@ import { renderTokens } from '../../shared/web/markdown.tsx'
 import {
   findAnchor,
   findTasks,
+  isPicture,
   parseLocalLink,
   parseMarkdown,
   parseWikiLink,
@@ -16,7 +17,7 @@ import { renderFormula } from './formula.ts'
 import { maths } from '../maths.ts'
 import { replaceConflicts } from '../merge/conflict-markers.ts'
 import { NoteLink, useLive } from './parts.tsx'
-import { EmbeddedImage, isPicture } from './attachments.tsx'
+import { EmbeddedImage } from './attachments.tsx'
 import type { Token, Tokens } from 'marked'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'

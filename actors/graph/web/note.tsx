@@ -10,11 +10,13 @@ import {
   Grid,
   Link,
   Loaded,
+  Notice,
   Row,
   Stack,
   call,
   navigate,
 } from 'troupe/inspector'
+import { redirectText } from '../markup.ts'
 import { NoteFiles, Pictures, attach } from './attachments.tsx'
 import { NoteConflicts } from './conflicts.tsx'
 import { NoteEditor } from './editor.tsx'
@@ -129,6 +131,11 @@ function NoteDetails({
       <Card title={note.title || id} actions={actions}>
         <Stack>
           <NoteConflicts note={note} />
+          {note.redirected?.map((link) => (
+            <Notice key={link.target} tone="warn">
+              Since this note was last changed, {redirectText(link)}.
+            </Notice>
+          ))}
           <Markdown note={note} />
           <Pictures note={note} besides={note.text} />
           <Tags tags={[...note.tags, ...note.inlineTags]} />
@@ -164,8 +171,8 @@ function NoteDetails({
 function Rename({ id }: { id: string }): ReactNode {
   const [isOpen, setOpen] = useState(false)
   const rename = async ({ to }: { to: string }): Promise<void> => {
-    await call('graph rename', { id, to: to.trim() })
-    navigate('graph', { note: to.trim() })
+    const renamed = await call<{ id: string }>('graph rename', { id, to: to.trim() })
+    navigate('graph', { note: renamed.id })
   }
   return (
     <>
