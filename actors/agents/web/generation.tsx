@@ -34,6 +34,21 @@ export function Status({ status }: Pick<GenerationView, 'status'>) {
   return <Badge tone={tones[status]}>{status === 'ready' ? 'awaiting approval' : status}</Badge>
 }
 
+/** The command adds a version to a pipeline that it is told to name, but this form is for a new one. */
+async function approve(
+  project: string,
+  id: string,
+  { status, base, pipeline }: GenerationView,
+  { name, title }: { name: string; title: string },
+): Promise<void> {
+  const wanted = name || pipeline?.name
+  const isNew = status === 'ready' && base?.version === undefined
+  const saved = isNew ? await call<{ name: string }[]>('pipeline list', { project }) : []
+  if (saved.some((other) => other.name === wanted))
+    throw new Error(`There is already a pipeline "${wanted}". Choose another name, or revise that pipeline.`)
+  await call('pipeline approve', { id, project, title: title || undefined, name: name || undefined })
+}
+
 export function GenerationDetails({ id, project }: { id: string; project: string }) {
   const query = useCommand<GenerationView>('agents show', { id, project }, { refreshMs: 1_000 })
   return (
@@ -76,14 +91,7 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                 <Form<{ name: string; title: string }>
                   inline
                   submit="Approve"
-                  onSubmit={({ name, title }) =>
-                    call('pipeline approve', {
-                      id,
-                      project,
-                      title: title || undefined,
-                      name: name || undefined,
-                    })
-                  }
+                  onSubmit={(values) => approve(project, id, record, values)}
                 >
                   <Field label="Title" name="title" placeholder={record.pipeline?.title ?? ''} />
                   {record.base?.version === undefined && (

@@ -70,13 +70,18 @@ export const xlsx: Format = {
       )
     }
     const library = await loadLibrary('write-excel-file', () => import('write-excel-file/node'))
+    const rows: (string | null)[][] = []
+    for await (const chunk of workspace.textRows(table)) for (const row of chunk) rows.push(row)
+    // A spreadsheet's sum skips text without an error, so a column of numbers has only one kind of cell.
+    const types = table.columns.map(({ type }, index) =>
+      familyOf(type) !== 'number' || rows.every((row) => fitsExcel(row[index] ?? null, type))
+        ? type
+        : 'VARCHAR',
+    )
     const data: Cell[][] = [
       table.columns.map(({ name }) => ({ type: String, value: name, fontWeight: 'bold' })),
+      ...rows.map((row) => types.map((type, index) => cellOf(row[index] ?? null, type))),
     ]
-    for await (const chunk of workspace.textRows(table)) {
-      for (const row of chunk)
-        data.push(table.columns.map(({ type }, index) => cellOf(row[index] ?? null, type)))
-    }
     const file = workspace.file('xlsx')
     const columns = table.columns.map(() => ({ width: 20 }))
     await library.default(data, { sheet, columns, stickyRowsCount: 1 }).toFile(file)
@@ -165,14 +170,18 @@ function textOf(value: SheetCell): string | null {
   return /^-?\d+$/.test(value.digits) ? value.digits : String(Number(Number(value.digits).toPrecision(15)))
 }
 
-/** Whatever Excel cannot hold exactly is written as text, and a text cell is never evaluated. */
+/** Excel keeps 15 digits. A fraction may be rounded to them, and a whole part may not. */
+function fitsExcel(text: string | null, type: string): boolean {
+  if (text === null) return true
+  return ['DOUBLE', 'FLOAT'].includes(type) ? Number.isFinite(Number(text)) : !/^-?\d{16}/.test(text)
+}
+
+/** A time that Excel cannot hold is written as text, and a text cell is never evaluated. */
 function cellOf(text: string | null, type: string): Cell {
   if (text === null) return null
   if (type === 'BOOLEAN') return { type: Boolean, value: text === 'true' }
-  if (familyOf(type) === 'number' && Number.isFinite(Number(text))) {
-    const digits = text.replace(/\.0*$|(?<=\.\d*)0+$/, '').replaceAll(/\D/g, '')
-    if (type === 'DOUBLE' || digits.length <= 15) return { type: Number, value: Number(text) }
-  }
+  if (familyOf(type) === 'number')
+    return { type: Number, value: type === 'DOUBLE' ? Number(text) : Number(Number(text).toPrecision(15)) }
   if (familyOf(type) === 'time' && /^\d{4}-\d\d-\d\d( [\d:]{8})?$/.test(text) && text >= '1900-03') {
     const format = type === 'DATE' ? 'yyyy-mm-dd' : 'yyyy-mm-dd hh:mm:ss'
     return { type: Date, value: new Date(`${text}Z`), format }

@@ -83,7 +83,8 @@ export async function sendResult(
       return outcomeOf(to, await sendMail({ ...server, to }, resultMail(delivery, choice), mailTimeoutMs))
     } catch (error) {
       const { rejectedErrors = [], command, responseCode } = error as MailError
-      if (rejectedErrors.length > 0) return outcomeOf(to, rejectedErrors)
+      if (rejectedErrors.length > 0 && !rejectedErrors.every(refusesSender))
+        return outcomeOf(to, rejectedErrors)
       // A refused login or sender is a mistake in the configuration, so the email waits for its correction.
       if (responseCode !== 552 && !(command === 'DATA' && isPermanent(responseCode))) throw error
     }
@@ -95,6 +96,10 @@ interface MailError extends Rejection {
   readonly rejectedErrors?: readonly Rejection[]
   readonly command?: string
 }
+
+/** Postfix reports a refused sender or client in its reply to each recipient. RFC 3463 has the codes. */
+const refusesSender = ({ response = '' }: Rejection): boolean =>
+  /^5\d\d[ -]5\.(1\.[78]|7\.\d+) /.test(response) && !/recipient address rejected/i.test(response)
 
 const isPermanent = (responseCode = 0): boolean => responseCode >= 500
 
@@ -126,6 +131,7 @@ function resultMail(delivery: Delivery, files: NonNullable<Mail['attachments']> 
     key: hash('sha256', runId).slice(0, 32),
     subject: `${title.replaceAll(/\s+/g, ' ')}, ${time}`,
     text: lines.join('\n'),
+    hidesRecipients: true,
     attachments: typeof files === 'string' ? [] : files,
   }
 }

@@ -43,6 +43,12 @@ export function ConnectionDialog({
     await send({ ...(Object.fromEntries(fields) as Record<string, string>), name: 'unsaved' }, true)
   }
   async function save(values: Record<string, string>): Promise<void> {
+    const { name } = values
+    const saved = await call<ConnectionView[]>('connector list', { project })
+    if (name !== connection.name && saved.some((other) => other.name === name))
+      throw new Error(
+        `There is already a connection "${name}". Choose another name, or edit that connection.`,
+      )
     await send(values, false)
     onSaved?.(values['name'] ?? '')
     onClose()

@@ -25,14 +25,15 @@ export function ResultChart({ preview: { columns, rows, hasMore } }: { preview: 
     list.map((row) => (row[name] === null ? null : Number(row[name])))
   const label = `${measure} by ${key.name}`
   if (key.type === 'DATE') {
-    const timeOf = (row: Preview['rows'][number]): number => Date.parse(row[key.name] as string)
+    // The axis has its ticks at local midnight, so the points are there too.
+    const timeOf = (row: Preview['rows'][number]): number => Date.parse(`${row[key.name] as string}T00:00`)
     const sorted = rows.toSorted((a, b) => timeOf(a) - timeOf(b))
     if (!sorted.map(timeOf).every(Number.isFinite)) return null
     return (
       <Chart
         label={label}
         times={sorted.map(timeOf)}
-        formatX={(atMs) => new Date(atMs).toLocaleDateString(undefined, { timeZone: 'UTC' })}
+        formatX={(atMs) => new Date(atMs).toLocaleDateString()}
         series={measures.slice(0, linesMax).map((name) => ({ label: name, values: valuesOf(name, sorted) }))}
       />
     )

@@ -59,15 +59,18 @@ class Refusal extends Error {
  */
 export async function sendAlert(target: AlertTarget, alert: Alert, options: SendOptions = {}): Promise<void> {
   const { signal = new AbortController().signal, attemptsMax = 3, timeoutMs = 10_000 } = options
+  let waiting = target.type === 'smtp' ? [target.to].flat() : []
   for (let attempt = 1; ; attempt++) {
     try {
-      if (target.type === 'smtp')
-        return void (await sendMail(
-          target,
-          { key: keyOf(alert), subject: subjectOf(alert), text: bodyOf(alert) },
-          timeoutMs,
-        ))
-      return await post(target, alert, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]))
+      if (target.type !== 'smtp')
+        return await post(target, alert, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]))
+      const mail = { key: keyOf(alert), subject: subjectOf(alert), text: bodyOf(alert) }
+      const rejections = await sendMail({ ...target, to: waiting }, mail, timeoutMs)
+      waiting = rejections.flatMap(({ recipient = '', responseCode = 0 }) =>
+        responseCode < 500 ? recipient : [],
+      )
+      if (waiting.length === 0) return
+      throw new Error(`the server has deferred ${waiting.join(', ')}`)
     } catch (error) {
       const retryAfterMs = error instanceof Refusal ? error.retryAfterMs : 0
       if (attempt >= attemptsMax || signal.aborted || retryAfterMs > timeoutMs) {
@@ -133,6 +136,8 @@ export interface Mail {
   readonly key: string
   readonly subject: string
   readonly text: string
+  /** Whether several recipients are left out of the header, so that none sees the others. */
+  readonly hidesRecipients?: boolean
   readonly attachments?: { readonly filename: string; readonly content: Buffer }[]
 }
 
@@ -140,12 +145,13 @@ export interface Mail {
 export interface Rejection {
   readonly recipient?: string | undefined
   readonly responseCode?: number | undefined
+  readonly response?: string | undefined
 }
 
 /** Makes one attempt. If the server accepts no address, it throws an error that has `rejectedErrors`. */
 export async function sendMail(
   { url, from, to }: SmtpTarget,
-  { key, ...mail }: Mail,
+  { key, hidesRecipients = false, ...mail }: Mail,
   timeoutMs: number,
 ): Promise<readonly Rejection[]> {
   const { createTransport } = await import('nodemailer')
@@ -154,11 +160,14 @@ export async function sendMail(
   const secure = protocol === 'smtps:'
   const auth = { user: decodeURIComponent(username), pass: decodeURIComponent(password) }
   const isLoopback = ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
+  const recipients = [to].flat()
   const transport = createTransport({
     host: hostname.replaceAll(/[[\]]/g, ''),
     port: Number(port) || (secure ? 465 : 587),
     secure,
     ...(username === '' ? {} : { auth, requireTLS: !isLoopback }),
+    // A stock mail server has a self-signed certificate, and nobody else can answer on loopback.
+    tls: { rejectUnauthorized: !isLoopback },
     connectionTimeout: timeoutMs,
     greetingTimeout: timeoutMs,
     socketTimeout: timeoutMs,
@@ -166,7 +175,9 @@ export async function sendMail(
   try {
     const { rejectedErrors = [] } = await transport.sendMail({
       from,
-      to: [to].flat(),
+      ...(hidesRecipients && recipients.length > 1
+        ? { to: 'undisclosed-recipients:;', bcc: recipients }
+        : { to: recipients }),
       ...mail,
       messageId: `<${key}@troupe.invalid>`,
     })

@@ -243,3 +243,38 @@ test.skipIf(!hasChromium)(
     expect(await dialog.locator('[name="option.url"]').inputValue()).toBe(url)
   },
 )
+
+test.skipIf(!hasChromium)("labels a chart's days alike in every time zone", async () => {
+  await webFolder()
+  await using service = await serveInProcess({ apps: ['pipelines'] })
+  const days = Array.from({ length: 6 }, (_, day) => `2026-03-1${day},${day}`)
+  await service.call('pipeline upload', {
+    file: { name: 'days.csv', text: `day,total\n${days.join('\n')}\n` },
+  })
+  const daily = {
+    days: { read: { path: 'days.csv' } },
+    load: { inputs: ['days'], write: { path: 'out.csv' } },
+  }
+  await service.call('pipeline save', { definition: JSON.stringify({ name: 'daily', tasks: daily }) })
+  await service.call('pipeline run', { name: 'daily', wait: true })
+  await using browser = await launchChromium()
+  const drawn = []
+  for (const timezoneId of ['UTC', 'Europe/Moscow', 'America/Lima']) {
+    const context = await browser.newContext({ timezoneId, locale: 'sv' })
+    const session = { data: { token: service.token }, headers: { origin: service.url } }
+    await context.request.post(`${service.url}/api/v1/session`, session)
+    await context.addInitScript(`
+      window.labels = new Map()
+      const { fillText } = CanvasRenderingContext2D.prototype
+      CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+        if (text.startsWith('2026')) window.labels.set(x, text)
+        fillText.call(this, text, x, y)
+      }`)
+    const page = await context.newPage()
+    await page.goto(`${service.url}/#/pipeline-reports`)
+    await expect.poll(() => page.evaluate('window.labels.size'), eventually).toBeGreaterThan(1)
+    drawn.push(await page.evaluate('[...window.labels]'))
+  }
+  expect(drawn[0][0][1]).toBe('2026-03-10')
+  expect(drawn.slice(1)).toEqual([drawn[0], drawn[0]])
+})

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import writeWorkbook from 'write-excel-file/node'
+import { readSheet } from 'read-excel-file/node'
 import { expect, test } from 'vitest'
 import { project } from './fixtures.ts'
 
@@ -250,6 +251,24 @@ test('never writes text as a formula', async () => {
   expect(readFileSync(local.path('a.csv'), 'utf8')).toBe("'=name,n\n'=1+1,-5\n")
   await local.write({ path: 'a.xlsx' }, rows)
   expect((await local.read({ path: 'a.xlsx' })).rows).toEqual(rows)
+})
+
+test('gives a column of numbers in a workbook one kind of cell', async () => {
+  const local = project()
+  const columns = [
+    { name: 'euros', type: 'DECIMAL(38,12)' },
+    { name: 'id', type: 'BIGINT' },
+  ]
+  const rows = [
+    { euros: '1000', id: '7' },
+    { euros: '21375.909288275870', id: '1234567890123456' },
+  ]
+  await local.write({ path: 'a.xlsx' }, rows, { columns })
+  expect(await readSheet(local.path('a.xlsx'))).toEqual([
+    ['euros', 'id'],
+    [1000, '7'],
+    [21375.9092882759, '1234567890123456'],
+  ])
 })
 
 test('applies each drift policy', async () => {

@@ -158,6 +158,13 @@ test.skipIf(!hasChromium)(
     await review('connection')
     await click('Save connection')
     await see('path: shop.sqlite')
+    await click('Add connection')
+    await page.getByLabel('Name', { exact: true }).fill('shop')
+    await page.getByLabel('Connector', { exact: true }).selectOption('sqlite')
+    await page.getByLabel('path', { exact: true }).fill('other.sqlite')
+    await click('Save connection')
+    await see('There is already a connection "shop"')
+    await page.keyboard.press('Escape')
     await review('connectors')
     expect.soft(await ui.axe()).toEqual([])
 
