@@ -14,6 +14,7 @@ export const formatLevels = {
   idSecrets: 10,
   roomAttributeRequests: 10,
   markedCreations: 10,
+  storedDeadLetters: 10,
 } as const
 
 /**

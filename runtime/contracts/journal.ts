@@ -225,8 +225,16 @@ export interface Journal {
   /** Lists heads in id order, starting after `after`. */
   heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]>
 
-  /** Actors due for activation by `untilMs`, ordered by `compareWakeTimes`, starting after `after`. */
-  wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]>
+  /**
+   * Actors due for activation by `untilMs`, ordered by `compareWakeTimes`, starting after `after`.
+   * @param ofAllNodes a shared journal otherwise lists only the shards of this node
+   */
+  wakes(
+    untilMs: number,
+    countMax: number,
+    after?: WakeTime,
+    ofAllNodes?: boolean,
+  ): Promise<readonly WakeTime[]>
 
   /** Flushes pending appends and rejects further calls. */
   close(): Promise<void>

@@ -5,6 +5,7 @@ import { revert } from './state/revert.ts'
 import {
   ackName,
   arrivedName,
+  letterName,
   reminderName,
   revertName,
   reliableName,
@@ -16,6 +17,8 @@ import {
 } from './system-messages.ts'
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './reliable/inbox.ts'
+import { takeLetterRequest } from './reliable/letter-replay.ts'
+import { isLetterTimer, resumeLetters } from './reliable/stored-letters.ts'
 import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
 import { expireKeys, isKeyExpiry, releaseKey, stageTimedExpiry } from './keys/key-expiry.ts'
 import { convert } from './state/convert.ts'
@@ -39,6 +42,7 @@ export function dispatchSystemMessage(
       return receiveIdempotentAsk(cell, envelope)
     case reminderName:
       if (durable === undefined) return 'taken'
+      if (isLetterTimer(envelope.payload)) return resumeLetters(cell, durable)
       return isKeyExpiry(envelope.payload) ? expireKeys(cell, durable) : durable.reminders.take(envelope)
     case ackName:
       // A non-durable successor at this path has nothing outstanding.
@@ -56,6 +60,9 @@ export function dispatchSystemMessage(
     case stuckName:
       if (durable === undefined || envelope.call?.isUntrusted === true) break
       return durable.stuck.take(Object(envelope.payload) as StuckRequest, envelope.origin)
+    case letterName:
+      if (durable === undefined || envelope.call?.isUntrusted === true) break
+      return takeLetterRequest(cell, durable, envelope)
     case convertName:
       if (durable === undefined || envelope.call?.isUntrusted === true) break
       return convert(cell, durable, envelope)

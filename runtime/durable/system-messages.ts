@@ -14,6 +14,8 @@ export const reminderName = '$beat'
 export const arrivedName = '$arrived'
 /** Retries or discards the stuck work that an actor holds. */
 export const stuckName = '$stuck'
+/** Replays or discards a stored dead letter. */
+export const letterName = '$dead'
 /** Stores the converted state of an entity. */
 export const convertName = '$convert'
 /** A workflow will not repeat the ask with this key, so the key may expire. */

@@ -60,6 +60,8 @@ export interface Receipt {
   readonly willBeRedelivered: boolean
   /** Every attempt failed, so there is no redelivery. */
   readonly isPoisoned: boolean
+  /** The message was refused, and the journal has it as a dead letter. */
+  readonly isStored?: boolean
   /** Whether the running attempt at a redelivered message is the last before it is quarantined or stuck. */
   readonly isLastTry?: boolean
   /** Counts the running attempt before its actor is killed. */

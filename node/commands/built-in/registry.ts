@@ -3,6 +3,7 @@ import { ask } from './actors/ask.ts'
 import { audit } from './dead-letters/audit.ts'
 import { cluster } from './cluster/status.ts'
 import { dead } from './dead-letters/dead.ts'
+import { deadDiscard } from './dead-letters/discard.ts'
 import { definitions } from './definitions/definitions.ts'
 import { clusterRebalance } from './placement/cluster-rebalance.ts'
 import { clusterRollback } from './cluster/releases/cluster-rollback.ts'
@@ -76,6 +77,7 @@ export const builtInCommands: readonly Command[] = [
   trace,
   top,
   dead,
+  deadDiscard,
   audit,
   events,
   projections,

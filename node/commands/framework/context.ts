@@ -85,6 +85,8 @@ export interface ThreadContext {
   readonly operator: Operator
   /** Main thread only. */
   readonly projections?: Projections
+  /** Main thread only. */
+  readonly entityManager?: EntityManager
   /** Journal maintenance; undefined for in-memory journals and in worker threads. */
   readonly journalUpkeep?: JournalMaintenance | undefined
 }

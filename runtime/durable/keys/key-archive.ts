@@ -32,10 +32,11 @@ const sectionsTrimmedAtOnce = 4
 export const onlyLasting: Archived = { timed: false, lasting: true, unscoped: false }
 const onlyBrief: Archived = { timed: false, lasting: false, unscoped: false, briefUntilMs: Infinity }
 
-const streamSuffix = /\/keys\$(timed|brief|lasting)$/
+/** Also matches the streams of `reliable/stored-letters.ts`, which belong to their actor in the same way. */
+const streamSuffix = /\/keys\$(timed|brief|lasting|dead-[\da-f]{18,26})$/
 
 /** Longest id of a journal stream, in ASCII bytes. */
-export const journalIdBytesMax: number = pathBytesMax + '/keys$lasting'.length
+export const journalIdBytesMax: number = pathBytesMax + '/keys$dead-'.length + 26
 
 export function isJournalId(id: string): boolean {
   return isPath(actorOfStream(id))

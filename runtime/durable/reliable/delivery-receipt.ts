@@ -1,6 +1,7 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
 import { hasTrait } from '../../faults/declaration.ts'
 import { failureKind, handlerFault, reportsBug } from '../failure-kind.ts'
+import { writeLetters } from './stored-letters.ts'
 import { stuckFaultOf } from './stuck-work.ts'
 import { Fault } from '../../fault.ts'
 import { predates } from '../keys/id-secret.ts'
@@ -27,11 +28,19 @@ export interface Mark {
   readonly mayRunAhead: boolean
   /** Whether the message is delivered again after its handler has met an outage. */
   readonly retriesOutages: boolean
+  /** A refusal does not end the message, so it is not marked. */
+  readonly outlastsFailure?: boolean
   /** Adds the mark to a durable actor's next commit. */
   stage(staged: Staged): void
   /** Records the mark for a non-durable actor. */
   recordInMemory(): void
   readonly isRecorded: boolean
+  /** Adds a dead letter to the commit that marks a refusal. @returns whether it has done so */
+  stageLetter?(staged: Staged, fault: StuckFault): boolean
+  /** The handler has succeeded and its record is durable. Not called if the actor runs ahead. */
+  committed?(): Promise<void>
+  /** The attempt has ended with this fault, and the mark is not recorded. */
+  unhandled?(fault: Fault): void
   /** The message was handled or quarantined. */
   done(): void
   /** The message must be redelivered soon. */
@@ -62,6 +71,7 @@ export class DeliveryReceipt implements Origin, Receipt {
   readonly isAsk = false
   readonly wanted = true
   readonly cause = undefined
+  isStored = false
   readonly #cell: Cell
   readonly #mark: Mark
   readonly #tries: Tries
@@ -123,13 +133,15 @@ export class DeliveryReceipt implements Origin, Receipt {
     const cell = this.#cell
     const asks = durable?.atomic?.open?.asks
     await durable?.settle('error' in outcome)
-    if (!('error' in outcome)) return outcome.reply
+    if (!('error' in outcome)) {
+      if (this.#mark.committed !== undefined) await this.#mark.committed()
+      return outcome.reply
+    }
     const { error } = outcome
     if (durable === undefined || cell.incarnation !== this.#incarnation) throw error
     const directive = cell.host.supervision.directive(cell, error)
     if (this.#isFinalFailure(error, directive)) {
-      this.stage()
-      await durable.settle(false)
+      if (this.#mark.outlastsFailure !== true) await this.#recordFailure(durable, error)
     } else if (this.#hasUnsavedChanges(error, directive)) {
       durable.saveRefused(error)
       await durable.settle(true)
@@ -146,8 +158,20 @@ export class DeliveryReceipt implements Origin, Receipt {
     this.#end()
   }
 
-  refuse(): void {
+  refuse(fault: Fault): void {
+    if (!this.#mark.isRecorded) this.#mark.unhandled?.(fault)
     this.#end()
+  }
+
+  async #recordFailure(durable: DurableContext, error: unknown): Promise<void> {
+    const [cell, mark] = [this.#cell, this.#mark]
+    this.stage()
+    const hasLetter =
+      this.#verdict?.type === 'refused' &&
+      mark.stageLetter?.(durable.stage(), stuckFaultOf(handlerFault(error, mark.name, cell.path))) === true
+    await durable.settle(false)
+    this.isStored = hasLetter
+    if (hasLetter) await writeLetters(cell, durable)
   }
 
   #end(): void {

@@ -7,6 +7,8 @@ import { detached, ended } from '../../cell-flags.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
 import { drop } from '../../messaging/router.ts'
 import { DeliveryReceipt } from './delivery-receipt.ts'
+import { formatLevels } from '../../format-level.ts'
+import { letterKey, letterTimer } from './stored-letters.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { outsideOfActors } from '../../context.ts'
 import { refAt } from '../../messaging/ref.ts'
@@ -285,6 +287,15 @@ class ReliableMark implements Mark {
     ;(staged.handled ??= []).push(this.#handled)
   }
 
+  stageLetter(staged: Staged, fault: StuckFault): boolean {
+    const { host } = this.#cell
+    if (host.formatLevel() < formatLevels.storedDeadLetters) return false
+    const { from, sender, number, name, payload } = this.#message
+    const letter = { from, sender, number, name, payload, fault, atMs: host.clock.wall() }
+    ;(staged.timers ??= []).push(letterTimer(this.#cell, letterKey(this.#message), letter))
+    return true
+  }
+
   recordInMemory(): void {
     this.#inbox.keep(this.#handled)
   }
@@ -318,6 +329,10 @@ class ReliableMark implements Mark {
   }
 }
 
-function triesKey({ from, sender, number }: Pick<ReliablePayload, 'from' | 'sender' | 'number'>): string {
+export function triesKey({
+  from,
+  sender,
+  number,
+}: Pick<ReliablePayload, 'from' | 'sender' | 'number'>): string {
   return `${reliableName} ${from} ${sender} ${number}`
 }

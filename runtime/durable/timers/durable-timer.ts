@@ -6,6 +6,7 @@ import { Fault } from '../../fault.ts'
 import { starting } from '../../cell-flags.ts'
 import { payloadDigest } from '../keys/digest.ts'
 import { isKeyExpiry } from '../keys/key-expiry.ts'
+import { isLetterTimer } from '../reliable/stored-letters.ts'
 import { isConnectionTimer } from '../room-context.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { CatchUp } from '../../contracts/commit.ts'
@@ -68,7 +69,7 @@ export function startDurableTimer(
 
 /** Troupe's own timers do not count towards the limit, and outlast `forget`. */
 export function isSystemTimer(timer: { readonly key: string }): boolean {
-  return isTransactionTimer(timer) || isKeyExpiry(timer) || isConnectionTimer(timer)
+  return isTransactionTimer(timer) || isKeyExpiry(timer) || isConnectionTimer(timer) || isLetterTimer(timer)
 }
 
 /** Returns whether the timer existed. */

@@ -125,8 +125,13 @@ export class JournalRecorder implements Journal {
     return this.#journal.heads(after, countMax)
   }
 
-  wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
-    return this.#journal.wakes(untilMs, countMax, after)
+  wakes(
+    untilMs: number,
+    countMax: number,
+    after?: WakeTime,
+    ofAllNodes?: boolean,
+  ): Promise<readonly WakeTime[]> {
+    return this.#journal.wakes(untilMs, countMax, after, ofAllNodes)
   }
 
   close(): Promise<void> {

@@ -59,6 +59,7 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   'workflow cancel': ['workflow cancel order/a', { matched: 1 }],
   'workflow signal': ['workflow signal order/a --name review', { matched: 1 }],
   'workflow delete': ['workflow delete --type order', { matched: 0 }],
+  'dead discard': ['dead discard clicks', { count: 0 }],
   'stuck ls': ['stuck ls', { total: 0 }],
   'stuck retry': ['stuck retry', { count: 0 }],
   'stuck discard': ['stuck discard clicks', { count: 0 }],

@@ -7,6 +7,8 @@ import { idFrom, withThreadId, deadLetterView } from '../../framework/format/dea
 import { acrossNodes, count, option, optional, optionOr, path, text } from '../../framework/parameters.ts'
 import { listedDefault } from '../../framework/scan.ts'
 import { isReplayable } from './replayable.ts'
+import { actOnAllStored, actOnStored, addressOf, listStored } from './stored.ts'
+import { inMain } from '../../framework/dispatch/routing.ts'
 import type { DeadLetter } from '../../../../runtime/messaging/dead-letters.ts'
 import type { DeadLetterView } from '../../framework/format/dead-letter-view.ts'
 import type { ThreadContext } from '../../framework/context.ts'
@@ -25,7 +27,15 @@ export interface DeadInput {
   readonly node: string | undefined
 }
 
-export interface DeadLetterList {
+/** Counts of the letters in the journal. Each is absent if it is 0. */
+export interface StoredCounts {
+  /** Those that match the filters. `kept` includes them. */
+  readonly stored?: number
+  /** Those that stay stored, because their replay has failed. */
+  readonly failed?: number
+}
+
+export interface DeadLetterList extends StoredCounts {
   /** The most recent dead letters, oldest first. */
   readonly letters: readonly DeadLetterView[]
   /** Retained dead letters that match the filters. */
@@ -41,8 +51,9 @@ export const dead: Command<DeadInput, DeadLetterList> = defineCommand({
   name: 'dead',
   summary: 'List dead letters, or resend them with --replay.',
   details:
-    'A replayed message is sent as a tell and removed from the list. "all" skips messages whose actor no longer exists ' +
-    'and quarantined messages (message-poisoned), which must be replayed by id. A message that its sender repeats by itself, such as an ask with a key or from a workflow, is never replayed. An id refers to this node, or to the one given by --node.',
+    'A refused reliable message is stored until it is replayed, discarded or erased. Its replay takes effect once, and it stays stored if the receiver refuses it again. ' +
+    'Any other replayed message is sent as a tell and removed from the list. "all" skips messages whose actor no longer exists ' +
+    'and quarantined messages (message-poisoned), which must be replayed by id. A message that its sender repeats by itself, such as an ask with a key or from a workflow, is never replayed. A numeric id refers to this node, or to the one given by --node.',
   risk: 'medium',
   role: 'operate',
   parameters: {
@@ -70,25 +81,51 @@ export const dead: Command<DeadInput, DeadLetterList> = defineCommand({
       ),
   },
   view: async () => (await import('./dead.view.ts')).dead,
-  async run({ path: rootPath, reason, replay, limit }, { local }) {
+  async run(input, { local, signal }) {
+    const { path: rootPath, reason, replay, limit } = input
     const { deadLetters } = local.runtime.host
+    const counts = { total: deadLetters.total, reasons: deadLetters.counts() }
     const fits = deadLetters
       .list()
       .filter((letter) => isUnder(letter.envelope.to.path, rootPath) && isOf(letter, reason))
-    const replayed = replay === undefined ? [] : await send(local, replay, fits)
-    const kept = replay === undefined ? fits : fits.filter(({ id }) => replayed.includes(id))
-    return {
-      letters: kept.slice(-limit).map((letter) => deadLetterView(local, letter)),
-      kept: kept.length,
-      total: deadLetters.total,
-      reasons: deadLetters.counts(),
-      replayed,
+      .filter(({ envelope }) => envelope.origin?.receipt?.isStored !== true)
+    const viewsOf = (letters: readonly DeadLetter[]): DeadLetterView[] =>
+      letters.slice(-limit).map((letter) => deadLetterView(local, letter))
+    if (replay === undefined) {
+      const { letters, count: stored } = await listStored(local, input, limit)
+      const all = newest([...letters, ...viewsOf(fits)], limit)
+      return { letters: all, kept: fits.length + stored, ...counts, replayed: [], ...storedPart({ stored }) }
     }
+    const sent = addressOf(replay) === undefined ? await send(local, replay, fits) : []
+    const { ids, failed } = await replayStored(local, replay, input, signal)
+    const kept = fits.filter(({ id }) => sent.includes(id))
+    const replayed = [...sent, ...ids]
+    return { letters: viewsOf(kept), kept: replayed.length, ...counts, replayed, ...storedPart({ failed }) }
   },
 })
 
+async function replayStored(
+  local: ThreadContext,
+  which: string,
+  input: DeadInput,
+  signal: AbortSignal,
+): Promise<{ ids: string[]; failed: number }> {
+  if (which === 'all') return await actOnAllStored(local, 'replay', input, signal)
+  const address = addressOf(which)
+  if (address === undefined) return { ids: [], failed: 0 }
+  if (!isUnder(address.path, input.path) || !(await actOnStored(local, 'replay', address)))
+    throw letterUnknown(which)
+  return { ids: [which], failed: 0 }
+}
+
+/** Leaves out the counts of 0. */
+function storedPart(counts: StoredCounts): StoredCounts {
+  return Object.fromEntries(Object.entries(counts).filter(([, value]) => value > 0))
+}
+
 /** A replay by id runs only in the thread that holds the dead letter. */
 function placeOf(input: DeadInput): Routing<DeadLetterList> {
+  if (addressOf(input.replay) !== undefined) return inMain
   const [, thread, letter] = /^(?:(\d{1,10})\.)?(\d{1,15})$/.exec(input.replay ?? '') ?? []
   if (letter === undefined) return { in: 'all', merge: (parts) => mergeDead(parts, input.limit) }
   const own = { ...input, replay: letter }
@@ -115,13 +152,23 @@ export function mergeDead(parts: readonly ThreadResult<DeadLetterList>[], limit:
 
 function mergedDead(all: readonly DeadLetterList[], limit: number): DeadLetterList {
   const letters = all.flatMap((one) => one.letters)
+  // Each node that has a copy of a root lists its stored letters.
+  const distinct = new Map(letters.map((letter) => [letter.isStored === true ? letter.id : letter, letter]))
+  const copies = letters.length - distinct.size
+  const sumOf = (key: keyof StoredCounts | 'kept'): number =>
+    all.reduce((sum, one) => sum + (one[key] ?? 0), 0)
   return {
-    letters: letters.toSorted((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0)).slice(-limit),
-    kept: all.reduce((sum, { kept }) => sum + kept, 0),
+    letters: newest([...distinct.values()], limit),
+    kept: sumOf('kept') - copies,
+    ...storedPart({ stored: sumOf('stored') - copies, failed: sumOf('failed') }),
     total: all.reduce((sum, { total }) => sum + total, 0),
     reasons: sumCounts(all.map(({ reasons }) => reasons)),
     replayed: all.flatMap(({ replayed }) => replayed),
   }
+}
+
+function newest(letters: readonly DeadLetterView[], limit: number): DeadLetterView[] {
+  return letters.toSorted((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0)).slice(-limit)
 }
 
 function isOf(letter: DeadLetter, reason: string | undefined): boolean {

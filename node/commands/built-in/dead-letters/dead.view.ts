@@ -29,8 +29,9 @@ export const letterColumns: readonly Column<DeadLetterView>[] = [
 export const dead: ViewOf<typeof command> = {
   table: table(({ letters }) => letters, letterColumns),
   print(data, style) {
-    const { letters, replayed, kept } = data
-    if (replayed.length > 0) return `${replayed.length} replayed`
+    const { letters, replayed, kept, failed = 0 } = data
+    const rest = failed === 0 ? '' : `; ${failed} failed and stay stored. Give an id to see its fault`
+    if (replayed.length + failed > 0) return `${replayed.length} replayed${rest}`
     const left = kept - letters.length
     const more =
       left === 0
@@ -44,8 +45,10 @@ export const dead: ViewOf<typeof command> = {
   },
 }
 
-function summaryOf({ total, reasons }: DeadLetterList, style: Style): string {
+function summaryOf({ total, reasons, stored = 0 }: DeadLetterList, style: Style): string {
   const counts = Object.entries(reasons).map(([reason, count]) => `${count} ${reason}`)
+  const storedText = `${stored} stored until replayed or discarded`
+  if (total === 0 && stored > 0) return storedText
   if (total === 0) return style.paint('good', `${style.characters.ok} no dead letters`)
-  return `${total} dead letter${total === 1 ? '' : 's'} since the start: ${counts.join(', ')}`
+  return `${total} dead letter${total === 1 ? '' : 's'} since the start: ${counts.join(', ')}${stored === 0 ? '' : `; ${storedText}`}`
 }

@@ -1,4 +1,5 @@
 // journal ls: lists the actors that have records.
+import { isKeyStream } from '../../../../runtime/durable/keys/key-archive.ts'
 import { actorGlob } from '../../../journal/actor-glob.ts'
 import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
 import { journalAccess } from './journal-access.ts'
@@ -112,7 +113,7 @@ function journalActor(head: JournalHead): JournalActor {
     epoch,
     at: dateText(atMs),
     snapshotSeq: snapshotSeq === 0 ? null : snapshotSeq,
-    wake: wakeMs === Infinity ? null : wakeMs === 0 ? 'now' : dateText(wakeMs),
+    wake: wakeMs === Infinity || isKeyStream(id) ? null : wakeMs === 0 ? 'now' : dateText(wakeMs),
     isEnded,
   }
 }

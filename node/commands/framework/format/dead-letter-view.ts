@@ -8,7 +8,7 @@ import type { ThreadContext } from '../context.ts'
 
 /** One message that was not handled. */
 export interface DeadLetterView extends Located {
-  /** The id for `--replay`. In a worker it is prefixed with the thread id: `3.17`. */
+  /** The id for `--replay`. In a worker it is prefixed with the thread id: `3.17`. That of a stored letter is `PATH:KEY`. */
   readonly id: number | string
   readonly at: string
   readonly reason: string
@@ -19,6 +19,8 @@ export interface DeadLetterView extends Located {
   readonly payload: Plain
   /** What its handler threw, in words; empty if none did. */
   readonly fault: string
+  /** It is in the journal until it is replayed, discarded or erased. */
+  readonly isStored?: true
 }
 
 /** Qualifies the id with the thread id rather than the slot, because a replacement thread restarts numbering. */

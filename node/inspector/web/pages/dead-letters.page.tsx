@@ -25,8 +25,8 @@ import type { DeadLetterView } from '../../../commands/framework/format/dead-let
 import type { ReactNode } from 'react'
 
 async function replay(input: object): Promise<void> {
-  const { replayed } = await call<DeadLetterList>('dead', input)
-  toast(`Replayed ${plural(replayed.length, 'message')}`)
+  const { replayed, failed = 0 } = await call<DeadLetterList>('dead', input)
+  toast(`Replayed ${plural(replayed.length, 'message')}${failed === 0 ? '' : `; ${failed} failed again`}`)
 }
 
 export default function DeadLetters(): ReactNode {
@@ -39,7 +39,7 @@ export default function DeadLetters(): ReactNode {
   return (
     <Page
       title="Dead letters"
-      description={`Messages that were not handled: ${formatNumber(kept)} retained of ${formatNumber(total)}`}
+      description={`Messages that were not handled: ${formatNumber(kept)} retained, ${formatNumber(total)} since the start`}
       actions={
         <Button
           disabled={kept === 0}
@@ -93,7 +93,15 @@ export default function DeadLetters(): ReactNode {
                         onClick={() => replay({ replay: String(letter.id), node: letter.node })}
                       >
                         Replay
-                      </Button>
+                      </Button>{' '}
+                      {letter.isStored && (
+                        <Button
+                          confirm={`"${letter.message}" to ${letter.path} will be deleted for good.`}
+                          onClick={() => call('dead discard', { id: letter.id })}
+                        >
+                          Discard
+                        </Button>
+                      )}
                     </>
                   ),
                 },

@@ -130,9 +130,14 @@ export class PostgresJournal extends StoreJournal implements Journal {
     return await this.#backend.heads(after ?? '', countMax)
   }
 
-  async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
+  async wakes(
+    untilMs: number,
+    countMax: number,
+    after?: WakeTime,
+    ofAllNodes = false,
+  ): Promise<readonly WakeTime[]> {
     this.checkOpen('read due wake times')
-    const shards = this.scope?.shards()
+    const shards = ofAllNodes ? undefined : this.scope?.shards()
     if (shards?.length === 0) return []
     return await this.#database.query<WakeTime>(
       `select id, wake_ms as "wakeMs" from ${this.#database.schema}.heads

@@ -99,6 +99,7 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   'workflow signal': [[{}, main]],
   'workflow delete': [[{}, main]],
   'stuck ls': [[{}, main]],
+  'dead discard': [[{}, main]],
   'stuck retry': [[{}, main]],
   'stuck discard': [[{}, main]],
   export: [[{ type: 'a' }, main]],
