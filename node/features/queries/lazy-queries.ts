@@ -37,7 +37,11 @@ export class LazyQueries implements Indexer {
   }
 
   serve(cluster: Cluster): void {
-    const { peerRpc, shardHandoff } = cluster
+    const { peerRpc, shardHandoff, councilClient } = cluster
+    const memberEnded = (): void => this.#loaded?.indexes?.memberEnded()
+    councilClient.directory.watch(({ type }) => {
+      if (type === 'member-ended') memberEnded()
+    }, memberEnded)
     shardHandoff.findUnindexed = async (shards) =>
       this.#loaded?.indexes?.database.policy.indexesOtherShards === true
         ? await findUnindexed(cluster, this.#deps().host.clock, shards)

@@ -87,6 +87,8 @@ export class EntityIndex {
   listener: IndexListener | undefined = undefined
   /** Rises after the background or a catch-up has stored rows, and at `forgetResults`. */
   tableVersion = 0
+  /** Rises at `leaveTable`. */
+  tablesLeft = 0
   readonly results: ResultCache<Found & { readonly shards: readonly number[] }> | undefined
   readonly #deps: EntityIndexDeps
   readonly #source: TableSource
@@ -141,6 +143,20 @@ export class EntityIndex {
   reopen(): void {
     this.#table = this.#build = undefined
     this.forgetResults()
+  }
+
+  /** Waits for the running work on the table. The next use opens the table that the source then chooses. */
+  leaveTable(): Promise<void> {
+    return this.#mutex.run(() => {
+      this.tablesLeft++
+      this.reopen()
+      return Promise.resolve()
+    })
+  }
+
+  /** Stores rows in a table that is being opened. The build reports the entities that fail. */
+  async putFirst(table: IndexTable, entities: readonly ComputedFields[]): Promise<void> {
+    await table.put((await this.#rowsOf(table, entities, 0)).rows, { replacesItems: true })
   }
 
   isCompleteAt(position: number): boolean {

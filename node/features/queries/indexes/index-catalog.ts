@@ -33,6 +33,8 @@ export interface TableNotes {
   readonly inherited?: { readonly table: string; readonly fields: readonly string[] }
   /** Fields that are no longer current, because a release without them has written the table. */
   readonly lostFields?: readonly string[]
+  /** The entities for which earlier tables with the same code had other values. Each start compares their rows. */
+  readonly witnesses?: readonly string[]
   /** The last path that each pass of `ItemRepair` has checked; null after the last. */
   readonly finalRepairTo?: string | null
 }

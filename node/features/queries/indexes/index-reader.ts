@@ -78,12 +78,12 @@ export class IndexReader {
           const backlog = isComplete ? null : await this.#backlogOf(table, plan, shards, untilMs)
           return await this.#find(table, plan, shards, backlog)
         }
-        const matches = await this.index.withTable(read)
+        const matches = await this.#inCurrentTable(read)
         if (matches.isProvisional !== true || matches.backlog !== null) return matches
         // A full catch-up computes the row that lacks its items.
         this.unstored.reset()
         this.#checked = undefined
-        return await this.index.withTable(read)
+        return await this.#inCurrentTable(read)
       } catch (error) {
         // Nodes that create the same table at the same time, for example, fail each other's statements.
         if (clock.now() >= untilMs || (Fault.is(error) && finalCodes.has(error.code))) throw error
@@ -95,6 +95,15 @@ export class IndexReader {
   /** Reads the table as it is, for a caller that has the writes which it lacks. @throws {Fault} as `read` */
   readAsStored(plan: QueryPlan, shards: readonly number[]): Promise<Matches> {
     return this.index.withTable((table) => this.#find(table, plan, shards, null))
+  }
+
+  /** A read that began in a table which the node has left meanwhile would mix its rows with the new table's progress. */
+  async #inCurrentTable(read: (table: IndexTable) => Promise<Matches>): Promise<Matches> {
+    for (;;) {
+      const { tablesLeft } = this.index
+      const matches = await this.index.withTable(read)
+      if (tablesLeft === this.index.tablesLeft) return matches
+    }
   }
 
   /** What the table still lacks of the query's entities after a full catch-up. */

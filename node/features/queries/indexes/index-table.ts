@@ -36,6 +36,12 @@ export interface StoredRow extends DirtyRow, Pick<IndexRow, 'seq' | 'data'> {
   readonly dirty: number
 }
 
+export interface ComparedRow extends StoredRow {
+  readonly digest: string | null
+}
+
+const comparedColumns = 'id, seq, data, digest, dirty, wanted'
+
 /** Entities that cannot be indexed and that one node names. */
 const failedPathsMost = 20
 
@@ -292,6 +298,16 @@ export class IndexTable implements TableLayout {
       (list) => `select id, seq, data, dirty, wanted from ${this.table} where id in (${list})`,
     )
     return new Map(rows.map((row) => [row.id, row]))
+  }
+
+  /** The next rows in path order, with those of entities that `index` has left out. */
+  comparedRowsAfter(id: string, countMax: number): Promise<ComparedRow[]> {
+    const sql = `select ${comparedColumns} from ${this.table} where id > $1 order by id limit ${countMax}`
+    return this.#database.all(sql, [id])
+  }
+
+  comparedRowsOf(ids: readonly string[]): Promise<ComparedRow[]> {
+    return this.#forIds(ids, (list) => `select ${comparedColumns} from ${this.table} where id in (${list})`)
   }
 
   /** Copies a range of an earlier table's rows as outdated ones, for the queries that accept those. */

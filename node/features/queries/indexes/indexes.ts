@@ -153,6 +153,13 @@ export class Indexes {
     return true
   }
 
+  /** See `RowReview`. */
+  memberEnded(): void {
+    const types = [...this.#types.values()]
+    for (const { review } of types) review.memberEnded()
+    if (types.some(({ review }) => review.isDue)) this.#schedule(roundMs)
+  }
+
   /** See `checkIndexes`. */
   async check(pace: () => unknown): Promise<void> {
     await checkIndexes(
@@ -223,7 +230,8 @@ export class Indexes {
       }
     }
     this.#round = this.#running = undefined
-    if (delayMs === Infinity && position < journal.tip) delayMs = roundMs
+    const isReviewDue = this.#types.values().some(({ review }) => review.isDue)
+    if (delayMs === Infinity && (position < journal.tip || isReviewDue)) delayMs = roundMs
     if (size < this.#types.size) delayMs = Math.min(delayMs, roundMs)
     if (delayMs !== Infinity) this.#schedule(delayMs)
   }
@@ -241,7 +249,10 @@ export class Indexes {
     const due = all.filter((index) => {
       const finishedMs = this.#finishedMs.get(index)
       const isRecent =
-        !index.repair.isDue && finishedMs !== undefined && clock.now() - finishedMs < fullRoundMs
+        !index.repair.isDue &&
+        !index.review.isDue &&
+        finishedMs !== undefined &&
+        clock.now() - finishedMs < fullRoundMs
       return !(
         isRecent &&
         changed?.has(index.definition.name) === false &&

@@ -14,6 +14,9 @@ import type { IndexDatabase } from './index-database.ts'
 export const replayedAtOnce = 256
 const readAttempts = 3
 
+/** Says nothing about the app's code, unlike other errors that are no `Fault`. */
+export class UnreplicatedError extends Error {}
+
 export interface IndexStore {
   readonly database: IndexDatabase
   readonly durability: Durability
@@ -89,5 +92,5 @@ async function settledState(
     // A record can be read before its replicas have it, and is lost if they never do.
     if ((await journal.settled?.([id])) !== false) return replay
   }
-  throw new Error('its last records are not replicated')
+  throw new UnreplicatedError('its last records are not replicated')
 }

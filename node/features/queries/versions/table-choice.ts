@@ -1,17 +1,21 @@
 // Decides which table a release uses for an index, and which earlier table can answer until that one is built.
 // It writes nothing, so that `troupe check` can ask too.
 import { comparedFields, searchField } from '../../../../runtime/durable/state/index-fields.ts'
-import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
+import { digestOf, payloadDigest } from '../../../../runtime/durable/keys/digest.ts'
 import { entriesOf, notesOf, retiredPrefix } from '../indexes/index-catalog.ts'
 import { indexSignature, initialFields, propertyDigest } from '../indexes/index-signature.ts'
 import { IndexTable } from '../indexes/index-table.ts'
 import { computeFields } from '../indexes/stored-states.ts'
+import { findDifferences } from './row-comparison.ts'
+import type { Difference } from './row-comparison.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Declaration, TableNotes } from '../indexes/index-catalog.ts'
 import type { IndexDatabase } from '../indexes/index-database.ts'
-import type { IndexStore } from '../indexes/stored-states.ts'
+import type { ComputedFields, IndexStore } from '../indexes/stored-states.ts'
 
 const sampledRows = 20
+/** Rows that a start computes again before it uses a table without `indexVersion`. */
+const comparedRows = 100
 
 export interface TableChoice {
   readonly signature: string
@@ -23,6 +27,16 @@ export interface TableChoice {
   readonly other: IndexTable | undefined
   /** Undefined once the own table is built. */
   readonly previous: PreviousTable | undefined
+  /** The entities whose rows have ruled out the tables with the same code, as this release computes them. */
+  readonly witnesses: readonly ComputedFields[]
+}
+
+/** What a running node already knows about the tables of an index without `indexVersion`. */
+export interface KnownTables {
+  /** Of the table that it uses, which needs no second sample. */
+  readonly signature?: string | undefined
+  /** By the names of the tables that it has left. */
+  readonly differences?: ReadonlyMap<string, Difference>
 }
 
 /** A complete table with the same `indexVersion`, by which the app declares that the common fields keep their values. */
@@ -46,10 +60,17 @@ export function declarationOf({ spec }: ActorDefinition): Declaration {
   return { indexVersion, orders, carries, hasSearch: spec.search !== undefined }
 }
 
-export async function chooseTable(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
+export async function chooseTable(
+  store: IndexStore,
+  definition: ActorDefinition,
+  known: KnownTables = {},
+): Promise<TableChoice> {
   const versions = await versionsOf(store.database, definition.name)
   const plain = signatureByProperties(definition, versions)
-  const signature = await signatureAmong(store, definition, plain, versions)
+  const { signature, witnesses } =
+    definition.spec.indexVersion === undefined
+      ? await signatureByRows(store, definition, plain, versions, known)
+      : { signature: await signatureAmong(store, definition, plain, versions), witnesses: [] }
   const own = versions.find((version) => version.signature === signature)
   const others: Version[] = []
   for (const version of versions)
@@ -61,7 +82,14 @@ export async function chooseTable(store: IndexStore, definition: ActorDefinition
       ? undefined
       : built.find(({ notes }) => notes.declaration?.indexVersion === indexVersion)
   const other = (previous ?? built[0] ?? others[0])?.table
-  const choice = { signature, own: own?.table, other, fields: initialFields(definition), previous: undefined }
+  const choice = {
+    signature,
+    witnesses,
+    own: own?.table,
+    other,
+    fields: initialFields(definition),
+    previous: undefined,
+  }
   if (other === undefined || own?.notes.builtMs !== undefined) return choice
   const fields = [...new Set([...choice.fields, ...(await sampleFields(store, definition, other))])]
   return {
@@ -100,6 +128,37 @@ function signatureByProperties(definition: ActorDefinition, versions: readonly V
 }
 
 /**
+ * Releases that differ only in a constant or a helper have the same plain signature. A release takes the most current of
+ * their tables whose sample it computes alike. Otherwise its signature gets a suffix, on which its nodes agree.
+ */
+async function signatureByRows(
+  store: IndexStore,
+  definition: ActorDefinition,
+  plain: string,
+  versions: readonly Version[],
+  known: KnownTables,
+): Promise<Pick<TableChoice, 'signature' | 'witnesses'>> {
+  if (known.signature !== undefined) return { signature: known.signature, witnesses: [] }
+  const related = versions.filter(({ signature }) => signature.startsWith(plain))
+  if (related.length === 0) return { signature: plain, witnesses: [] }
+  const noted = [...new Set(related.flatMap(({ notes }) => notes.witnesses ?? []))]
+  const witnesses = new Map<string, ComputedFields>()
+  for (const { signature, table } of related) {
+    const sample = [
+      ...(await table.comparedRowsOf(noted)),
+      ...(await table.comparedRowsAfter('', comparedRows)),
+    ]
+    const difference =
+      known.differences?.get(table.name) ?? (await findDifferences(store, definition, table, sample))[0]
+    if (difference === undefined) return { signature, witnesses: [] }
+    witnesses.set(difference.row.id, difference.computed)
+  }
+  const values = Array.from(witnesses.values(), (entity) => ('error' in entity ? entity.id : entity.fields))
+  const suffix = payloadDigest([related.map(({ table }) => table.name).toSorted(), values])
+  return { signature: `${plain} ${suffix}`, witnesses: [...witnesses.values()] }
+}
+
+/**
  * A signature covers the fields of the initial state. If `index` leaves that state out, only stored entities show that
  * a release has added a field. The signature then gets a suffix, and a release takes the smallest table that has its fields.
  */
@@ -109,7 +168,7 @@ async function signatureAmong(
   plain: string,
   versions: readonly Version[],
 ): Promise<string> {
-  if (definition.spec.indexVersion === undefined || initialFields(definition).length > 0) return plain
+  if (initialFields(definition).length > 0) return plain
   const related = versions.filter(({ signature }) => signature.startsWith(plain))
   const sampled = new Set<string>()
   for (const { table } of related)

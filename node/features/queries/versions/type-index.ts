@@ -16,6 +16,7 @@ import { hasWords } from '../query-plan.ts'
 import { ItemRepair } from './item-repair.ts'
 import { lacking } from './mixed-releases.ts'
 import { PreviousIndex } from './previous-index.ts'
+import { RowReview } from './row-review.ts'
 import { canAnswerMeanwhile, chooseTable, declarationOf } from './table-choice.ts'
 import { cleanUpTables } from './table-cleanup.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
@@ -24,6 +25,7 @@ import type { EntityWrite, WriteListener } from '../freshness/change-follower.ts
 import type { Matches } from '../indexes/index-reader.ts'
 import type { IndexRelease } from '../indexes/index-signature.ts'
 import type { IndexTable } from '../indexes/index-table.ts'
+import type { Difference } from './row-comparison.ts'
 import type { QueryPlan } from '../query-plan.ts'
 
 const upkeepEveryMs = 60_000
@@ -32,11 +34,16 @@ export class TypeIndex implements WriteListener {
   readonly definition: ActorDefinition
   readonly own: IndexReader
   readonly repair: ItemRepair
+  readonly review: RowReview
   readonly release: IndexRelease
   readonly #deps: EntityIndexDeps
   #previous: PreviousIndex | undefined = undefined
   /** Another release's table that has rows. */
   #other: IndexTable | undefined = undefined
+  /** Of the own table, once it is chosen. */
+  #signature: string | undefined = undefined
+  /** Why the node has left tables, by their names. */
+  readonly #differences = new Map<string, Difference>()
   #upkeepDueMs = 0
 
   constructor(definition: ActorDefinition, deps: EntityIndexDeps) {
@@ -52,6 +59,7 @@ export class TypeIndex implements WriteListener {
     })
     this.own = new IndexReader(index, deps)
     this.repair = new ItemRepair(index, deps)
+    this.review = new RowReview(index, deps)
   }
 
   /** Undefined unless it answers queries now. */
@@ -106,6 +114,11 @@ export class TypeIndex implements WriteListener {
     if (this.own.index.isBuilt) this.#previous = undefined
     if (this.repair.isDue) await this.repair.advance()
     if (this.repair.isDue) return false
+    if (this.review.isDue) {
+      const difference = await this.review.advance()
+      if (difference !== undefined) await this.#leaveTable(difference)
+      return false
+    }
     if (clock.now() < this.#upkeepDueMs) return true
     return await this.own.index.withTable(async (table) => {
       if (
@@ -116,6 +129,15 @@ export class TypeIndex implements WriteListener {
       this.#upkeepDueMs = clock.now() + upkeepEveryMs
       return true
     })
+  }
+
+  async #leaveTable(difference: Difference): Promise<void> {
+    const { index } = this.own
+    this.#differences.set(await index.withTable(({ name }) => Promise.resolve(name)), difference)
+    this.#signature = undefined
+    await index.leaveTable()
+    this.reset()
+    this.#deps.dropCachedResults(this.definition.name)
   }
 
   async #open(): Promise<IndexTable> {
@@ -134,7 +156,12 @@ export class TypeIndex implements WriteListener {
       ? await entriesOf(database, definition.name)
       : [])
       if (position > journal.tip) await replaceSignature(database, name, retiredPrefix)
-    const { signature, fields, other, previous } = await chooseTable(this.#deps, definition)
+    const known = { signature: this.#signature, differences: this.#differences }
+    const { signature, fields, own, other, previous, witnesses } = await chooseTable(
+      this.#deps,
+      definition,
+      known,
+    )
     const table = await openIndexTable(database, {
       type: definition.name,
       signature,
@@ -146,6 +173,22 @@ export class TypeIndex implements WriteListener {
     })
     if ((await notesOf(database, table.name)).properties === undefined)
       await saveNote(database, table.name, 'properties', propertyDigest(definition))
+    if (witnesses[0] !== undefined) {
+      // With these rows, a node of the other release sees at its start that the table is not for it.
+      await this.own.index.putFirst(table, witnesses)
+      await saveNote(
+        database,
+        table.name,
+        'witnesses',
+        witnesses.map(({ id }) => id),
+      )
+      this.#deps.warn(
+        `Rebuilding the index of "${definition.name}": its code now computes another row for "${witnesses[0].id}"`,
+      )
+    }
+    if (definition.spec.indexVersion === undefined && this.#signature === undefined && own !== undefined)
+      this.review.begin()
+    this.#signature = signature
     this.#other = other
     this.#previous =
       previous !== undefined && canAnswerMeanwhile(database, previous)
