@@ -58,6 +58,7 @@ import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
 import type { LocalRef } from '../runtime/messaging/ref.ts'
 import type { Cluster } from './cluster/cluster.ts'
+import type { ListedTypes } from './hosting/entities/listed-types.ts'
 import type { EntityOptions } from './hosting/entities/entity-options.ts'
 import type { NodeAudit } from './hosting/threads/message-counters.ts'
 import type { EventOptions, EventStream } from './features/projections/event-stream.ts'
@@ -108,6 +109,8 @@ export class Node implements AsyncDisposable {
   }))
   /** A cluster and `troupe serve` give it a default. @internal */
   stopTimeoutMs: number | undefined
+  /** Only a service with lasting storage has it. @internal */
+  listedTypes: ListedTypes | undefined
   #shutdown: Shutdown | undefined
   readonly #options: NodeOptions
   /** @internal */
@@ -323,12 +326,14 @@ export class Node implements AsyncDisposable {
    * given the key
    * @param options the rules for all entities of this definition, from now on; see `entities`
    * @throws {Fault} `name-invalid` `entity-invalid` `entity-taken` `place-invalid`
+   * @throws {Fault} `definition-unknown` in a service that keeps its data, for a durable type that no app lists
    */
   entity<A extends [] | [key: string], S, H, B>(
     definition: Definition<A, S, H, B>,
     key: string,
     options?: EntityOptions,
   ): Ref<DefinitionProtocol<H, B>> {
+    this.listedTypes?.check(compiled(definition))
     const path = this.entityManager.pathOf(definition, key, options)
     this.reminderPoller?.start()
     return refAt(this.runtime.host, path) as unknown as Ref<DefinitionProtocol<H, B>>
@@ -344,6 +349,12 @@ export class Node implements AsyncDisposable {
    * @throws {Fault} `entity-invalid` `entity-taken` `place-invalid`
    */
   entities(definition: Pick<Definition, 'name'>, options?: EntityOptions): void {
+    this.registerType(definition, options)
+    this.listedTypes?.add(definition.name)
+  }
+
+  /** Registers a type because it is being used, which the next start may not repeat. @internal */
+  registerType(definition: Pick<Definition, 'name'>, options?: EntityOptions): void {
     this.entityManager.define(definition, options)
     this.reminderPoller?.start()
   }
@@ -356,7 +367,7 @@ export class Node implements AsyncDisposable {
    * await node.query(order, { where: { customer: 'c7', total: { gte: 100 } }, orderBy: 'total', limit: 50 })
    */
   async query<F>(definition: Indexed<F>, query: Query<NoInfer<F>> = {}): Promise<QueryResult<F>> {
-    this.entities(definition)
+    this.registerType(definition)
     return (await this.queries.query(definition.name, query as Query)) as QueryResult<F>
   }
 

@@ -9,6 +9,7 @@ import { SystemClock } from './platform/system/system-clock.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './hosting/threads/system-heap.ts'
 import { compiled } from '../runtime/definition.ts'
+import { ListedTypes } from './hosting/entities/listed-types.ts'
 import { loadedApps } from './apps/app.ts'
 import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
@@ -29,7 +30,15 @@ export const historyKeepMsMax = 315_360_000_000
  * @example
  * await using node = await startNode({ name: 'amsterdam' })
  */
-export async function startNode(options: NodeOptions = {}): Promise<Node> {
+export function startNode(options: NodeOptions = {}): Promise<Node> {
+  return openNode(options, { requiresListing: false })
+}
+
+/** @param requiresListing see `ListedTypes` @internal */
+export async function openNode(
+  options: NodeOptions,
+  { requiresListing }: { readonly requiresListing: boolean },
+): Promise<Node> {
   requireNodeJs()
   checkOptions(options)
   checkCompatibility(options.compatibility)
@@ -56,6 +65,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     { ...options, name },
     { clock, random, idSecret: newIdSecret(random, clock.wall()), ...threads, ...journal, onStopping },
   )
+  if (requiresListing) node.listedTypes = new ListedTypes((type) => node.definitions.find(type) !== undefined)
   const stopMonitoring = monitorMainHeap(monitor, node.runtime.host)
   node.entityManager.register.onActivation = outsideOfActors(() => monitor.expectGrowth())
   monitor.onFull = (isFull) => node.entityManager.setMemoryFull(isFull, name)
@@ -83,6 +93,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     }
     if (node.cluster === undefined) await node.queries.resume(types)
     await node.apps.start()
+    node.listedTypes?.started(node.entityManager.register.names)
   } catch (fault) {
     await node.stop()
     throw fault

@@ -126,14 +126,14 @@ export class ActorSelf implements Self {
   entity(definition: unknown, key: string): Ref<never> {
     const { host } = alive(this, this.#cell)
     const path = entityPath(compiled(definition), key)
-    servicesOf(host).registerEntity(compiled(definition))
+    servicesOf(host).registerEntity(compiled(definition), 'ref')
     noteEntityType(host, compiled(definition))
     return refAt(host, path) as Ref<never>
   }
 
   async query(definition: unknown, query: unknown = {}): Promise<never> {
     const { host } = alive(this, this.#cell)
-    servicesOf(host).registerEntity(compiled(definition))
+    servicesOf(host).registerEntity(compiled(definition), 'query')
     return (await callNode(host, { type: 'query', definition: compiled(definition).name, query })) as never
   }
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { globSync, mkdtempDisposableSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { defineEntity, startService } from 'troupe'
+import { defineApp, defineEntity, startService } from 'troupe'
 import type { Recovery } from '../../node/service/recovery/recovery.ts'
 import type { Workloads } from '../standalone.ts'
 
@@ -21,6 +21,7 @@ async function measure(isProtected: boolean, ms: number): Promise<{ rate: number
   const [to, passphraseFile] = [join(folder.path, 'bucket'), join(folder.path, 'passphrase')]
   writeFileSync(passphraseFile, randomBytes(20).toString('hex'), { mode: 0o600 })
   await using service = await startService({
+    apps: [defineApp({ name: 'diaries', entities: [diary] })],
     data: join(folder.path, 'data'),
     threads: 0,
     http: { listen: '127.0.0.1:0' },

@@ -121,7 +121,7 @@ function readContext(
       count(1, 0)
       if ((query.staleMs ?? 0) > 0 || query.allowIncomplete === true)
         throw queryInvalid('a read is always current, so it takes no staleMs or allowIncomplete')
-      node.entities(definition)
+      node.registerType(definition)
       const result = await (watched?.dependencies.query(type, planQuery(type, query), (dependsOn) =>
         node.queries.query(type, query, { dependsOn }),
       ) ?? node.queries.query(type, query))
@@ -131,7 +131,7 @@ function readContext(
     async get(definition, key) {
       const path = entityPath(definition, key)
       count(1, 0)
-      node.entities(definition)
+      node.registerType(definition)
       watched?.dependencies.entity(path)
       const read = (): Promise<unknown> =>
         liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)

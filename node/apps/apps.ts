@@ -23,6 +23,7 @@ import { ClusterView } from './toolkit/cluster-view.ts'
 import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
+import { isCron } from '../features/patterns/cron.ts'
 import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { ExposureProblem } from './exposure-check.ts'
 import type { Log } from '../../runtime/actor.ts'
@@ -288,12 +289,26 @@ export class Apps {
       for (const app of pending) await this.#declareFolders(app)
       for (const { definition, ...options } of pending.flatMap(({ entities }) => entities))
         this.#node.entities(definition, options)
+      if (this.#node.listedTypes !== undefined) this.#registerLoadedTypes()
       for (const app of pending) await this.#startWithRequired(app, [])
     } catch (error) {
       // Otherwise every later load would fail on the same app.
       for (const { name } of pending) if (!this.has(name)) apps.delete(name)
       throw error
     }
+  }
+
+  /** A module may export entity types and workflows that no app lists. A plain actor's paths may be those of roots. */
+  #registerLoadedTypes(): void {
+    const { definitions } = this.#node
+    const roots = loadedApps(definitions).flatMap(({ singletons, perNode }) => [
+      ...singletons.values(),
+      ...perNode.values(),
+    ])
+    const rootNames = new Set(roots.map(({ definition }) => definition.name))
+    for (const { definition } of definitions.list())
+      if ((definition.ownsPayloads || isCron(definition)) && !rootNames.has(definition.name))
+        this.#node.entities(definition)
   }
 
   /** Runs before any entity of the app can wake, because restored files must be in place by then. */

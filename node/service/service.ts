@@ -13,7 +13,7 @@ import { Listener } from '../server/http/listener.ts'
 import { createSharedLoginCode } from '../server/http/login/peer-login.ts'
 import { inspectorApp } from '../inspector/app.ts'
 import { pendingCopiesOf } from '../cluster/mirrors/catch-up/initial-copies.ts'
-import { startNode } from '../start-node.ts'
+import { openNode } from '../start-node.ts'
 import { telemetryApp } from '../server/telemetry/app.ts'
 import { packageVersion } from '../platform/version.ts'
 import { ClientMoves } from '../cluster/shutdown/client-moves.ts'
@@ -73,16 +73,19 @@ export async function openService(
   const data = folder ?? (await temporaryFolder(cleanup))
   const identity = familyModule('identity') === undefined ? [] : ['identity']
   const node = cleanup.use(
-    await startNode({
-      threads: 'auto',
-      latencies: true,
-      threadStallMs: serviceStallMsDefault,
-      ...nodeOptions,
-      ...(cluster && { cluster: { ...cluster, tunnels: listener } }),
-      ...(typeof store === 'object' && { store: { ...store, tunnels: listener } }),
-      data,
-      apps: [...identity, ...apps],
-    }),
+    await openNode(
+      {
+        threads: 'auto',
+        latencies: true,
+        threadStallMs: serviceStallMsDefault,
+        ...nodeOptions,
+        ...(cluster && { cluster: { ...cluster, tunnels: listener } }),
+        ...(typeof store === 'object' && { store: { ...store, tunnels: listener } }),
+        data,
+        apps: [...identity, ...apps],
+      },
+      { requiresListing: (folder ?? store) !== undefined },
+    ),
   )
   // A reload must not wait for running work.
   if (dev !== undefined) node.stopTimeoutMs = undefined

@@ -43,7 +43,7 @@ export type NodeRequest =
 
 export interface NodeServices {
   /** Registers an entity type ahead of any later message. @throws {Fault} `definition-unknown` `entity-taken` */
-  registerEntity(definition: ActorDefinition): void
+  registerEntity(definition: ActorDefinition, use: 'ref' | 'query'): void
   /** The definition that this thread has loaded under a name. */
   findDefinition(name: string): ActorDefinition | undefined
   /** The definition of the entity at this path, if this thread knows it. */

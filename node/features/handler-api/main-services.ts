@@ -12,6 +12,7 @@ import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { MoveDestination } from '../../../runtime/handler-api.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { EntityManager } from '../../hosting/entities/entity-manager.ts'
+import type { ListedTypes } from '../../hosting/entities/listed-types.ts'
 import type { LazyQueries } from '../queries/lazy-queries.ts'
 import type { Query } from '../../../runtime/contracts/query.ts'
 import type { EventSources } from './subscription-hub.ts'
@@ -22,7 +23,8 @@ export interface ServedNode extends EventSources {
   readonly entityManager: EntityManager
   readonly admin: object
   readonly queries: LazyQueries
-  entities(definition: ActorDefinition): void
+  readonly listedTypes: ListedTypes | undefined
+  registerType(definition: ActorDefinition): void
   spawnRoot(request: { definition: unknown; options: unknown; args: readonly unknown[] }): Promise<unknown>
   move(ref: { readonly path: string }, to: MoveDestination): Promise<void>
 }
@@ -53,8 +55,9 @@ export class MainServices implements NodeServices {
     return this.#node.entityManager.register.find(path)?.definition
   }
 
-  registerEntity(definition: ActorDefinition): void {
-    this.#node.entities(definition)
+  registerEntity(definition: ActorDefinition, use: 'ref' | 'query'): void {
+    if (use === 'ref') this.#node.listedTypes?.check(definition)
+    this.#node.registerType(definition)
   }
 
   /** Starts synchronously, so that the requests of one worker take effect in order. */
@@ -63,7 +66,7 @@ export class MainServices implements NodeServices {
     switch (request.type) {
       case 'entities':
         if (node.entityManager.register.has(request.definition)) return undefined
-        return node.entities(node.definitions.get(request.definition))
+        return node.registerType(node.definitions.get(request.definition))
       case 'spawn': {
         const { definition: given, options, args } = request
         const definition = typeof given === 'string' ? node.definitions.get(given) : given

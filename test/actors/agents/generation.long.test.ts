@@ -147,6 +147,7 @@ test.each([
   script({
     'tool-user': ({ messages }) => (messages.length === 2 ? { tool, input } : messages.at(-1).content),
   })
+  service.node.entities(inspector)
   const { answer } = await runAgent(service.node.entity(inspector, expected), {
     id: '1',
     prompt: '',

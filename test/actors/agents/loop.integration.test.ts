@@ -116,6 +116,7 @@ test.skipIf(!hasChromium)('shows a paused turn in the inspector, and approves it
   replies = {
     clerk: ({ messages }) => (messages.length === 2 ? { tool: 'refund', input: { usd: 5 } } : 'Done.'),
   }
+  service.node.entities(clerk)
   await service.node.entity(clerk, 'Ада 1').ask('send', { id: '1', text: 'Refund me' })
   await using ui = await openInspector(service, 'conversations?status=paused')
   await ui.page.getByRole('link', { name: 'clerk / Ада 1' }).click()

@@ -62,6 +62,7 @@ describe.skipIf(postgresBin() === undefined)('on PostgreSQL', () => {
     await createAuthority(store.url, 7 * 86_400_000)
     {
       await using served = await serveInProcess({ store })
+      served.node.entities(page)
       await served.node.entity(page, 'a').ask('edit', 1)
       const metrics = await (await served.fetch('/metrics')).text()
       expect(/troupe_next_expiry_seconds\{.*authority.*\} (\d+)/.exec(metrics)[1] / 86_400).toBeCloseTo(7, 1)

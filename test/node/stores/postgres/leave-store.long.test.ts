@@ -33,6 +33,7 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
   const amounts = Array.from({ length: 1_200 }, (_, index) => index)
 
   await using first = await serveInProcess({ apps: [app], store })
+  first.node.entities(meter)
   await first.call('user create', user)
   await vault(first.node).set('bank', 'a stored secret')
   await eventually(() => first.node.entity(tally, 'one').ask('sum'))
@@ -65,6 +66,7 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
     expect(await node.entity(account, 'ada').ask('get')).toMatchObject({ balance: 103 })
     expect(await node.entity(account, 'gone').ask('get')).toMatchObject({ balance: 100 })
     expect(await node.runtime.host.durability.journal.head('meter/m')).toMatchObject(wakes[0]!)
+    node.entities(meter)
     expect(await node.entity(meter, 'm').ask('get')).toBe(23)
   }
 
