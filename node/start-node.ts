@@ -65,7 +65,10 @@ export async function openNode(
     { ...options, name },
     { clock, random, idSecret: newIdSecret(random, clock.wall()), ...threads, ...journal, onStopping },
   )
-  if (requiresListing) node.listedTypes = new ListedTypes((type) => node.definitions.find(type) !== undefined)
+  if (requiresListing)
+    node.listedTypes = new ListedTypes(node.definitions, (names) =>
+      node.coordinator?.notifyWorkers('listed-types', names),
+    )
   const stopMonitoring = monitorMainHeap(monitor, node.runtime.host)
   node.entityManager.register.onActivation = outsideOfActors(() => monitor.expectGrowth())
   monitor.onFull = (isFull) => node.entityManager.setMemoryFull(isFull, name)
@@ -93,7 +96,7 @@ export async function openNode(
     }
     if (node.cluster === undefined) await node.queries.resume(types)
     await node.apps.start()
-    node.listedTypes?.started(node.entityManager.register.names)
+    node.listedTypes?.enforce(node.entityManager.register.names)
   } catch (fault) {
     await node.stop()
     throw fault

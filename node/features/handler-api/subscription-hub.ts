@@ -117,11 +117,7 @@ export class SubscriptionHub {
 
   #enableFeeds(isEnabled: boolean): void {
     this.#feed.setEnabled(isEnabled)
-    const { coordinator } = this.#node
-    if (coordinator === undefined) return
-    coordinator.workerStarted = (id): void =>
-      coordinator.rootHost.endpoint.control(id, 'lifecycle-feed', isEnabled)
-    for (const { id } of coordinator.workerPool.members) coordinator.workerStarted(id)
+    this.#node.coordinator?.notifyWorkers('lifecycle-feed', isEnabled)
   }
 
   /** Compares member lists, which also covers changes that arrive in a snapshot. */

@@ -5,6 +5,7 @@ import { LifecycleFeed } from './lifecycle-feed.ts'
 import { drainMicrotasks } from '../../platform/drain-microtasks.ts'
 import { openRoom } from '../rooms/room.ts'
 import { hangMonitorOf } from '../../hosting/entities/hang-monitor.ts'
+import { ListedTypes } from '../../hosting/entities/listed-types.ts'
 import { WithheldWork } from '../../hosting/threads/recovery/withheld-work.ts'
 import { createRoundTrip } from '../../../transports/codec/round-trip.ts'
 import type { Suspicions } from '../../hosting/threads/recovery/withheld-work.ts'
@@ -23,6 +24,7 @@ export class WorkerServices implements NodeServices {
   readonly #endpoint: Endpoint
   readonly #definitions: Definitions
   readonly #feed: LifecycleFeed
+  readonly #listedTypes: ListedTypes
   readonly #entityTypes = new WeakSet<ActorDefinition>()
 
   constructor(endpoint: Endpoint, definitions: Definitions) {
@@ -31,6 +33,7 @@ export class WorkerServices implements NodeServices {
     this.hangs = hangMonitorOf(endpoint.runtime.host)
     this.withheld = new WithheldWork((method, attempt) => endpoint.control(0, method, attempt))
     this.#definitions = definitions
+    this.#listedTypes = new ListedTypes(definitions)
     this.#feed = new LifecycleFeed(
       endpoint.runtime,
       (notices) => void this.#notify({ type: 'lifecycle', notices }),
@@ -46,7 +49,8 @@ export class WorkerServices implements NodeServices {
   }
 
   /** The registration precedes the entity's lookup on the same link. */
-  registerEntity(definition: ActorDefinition): void {
+  registerEntity(definition: ActorDefinition, use: 'ref' | 'query'): void {
+    if (use === 'ref') this.#listedTypes.check(definition)
     if (this.#entityTypes.has(definition)) return
     this.#entityTypes.add(definition)
     void this.#notify({ type: 'entities', definition: definition.name })
@@ -60,6 +64,7 @@ export class WorkerServices implements NodeServices {
 
   handleNotification(method: string, input: unknown): void {
     if (method === 'lifecycle-feed') this.#feed.setEnabled(input === true)
+    else if (method === 'listed-types') this.#listedTypes.enforce(input as string[])
     else if (method === 'suspicions') this.withheld.suspicions = input as Suspicions
   }
 

@@ -46,8 +46,8 @@ export class ThreadCoordinator {
   isSenderAuthorized: SenderCheck = () => true
   /** Handles RPCs from other nodes. */
   peerHandler: LinkRpcHandler | undefined = undefined
-  /** Called once the link to a new worker is open. */
-  workerStarted: ((thread: number) => void) | undefined = undefined
+  /** The latest input of `notifyWorkers`, by method. */
+  readonly #notifications = new Map<string, unknown>()
   readonly directory: NodeDirectory
   readonly rootHost: RootHost
   readonly workerPool: WorkerPool
@@ -135,6 +135,12 @@ export class ThreadCoordinator {
     this.#losses = new ThreadLossHandler({ ...shared, returns, trials: this.trials, isStopping })
   }
 
+  /** Tells every worker, also those that start later. */
+  notifyWorkers(method: 'lifecycle-feed' | 'listed-types', input: unknown): void {
+    this.#notifications.set(method, input)
+    for (const { id } of this.workerPool.members) this.rootHost.endpoint.control(id, method, input)
+  }
+
   /** Resolves once the workers have read the earlier responses. Does not wait long for a busy one. */
   async #pingWorkers(): Promise<void> {
     const pings = this.workerPool.serving.map(({ id }) => this.call(id, 'ping', null))
@@ -159,7 +165,8 @@ export class ThreadCoordinator {
       started: (thread) => {
         this.rootHost.endpoint.link(thread.id, thread.wire)
         this.trials.threadStarted(thread.id)
-        this.workerStarted?.(thread.id)
+        for (const [method, input] of this.#notifications)
+          this.rootHost.endpoint.control(thread.id, method, input)
       },
       lost: (member, why) => void this.#losses.handle(member, why),
       ping: (thread) => this.call(thread, 'ping', null),

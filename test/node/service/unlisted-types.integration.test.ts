@@ -61,3 +61,13 @@ test('a run of a workflow that is exported and not listed resumes after a restar
     .poll(async () => (await journal.head('reminder/ada'))!.seq, { timeout: 15_000 })
     .toBeGreaterThan(seq)
 })
+
+test('a handler on a worker gets the same refusal, until the program registers the type', async () => {
+  const apps = [join(import.meta.dirname, 'exported-workflow-app.ts')]
+  await using service = await serveInProcess({ apps, threads: 1 })
+  const clerk: any = service.node.entity(service.node.definitions.get('clerk') as any, 'a')
+  expect(await clerk.ask('isOnWorker')).toBe(true)
+  await expect(clerk.ask('forward')).rejects.toMatchObject(refusal)
+  service.node.entities(defineEntity('memo', { state: () => ({}), on: { add: () => 1 } }))
+  expect(await clerk.ask('forward')).toBe(1)
+})
