@@ -3,7 +3,7 @@ import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 
 /** The values that programs written for Troupe 0.8.0 pass. They have no effect. */
-const accepted: readonly unknown[] = ['0.7', '0.8']
+const accepted: ReadonlySet<unknown> = new Set(['0.7', '0.8'])
 
 /**
  * Refuses a program that asks for the behaviour of an earlier release, by an option or by `TROUPE_COMPATIBILITY`.
@@ -12,7 +12,7 @@ const accepted: readonly unknown[] = ['0.7', '0.8']
 export function checkCompatibility(option?: unknown): void {
   const variable = process.env['TROUPE_COMPATIBILITY']?.trim()
   for (const value of [option, variable]) {
-    if (value === undefined || value === '' || accepted.includes(value)) continue
+    if (value === undefined || value === '' || accepted.has(value)) continue
     const shown = escapeText(JSON.stringify(value), 40)
     throw new Fault(
       'argument-invalid',

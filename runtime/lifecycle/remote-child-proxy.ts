@@ -58,7 +58,7 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
     const { child } = self.state
     if (host.remoteSpawner === undefined) throw notClusteredFault(child.path)
     const progress = progressOf(cell)
-    const result = progress.isHalted === true ? await order(cell, child, 'start') : undefined
+    const result = progress.isHalted ? await order(cell, child, 'start') : undefined
     if (result?.startFault !== undefined) throw Fault.from(result.startFault)
     progress.isHalted = false
     const hasRun = (cell.flags & recovering) !== 0
@@ -113,9 +113,7 @@ async function checkReadiness(self: Self<ProxyState>): Promise<void> {
 
 /** Whether this is a proxy whose child has no mailbox until it is spawned again. */
 export function awaitsRespawn(cell: Cell): boolean {
-  return (
-    (cell.flags & (down | starting)) !== 0 && isRemoteChildProxy(cell) && progressOf(cell).isHalted !== true
-  )
+  return (cell.flags & (down | starting)) !== 0 && isRemoteChildProxy(cell) && !progressOf(cell).isHalted
 }
 
 /** The name of a remote child's proxy among its siblings. */

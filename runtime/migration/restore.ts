@@ -339,7 +339,7 @@ function restoreSignal(signal: CapturedSignal, context: RestoreContext): Signal 
 
 /** Sets only non-default values, to avoid allocating `extras`. */
 function restoreHistory(cell: Cell, { counts, lastFault, exit }: CapturedCell): void {
-  const { restarts, faults = 0, goodBelow = 0, failedBelow = 0, dead, refused } = counts
+  const { restarts, faults, goodBelow, failedBelow, dead, refused } = counts
   if (dead.length > 0) for (const [reason, letters] of dead) cell.extras.dead.set(reason, letters)
   if (refused.length > 0) for (const [reason, letters] of refused) cell.extras.refused.set(reason, letters)
   if (restarts > 0) cell.extras.restarts = restarts

@@ -73,7 +73,7 @@ export const lessonOperations: readonly Operation[] = [
         const owner = world.lessons.get(id)?.owner
         return owner !== undefined && (user.isAdmin || owner === user.id)
       }
-      return lessonsOf(world, user).map(({ id, title, text, hints: [hint = ''] }) => ({
+      return Array.from(lessonsOf(world, user), ({ id, title, text, hints: [hint = ''] }) => ({
         id,
         title,
         isPassed: passed.includes(id),

@@ -19,12 +19,14 @@ export function thinkingWithOrder(blocks: readonly Block[]): Block[] {
   const order = orderOf(blocks)
   const kinds = order.map((entry) => (typeof entry === 'number' ? 'x' : entry[0])).join('')
   const isUsual = /^t*x?c*$/.test(kinds)
-  return blocks.filter(isThinking).map((block, index) => (index > 0 || isUsual ? block : { ...block, order }))
+  return Array.from(blocks.filter(isThinking), (block, index) =>
+    index > 0 || isUsual ? block : { ...block, order },
+  )
 }
 
 /** The blocks of an assistant's message. They get the usual order if the message no longer fits the recorded one. */
 export function inOriginalOrder(thinking: readonly Block[], content: Json[], calls: Json[]): Json[] {
-  const thoughts = thinking.map(({ order: _, ...block }: Json) => block)
+  const thoughts = Array.from(thinking, (block): Json => ({ ...block, order: undefined }))
   const order = (thinking[0] as Json | undefined)?.['order']
   const count = (kind: string) => (order as BlockOrder).filter((entry) => entry === kind).length
   if (!Array.isArray(order) || count('thinking') !== thoughts.length || count('call') !== calls.length)

@@ -37,8 +37,8 @@ export class Refusals {
 
   /** The request without what the model is known to refuse. */
   avoid(request: RequestBody, isMessages: boolean): RequestBody {
-    let body = request
-    for (const option of this.#options) body = { ...body, [option]: undefined }
+    const body = { ...request }
+    for (const option of this.#options) delete body[option]
     if (!isMessages || this.#lastBlocks.size === 0 || managesThinking(body)) return body
     const { messages } = body as MessagesRequest
     const last = messages.findLastIndex((message) =>
@@ -64,8 +64,8 @@ export class Refusals {
     const id = idOf(block)
     this.#lastBlocks.delete(id)
     this.#lastBlocks.add(id)
-    if (this.#lastBlocks.size > conversationsMax)
-      this.#lastBlocks.delete(this.#lastBlocks.values().next().value!)
+    const [oldest = id] = this.#lastBlocks
+    if (this.#lastBlocks.size > conversationsMax) this.#lastBlocks.delete(oldest)
     return true
   }
 }

@@ -91,7 +91,7 @@ export function ProposalDetails({ id }: { id: string }): ReactElement {
 }
 
 function BallotCard({ proposal }: { proposal: Proposal }): ReactElement {
-  const { text, status } = proposal
+  const { text, status, execution } = proposal
   const incident = incidentOf(proposal)
   return (
     <Card title={status === 'open' ? 'Your vote' : 'The vote has closed'}>

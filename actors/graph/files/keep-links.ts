@@ -137,7 +137,7 @@ class Naming {
   #resolveAfter(from: string, target: string): string | undefined {
     const unchanged = this.#links.candidates(target).filter(({ id }) => !this.#byEarlierId.has(id))
     const candidates = [...unchanged, ...(this.#holders.get(lookupName(target)) ?? [])]
-    return choose(candidates.sort(byPreference), from, target)?.id
+    return choose(candidates.toSorted(byPreference), from, target)?.id
   }
 }
 

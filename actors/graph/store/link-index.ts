@@ -103,7 +103,7 @@ export class LinkIndex {
       `SELECT key, id, ${escapedColumns('title')}, properties FROM names JOIN nodes ON key = node WHERE name = ?`,
       lookupName(target),
     )
-    return rows.sort(byPreference).map(({ key, id, title, properties }) => ({
+    return rows.toSorted(byPreference).map(({ key, id, title, properties }) => ({
       key,
       id,
       aliases: () =>
@@ -156,7 +156,11 @@ export class LinkIndex {
     this.#database.run(
       `INSERT INTO redirects VALUES (?, ?, ?, ?, ?)
        ON CONFLICT DO UPDATE SET now = excluded.now, version = excluded.version`,
-      ...[source, target, was, now, version],
+      source,
+      target,
+      was,
+      now,
+      version,
     )
     this.#database.run('DELETE FROM redirects WHERE node = ? AND was = now', source)
   }

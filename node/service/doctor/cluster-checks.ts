@@ -182,7 +182,7 @@ function mailboxFindings(
 }
 
 /** The statistics count unindexed entities with a delay, so this node's own are read now. */
-async function indexFindings(node: CommandNode, reports: readonly NodeReport[]): Promise<Finding[]> {
+async function indexFindings(node: Recovery['node'], reports: readonly NodeReport[]): Promise<Finding[]> {
   const backlogs = await within(
     node.runtime.host.clock,
     { ms: thresholds.decisionMs },

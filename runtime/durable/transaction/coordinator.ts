@@ -183,8 +183,8 @@ export class Coordinator {
       path: ref.path,
       ask: (name: string, payload?: unknown, options?: unknown) => this.#enqueue(ref, name, payload, options),
     }))
+    const start = (): unknown => withErrand(errand, () => inTrace(errand.metadata, () => body(...entities)))
     const run = async (): Promise<unknown> => {
-      const start = (): unknown => withErrand(errand, () => inTrace(errand.metadata, () => body(...entities)))
       const result = await asCaller(start)
       await this.#drainAsks()
       this.#isOver = true

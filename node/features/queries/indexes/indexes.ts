@@ -7,11 +7,10 @@ import { eraseEverywhere } from './index-catalog.ts'
 import { allShards } from '../shard-owners.ts'
 import { progressText, timeLeftText } from '../versions/build-progress.ts'
 import { checkIndexes } from './index-check.ts'
-import type { EntityIndexDeps } from './entity-index.ts'
 import type { BacklogCount } from '../versions/build-progress.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Alarm } from '../../../../runtime/contracts/clock.ts'
-import type { Backlog, EntityIndex } from './entity-index.ts'
+import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
 
 /** Long enough that a busy entity is stored once for many writes. A query does not wait for it. */
