@@ -20,6 +20,12 @@ test.each(seedsFor(['mirrors']))('every node ends with the new rows, seed $seed'
   await store.deploy(before.app)
   for (const [round, name] of [...store.names, undefined].entries()) {
     const [node] = store.nodes()
+    // Owners send their rows to the replicas that read them.
+    for (const reader of store.nodes())
+      await store.through(reader.query(stockOf(reader), { timeoutMs: 60_000 }))
+    await store.advance(3_000)
+    for (const reader of store.nodes())
+      await store.through(reader.query(stockOf(reader), { timeoutMs: 60_000 }))
     // No row shows the difference before the first node is upgraded.
     for (let key = 0; key < 30; key++) model.set(`k${round}-${key}`, round === 0 ? 50 : 1 + ((key * 7) % 30))
     const writes = [...model].slice(-30)
