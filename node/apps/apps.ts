@@ -301,10 +301,9 @@ export class Apps {
   /** A module may export entity types and workflows that no app lists. A plain actor's paths may be those of roots. */
   #registerLoadedTypes(): void {
     const { definitions } = this.#node
-    const roots = loadedApps(definitions).flatMap(({ singletons, perNode }) => [
-      ...singletons.values(),
-      ...perNode.values(),
-    ])
+    const roots = loadedApps(definitions).flatMap(({ singletons, perNode }) =>
+      [singletons, perNode].flatMap((named) => Array.from(named.values())),
+    )
     const rootNames = new Set(roots.map(({ definition }) => definition.name))
     for (const { definition } of definitions.list())
       if ((definition.ownsPayloads || isCron(definition)) && !rootNames.has(definition.name))

@@ -36,8 +36,8 @@ export function useInvitation(): void {
     if (code === '' || isStaff || Date.now() > untilMs) return
     join({ code }).then(
       (joined) => toast(t('You are in the class {name}', { name: joined.class })),
-      ({ message }: Error) =>
-        toast(`${t('You have not joined the class.')} ${translateMessage(message)}`, 'bad'),
+      (error: unknown) =>
+        toast(`${t('You have not joined the class.')} ${translateMessage((error as Error).message)}`, 'bad'),
     )
   }, [isStaff])
 }

@@ -188,7 +188,8 @@ export class LinkIndex {
       this.#stale.add(node)
       const { target } = JSON.parse(link) as WikiLink
       const was = choose(candidates, id, target)?.id
-      if (was !== undefined) this.#earlier.set(node, (this.#earlier.get(node) ?? new Map()).set(target, was))
+      if (was !== undefined)
+        this.#earlier.set(node, (this.#earlier.get(node) ?? new Map<string, string>()).set(target, was))
     }
   }
 }

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { errorText } from '../error-text.ts'
+import type { Transporter } from 'nodemailer'
 import type { AlertTarget, SmtpTarget, WebhookTarget } from './targets.ts'
 
 export type Severity = 'info' | 'warning' | 'critical'
@@ -161,7 +162,7 @@ export async function sendMail(
   const auth = { user: decodeURIComponent(username), pass: decodeURIComponent(password) }
   const isLoopback = ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
   const recipients = [to].flat()
-  const transport = createTransport({
+  const transport: Transporter<{ rejectedErrors?: Rejection[] }> = createTransport({
     host: hostname.replaceAll(/[[\]]/g, ''),
     port: Number(port) || (secure ? 465 : 587),
     secure,

@@ -56,6 +56,14 @@ export async function playReleases(store, seed: number) {
       ?.findLast((one) => one.version === version || (hasUpgrade && one.version < version))
     return found && { ...defaults, ...upgraded(found.state, found.version, version) }
   }
+  /** Without a conversion, a state that has a field too many and lacks another looks renamed. */
+  const looksRenamed = (key: string, { version, defaults, hasUpgrade }: Release) => {
+    const found = stored
+      .get(key)
+      ?.findLast((one) => one.version === version || (hasUpgrade && one.version < version))
+    const [own, wanted] = [found?.state ?? {}, defaults].map((state) => new Set(Object.keys(state)))
+    return found?.version === version && !own.isSubsetOf(wanted) && !own.isSupersetOf(wanted)
+  }
   const deployed: Release[] = []
   let current: Release = { version: 1, defaults: { amount: 1 }, hasUpgrade: true, signal: 'go' }
   const convert = (key: string) =>
@@ -75,7 +83,8 @@ export async function playReleases(store, seed: number) {
         }))
     const findings = await store.through(checkRelease(definitions, stores, { clock }))
     const isReadable =
-      release.signal === 'go' && stored.keys().every((key) => read(key, release) !== undefined)
+      release.signal === 'go' &&
+      stored.keys().every((key) => read(key, release) !== undefined && !looksRenamed(key, release))
     expect(
       findings.every(({ level }) => level !== 'failure'),
       JSON.stringify([release, findings]),
