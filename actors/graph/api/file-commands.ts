@@ -71,7 +71,7 @@ export const fileCommands: readonly AppCommand[] = [
       graph.get(id)
       const stored = graph.storeFile(file.bytes, context.caller.id)
       const wanted = basename(file.name || 'attachment')
-      const name = linked ? freeFileName(graph.index, wanted) : wanted
+      const name = linked ? freeFileName(graph.index, wanted.replaceAll(/[[\]#|]/g, '-')) : wanted
       const put = linked
         ? fileBeside(id, name, stored)
         : ({ op: 'put', id, attachments: { [name]: stored } } as const)

@@ -3,7 +3,15 @@ import { posix } from 'node:path'
 import { Fault } from 'troupe'
 import { fold, isWikiTarget, replaceLinks } from '../markup.ts'
 import { aliasesOf, byPreference, choose, lookupName, namesOf } from '../store/link-names.ts'
-import { contentOf, copyState, defaultTitle, getField, setField } from '../store/node-state.ts'
+import {
+  contentOf,
+  copyState,
+  defaultTitle,
+  differences,
+  getField,
+  relinkedField,
+  setField,
+} from '../store/node-state.ts'
 import { fileOf, place, setContent } from './node-file.ts'
 import { bytesOf, isPlainText } from './source-file.ts'
 import type { Attachment, NodeContent } from '../model.ts'
@@ -18,6 +26,7 @@ type Retarget = Parameters<typeof replaceLinks>[1]
 interface Change {
   readonly before: NodeContent | undefined
   readonly after: NodeContent | undefined
+  readonly state: NodeState
   /** The paths of its file, if it has moved. */
   readonly paths: readonly [string, string] | undefined
 }
@@ -31,6 +40,7 @@ export function keepLinks(graph: Graph, transaction: Transaction): void {
     const [earlier, later] = [id ?? before.id, hasMoved || !before.exists ? state.id : (id ?? state.id)]
     return [
       {
+        state,
         before: before.exists ? contentOf(earlier, before) : undefined,
         after: state.exists ? contentOf(later, state) : undefined,
         paths: hasMoved ? [fileOf(place(copyState(before), earlier)).file, fileOf(state).file] : undefined,
@@ -44,14 +54,16 @@ export function keepLinks(graph: Graph, transaction: Transaction): void {
   const moved = changes.flatMap(({ before, paths }) => (before && paths ? before.id : []))
   const canvases = database.column<string>("SELECT id FROM nodes WHERE type = 'file' AND id LIKE '%.canvas'")
   for (const id of new Set([...moved, ...names.flatMap((name) => links.sourcesOf(name, -1)), ...canvases])) {
-    const newId = naming.idAfter(id)
     // Text that this transaction writes already means the new names.
-    if (newId === undefined || naming.isRewritten(id)) continue
-    const state = transaction.state(newId)
+    if (naming.idAfter(id) === undefined || naming.isRewritten(id)) continue
+    const state = changes.find(({ before }) => before?.id === id)?.state ?? transaction.state(id)
     const retarget: Retarget = (target, isWiki) =>
       state.fields.has(`file:${target}`) ? undefined : naming.retarget(id, target, isWiki)
+    const written = copyState(state)
     rewriteLinks(state, retarget)
     if (canvases.includes(id)) rewriteCanvas(graph, state, moves, retarget)
+    if (differences(written, state).length > 0)
+      setField(state, relinkedField, Number(getField(state, relinkedField)) + 1)
   }
 }
 

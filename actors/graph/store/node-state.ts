@@ -37,6 +37,8 @@ export const copyState = (state: NodeState): NodeState => ({ ...state, fields: n
 
 /** The time of the last change of the file, in milliseconds. */
 export const modifiedField = 'saved:time'
+/** Counts the versions that changed only the spelling of the node's links, so that they kept their targets. */
+export const relinkedField = 'saved:relinked'
 /** Starts the fields with other contents of the file, which could not be merged. */
 export const rivalPrefix = 'saved:rival:'
 /** Starts those of them in which a note's body differs, and not only its front matter. */

@@ -13,6 +13,7 @@ import {
   differences,
   emptyState,
   modifiedField,
+  relinkedField,
   replaceContent,
   setField,
 } from './node-state.ts'
@@ -133,8 +134,16 @@ export class Transaction {
 
   /** Reverts what one version did to a document, and keeps what was changed since. */
   undo(name: string, version: number): void {
-    const before = this.#index.documents.state(name, version - 1)
+    let before = this.#index.documents.state(name, version - 1)
     const after = this.#index.documents.state(name, version)
+    // The earlier spelling of a link may mean another note by now, so links follow the names instead of being reverted.
+    if (
+      before.exists &&
+      Number(after.fields.get(relinkedField)) > Number(before.fields.get(relinkedField) ?? 0)
+    ) {
+      if (before.id === after.id) return
+      before = place(copyState(after), before.id, before.file?.file)
+    }
     const state = this.document(name)
     if (!before.exists) {
       if (differences(after, state).length === 0) state.exists = false

@@ -36,13 +36,13 @@ const step = fc.oneof(
     pick: fc.nat(),
     to: fc.oneof(id, fc.constantFrom('/', ...folders.slice(1))),
   }),
-  fc.record({ op: fc.constantFrom('delete', 'restore'), pick: fc.nat() }),
+  fc.record({ op: fc.constantFrom('delete', 'restore', 'undo'), pick: fc.nat() }),
 )
 
 test('keeps the target of every link through generated operations', { timeout: 300_000 }, async () => {
   await using service = await serve()
   const { graph } = service
-  const seen = { create: 0, rename: 0, delete: 0, restore: 0, rewritten: 0 }
+  const seen = { create: 0, rename: 0, delete: 0, restore: 0, undo: 0, rewritten: 0 }
 
   /** Each note by its number, with the numbers of the notes that its links lead to. */
   async function read() {
@@ -59,9 +59,11 @@ test('keeps the target of every link through generated operations', { timeout: 3
   }
 
   let count = 0
+  let versions = []
   async function run({ op, pick, links, aliases, ...input }, notes) {
     if (op === 'create')
       return graph(op, { ...input, text: links.join('\n\n'), properties: { number: ++count, aliases } })
+    if (op === 'undo') return versions.length > 0 && graph(op, { version: versions[pick % versions.length] })
     const choices = op === 'restore' ? await graph('deleted', { limit: 3 }) : [...notes.values()]
     const { id, version } = choices[pick % choices.length] ?? {}
     return id && graph(op, { id, ...input, ...(version && { version }) })
@@ -75,6 +77,7 @@ test('keeps the target of every link through generated operations', { timeout: 3
     let before = await read()
     await graph('update', { operations: [...before.values()].map(({ id }) => ({ op: 'delete', id })) })
     before = new Map()
+    versions = []
     for (const each of lists.flat()) {
       const result = await run(each, before).catch((error) => {
         expect(error.message).toMatch(/already exists|"[^"]*C# basics": links could not/)
@@ -82,16 +85,19 @@ test('keeps the target of every link through generated operations', { timeout: 3
       const after = await read()
       if (!result) expect(after).toEqual(before)
       else seen[each.op]++
+      // Other versions may bring back an earlier text, when a name is used again.
+      if (result && each.op === 'rename') versions.push(result.version)
+      expect(result?.conflicted).toBeUndefined()
       expect(result?.redirected).toBeUndefined()
       for (const [number, { id, text, leads }] of before) {
         const now = after.get(number)
         if (!now) continue
-        if (each.op !== 'rename') expect(now.id).toBe(id)
+        if (!['rename', 'undo'].includes(each.op)) expect(now.id).toBe(id)
         if (now.text !== text) seen.rewritten++
         const kept = leads.map((to, index) =>
           to === undefined ? now.leads[index] : after.has(to) ? to : undefined,
         )
-        expect(now.leads, `${text}\nbecame\n${now.text}`).toEqual(kept)
+        expect(now.leads, JSON.stringify({ each, result, text, now })).toEqual(kept)
       }
       before = after
     }
@@ -133,6 +139,20 @@ test.each(['restore', 'undo'])('leaves a name to the note that has taken it: %s'
     'old',
     '[[Budget]]',
   ])
+})
+
+test.each([
+  ['T', 'a/T'],
+  ['a/t', 'a/T (restored)'],
+])('keeps links through the undoing of a rename, beside a new note %s', async (id, expected) => {
+  await using service = await serve()
+  const { graph } = service
+  await graph('create', { id: 'a/T' })
+  await graph('create', { id: 'S', text: '[[T]] [x](a/T.md)' })
+  const { version } = await graph('rename', { id: 'a/T', to: 'b/U' })
+  await graph('create', { id })
+  await graph('undo', { version })
+  expect(new Set((await graph('get', { id: 'S' })).targets.map(([, to]) => to))).toEqual(new Set([expected]))
 })
 
 test("keeps a deleted note's links for it", async () => {

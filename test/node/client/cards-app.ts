@@ -76,6 +76,9 @@ export const app = defineApp({
       watch: true,
       query: true,
     },
-    room: { role: 'public', watch: true, presence: true },
+    room: [
+      { role: 'public', watch: true },
+      { role: 'public', presence: true },
+    ],
   },
 })
