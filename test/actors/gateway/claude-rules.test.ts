@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import Anthropic from '@anthropic-ai/sdk'
 import fc from 'fast-check'
 import OpenAI from 'openai'
-import { startService } from 'troupe'
+import { defineApp, startService } from 'troupe'
 import { defineAgent, runAgent } from 'troupe/agents'
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { startStrictProvider } from './strict-providers.ts'
@@ -25,7 +25,9 @@ const resultsOf = ({ tool_calls }) =>
 const looksFirst = (body) =>
   blocksIn(body).at(-1).type === 'tool_result' ? { text: '{"stars":4}' } : { blocks: [thought(), call()] }
 
-async function start() {
+const rater = defineAgent('rater', { model: 'new', instructions: 'Rate.' })
+
+async function start(agent = rater) {
   const target = (model) => ({ provider: 'a', model, price: { input: 0, output: 0 } })
   const models = {
     new: { outputTokens: 1_000, targets: [target('claude-new')] },
@@ -33,7 +35,7 @@ async function start() {
     both: { targets: [target('claude-new'), target('m')] },
   }
   service = await startService({
-    apps: ['gateway'],
+    apps: [defineApp({ name: 'shop', requires: ['gateway'], entities: [agent] })],
     config: { gateway: { providers: { a: { type: 'anthropic', url: provider.url } }, models } },
     threads: 0,
     data: folder.path,
@@ -117,22 +119,22 @@ test("keeps an agent's conversation and its stored thinking through a new releas
   script = looksFirst
   const look = { description: 'Looks.', run: () => 'x' }
   async function say(instructions, id) {
-    const agent = service.node.entity(
-      defineAgent('help', { model: 'new', instructions, tools: { look } }),
-      'a',
-    )
+    const help = defineAgent('help', { model: 'new', instructions, tools: { look } })
+    await service.stop()
+    await start(help)
+    const agent = service.node.entity(help, 'a')
     await agent.ask('send', { id, text: 'Well?' })
     await expect
       .poll(() => agent.ask('status', id), { timeout: 30_000 })
       .toMatchObject({ status: 'completed' })
-    await service.stop()
-    await start()
   }
   await say('Help.', '1')
   await say('Help. Be brief.', '2')
   await say('Help.', '3')
   expect(seen.map(thoughtsIn)).toEqual([0, 1, 0, 1, 0, 1])
   expect(provider.refusals).toHaveLength(2)
+  await service.stop()
+  await start()
 })
 
 test('drops the temperature only for a model that refuses it', async () => {
@@ -146,12 +148,12 @@ test.each([
   ['reduced', { type: 'object', properties: { stars: { type: 'integer', maximum: 5 } } }],
   ['shown', { type: 'object', additionalProperties: { type: 'integer', maximum: 5 } }],
 ])('checks an answer against the full schema when it is %s', async (key, schema) => {
-  const rater = service.node.entity(defineAgent(`rater-${key}`, { model: 'new', instructions: 'Rate.' }), key)
+  const agent = service.node.entity(rater, key)
   script = () => ({ text: '{"stars":4}' })
-  expect(await runAgent(rater, { id: '1', prompt: 'Good', schema })).toMatchObject({ status: 'completed' })
+  expect(await runAgent(agent, { id: '1', prompt: 'Good', schema })).toMatchObject({ status: 'completed' })
   expect(JSON.stringify(seen[0])).toContain('maximum')
   script = () => ({ text: '{"stars":9}' })
-  expect(await runAgent(rater, { id: '2', prompt: 'Best', schema })).toMatchObject({ status: 'failed' })
+  expect(await runAgent(agent, { id: '2', prompt: 'Best', schema })).toMatchObject({ status: 'failed' })
   expect(provider.refusals).toEqual([])
 })
 
