@@ -62,7 +62,9 @@ describe.skipIf(!hasChromium)('the inspector', () => {
   })
 
   test('shows who holds the lock of an entity', async () => {
-    const seat = service.node.entity(defineEntity('seat', { state: () => ({}), on: { read() {} } }), 'a1')
+    const type = defineEntity('seat', { state: () => ({}), on: { read() {} } })
+    service.node.entities(type)
+    const seat = service.node.entity(type, 'a1')
     await seat.ask('read')
     await ui.goto('actor?path=seat/a1')
     const shown = see(/with transaction \w+ of ada on/)
