@@ -3,12 +3,12 @@ import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { defineEntity, startNode } from 'troupe'
 
-const account = defineEntity('account', {
+export const account = defineEntity('account', {
   state: () => ({ notes: [] }),
   readOnly: ['get'],
   on: { add: ({ state }, note) => state.notes.push(note), get: ({ state }) => state.notes },
 })
-const diary = defineEntity('diary', {
+export const diary = defineEntity('diary', {
   state: () => ({ notes: [] }),
   events: { added: (state, note) => void state.notes.push(note) },
   readOnly: ['get'],

@@ -2,7 +2,8 @@
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { audit, damages, filesIn, open, stock } from './damaged-folder.ts'
+import { defineApp } from 'troupe'
+import { account, audit, damages, diary, filesIn, open, stock } from './damaged-folder.ts'
 import { SystemPathGuard } from '../../../../node/cluster/trust/path-guard.ts'
 import { foundCluster } from '../../../../node/cluster/trust/trust-commands.ts'
 import { TrustFolder } from '../../../../node/cluster/trust/trust-folder.ts'
@@ -14,7 +15,8 @@ import { temporaryFolder } from '../../../actors/ledger/support.ts'
 import { serveInProcess } from '../../../support/serve.ts'
 
 const correct = { wrong: [], failed: [] }
-const serve = (data: string) => serveInProcess({ data, log: { level: 'silent' } })
+const apps = [defineApp({ name: 'notes', entities: [account, diary] })]
+const serve = (data: string) => serveInProcess({ apps, data, log: { level: 'silent' } })
 
 async function auditJournal(folder: string) {
   await using node = await open(folder)
