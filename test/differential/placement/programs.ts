@@ -308,7 +308,6 @@ for (const isPlaced of [false, true]) {
 
 for (const [definition, counts] of [
   [app.pool, [1, 1, 2, 2]],
-  [app.spreadPool, [1, 1, 2, 2]],
   [app.hashedPool, [1, 2, 3, 4]],
 ])
   program(
@@ -322,6 +321,19 @@ for (const [definition, counts] of [
       return [...(await Promise.all(jobs)), await pool.ask('pay', { amount: 5 }, external)]
     },
   )
+// A pool passes over a worker that is restarting, so the workers' shares depend on how long that takes on another node.
+program(
+  'spread-pool: a bad job costs one job',
+  ['handler-failed', true, { amount: 500 }],
+  async ({ open }) => {
+    const pool = await open(app.spreadPool)
+    const [bad, ...counts] = await Promise.all(
+      ['range', 'count', 'count', 'count', 'count'].map((message) => pool.ask(message).catch(codeOf)),
+    )
+    const isEachCountedOnce = ['1,1,2,2', '1,1,2,3', '1,2,3,4'].includes(counts.toSorted().join())
+    return [bad, isEachCountedOnce || counts, await pool.ask('pay', { amount: 5 }, external)]
+  },
+)
 for (const definition of [app.pool, app.spreadPool, app.hashedPool])
   program(`${definition.name}: exhausted workers are replaced`, 1, async ({ open, step }) => {
     const pool = await open(definition)
