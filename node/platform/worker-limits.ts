@@ -36,6 +36,12 @@ export function heapBudgetMiB(limitMiB: number = memoryLimitBytes() / nodesOnMac
   return Math.floor(Math.max(limitMiB / 2, 0.75 * limitMiB - 256))
 }
 
+/** What clients can make the main thread hold: a third of its heap, or of the budget of all heaps if that is less. */
+export function clientMemoryBytes(): number {
+  const heapMiB = flagMiB ?? getHeapStatistics().heap_size_limit / 2 ** 20
+  return Math.floor((Math.min(heapMiB, heapBudgetMiB()) * 2 ** 20) / 3)
+}
+
 /**
  * Creates a worker whose `resourceLimits` take effect. `--max-old-space-size` would override them, and reaching that limit
  * can abort the process, so the flag is lifted until the worker has created its heap. The heap monitor enforces it instead.
