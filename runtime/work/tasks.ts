@@ -90,6 +90,19 @@ export function takeTaskResult(cell: Cell, key: unknown): Message | { readonly e
   return task.messageFor(task.outcome) ?? ('error' in task.outcome ? task.outcome : undefined)
 }
 
+/** The messages of up to `max` finished tasks that are next in the mailbox. They are still delivered, unless cancelled. */
+export function nextTaskResults(cell: Cell, max: number): Message[] {
+  const messages: Message[] = []
+  for (const { name, payload } of cell.mailbox.peek(max)) {
+    if (name !== taskName) break
+    const task = typeof payload === 'string' ? findActivity(cell, payload) : undefined
+    const message =
+      task instanceof Task && task.outcome !== undefined ? task.messageFor(task.outcome) : undefined
+    if (message !== undefined) messages.push(message)
+  }
+  return messages
+}
+
 class Task implements Activity {
   readonly key: string
   readonly startedBy: string

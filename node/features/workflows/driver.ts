@@ -34,6 +34,7 @@ import { checkQueued, requestRepeatMs } from './tickets.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { brokenRetryMs, codeIdOf } from '../patterns/code-id.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
+import { invariant } from '../../../runtime/invariant.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Execution } from './execution.ts'
@@ -145,21 +146,45 @@ export class RunDriver {
     this.#obstacle = this.#obstacleTo(execution)
     // Even a paused run records what its running steps have done, and cancels the children that it was told to.
     if (this.#obstacle !== undefined)
-      return steps.recordAttempt() || steps.begin(this.#cancelledChildren(execution)) || this.#unblockFixed()
-    if (log.history.abort !== undefined) return steps.recordAttempt() || this.#compensate(execution)
+      return steps.recordAttempts() || steps.begin(this.#cancelledChildren(execution)) || this.#unblockFixed()
+    if (log.history.abort !== undefined) return steps.recordAttempts() || this.#compensate(execution)
     for (const [name, isPatched] of execution.patches)
       if (isPatched && log.history.patches?.has(name) !== true) log.record('patched', name)
     const { outcome, pending } = execution
     const last = outcome !== undefined && 'result' in outcome ? this.#lastSteps(execution) : []
-    if (last.length > 0) return steps.begin(last) || steps.recordAttempt() || steps.fireDue(last)
+    if (last.length > 0) return steps.begin(last) || steps.recordAttempts() || steps.fireDue(last)
     if (outcome !== undefined && 'continues' in outcome)
       return (await this.#signals.keepNeededLoan(execution)) || this.#continue(outcome.result)
     if (outcome !== undefined) return this.#finish(outcome)
     this.#hasPostponed =
       this.#isAboutToMove() && pending.some(({ run, key }) => run !== undefined && !steps.isRunning(key))
-    if (this.#hasPostponed) return steps.recordAttempt()
-    if (steps.begin(pending) || steps.recordAttempt()) return true
-    return (await this.#signals.take(execution, this.#self.now())) || steps.fireDue(pending)
+    if (this.#hasPostponed) return steps.recordAttempts()
+    if (steps.begin(pending) || (await this.#deliverEach(execution, steps.recordEachAttempt()))) return true
+    if (await this.#signals.take(execution, this.#self.now())) return true
+    return await this.#deliverEach(execution, steps.fireEachDue(pending))
+  }
+
+  /**
+   * Gives the function each outcome that is recorded, and begins the steps that it then requests. A transition for each
+   * outcome would do the same, but would look at all pending steps each time. So this stops wherever a transition has more
+   * to decide. Returns whether anything was recorded.
+   */
+  async #deliverEach(execution: Execution, recorded: Iterable<string>): Promise<boolean> {
+    const { log, steps, replayer } = this
+    const patchCount = execution.patches.size
+    let hasRecorded = false
+    for (const key of recorded) {
+      hasRecorded = true
+      if (log.isFull || log.history.steps.get(key)?.blocked !== undefined || log.history.signals.length > 0)
+        break
+      const requestCount = execution.inOrder.length
+      invariant((await replayer.replay()) === execution, 'An execution was replaced between two outcomes')
+      if (execution.outcome !== undefined || execution.patches.size > patchCount) break
+      if (execution.movedAsk !== undefined || this.#isAboutToMove()) break
+      steps.begin(execution.inOrder.slice(requestCount))
+      if (log.isFull) break
+    }
+    return hasRecorded
   }
 
   /** A step that began now could be interrupted and run twice. While the node keeps running, a queue's slot is used. */

@@ -28,6 +28,8 @@ interface Pending extends PromiseWithResolvers<unknown> {
 export class Execution {
   /** Every request so far, by key. */
   readonly requests: Map<string, StepRequest> = new Map()
+  /** The same requests, in call order. */
+  readonly inOrder: StepRequest[] = []
   /** The answers of `patched`, by name. */
   readonly patches: Map<string, boolean> = new Map()
   /** How many finished steps the function has received. */
@@ -180,6 +182,7 @@ export class Execution {
     const request = { ...step, options: copyOptions(step.options), key: this.#nextKey(prefix) }
     const resolvers = Promise.withResolvers<unknown>()
     this.requests.set(request.key, request)
+    this.inOrder.push(request)
     for (const observe of stepObservers) observe(request)
     this.#pending.set(request, { ...resolvers, turn: this.delivered })
     // The function may await this step only after it has failed.

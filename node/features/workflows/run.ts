@@ -25,6 +25,7 @@ import { reopened, retryConflict, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
+import { nextTaskResults } from '../../../runtime/work/tasks.ts'
 import type { CancelReply, ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { WorkflowCode } from './driver.ts'
@@ -369,8 +370,13 @@ export class WorkflowRun {
     if (isOver && isActive(this.#self.state)) await this.advance()
   }
 
+  /** The results that are next in the mailbox share this commit, because each commit looks at all open steps. */
   attemptEnded(result: AttemptResult): Promise<void> {
-    this.#driver.steps.attemptEnded(result)
+    const { steps } = this.#driver
+    const { runningCell: cell } = localRef(this.#self.ref)
+    steps.attemptEnded(result)
+    for (const { name, payload } of cell === undefined ? [] : nextTaskResults(cell, workflowStepsMax))
+      if (name === 'attemptEnded') steps.attemptEnded(payload as AttemptResult)
     return this.advance()
   }
 

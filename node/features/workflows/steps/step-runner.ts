@@ -66,6 +66,8 @@ export class StepRunner {
   readonly #codeId: string
   readonly tickets: Tickets
   readonly #attempts = new Map<string, Attempt>()
+  /** The keys of the attempts whose result is not committed, in the order in which they returned. */
+  readonly #returned = new Set<string>()
   /** In a run that holds a queue's slot: until when an interrupted attempt counts as still running. */
   readonly #lingering = new Map<string, number>()
 
@@ -100,6 +102,7 @@ export class StepRunner {
     else {
       attempt.phase = 'returned'
       attempt.result = result
+      this.#returned.add(result.key)
       if (step.ticket !== undefined) this.tickets.finished(step.ticket)
     }
   }
@@ -153,6 +156,7 @@ export class StepRunner {
   cancelAll(): void {
     for (const key of this.#attempts.keys()) this.#self.cancel(key)
     this.#attempts.clear()
+    this.#returned.clear()
   }
 
   /** Forgets the attempts whose start was not committed. */
@@ -160,16 +164,31 @@ export class StepRunner {
     for (const [key, { phase }] of this.#attempts) if (phase === 'recorded') this.#attempts.delete(key)
   }
 
-  /** Records the end of one attempt that has finished or timed out, and returns whether there was one. */
-  recordAttempt(): boolean {
-    for (const [key, attempt] of this.#attempts) {
+  /** Records the ends of attempts until the commit is full, and returns whether there were any. */
+  recordAttempts(): boolean {
+    let hasRecorded = false
+    for (const _ of this.recordEachAttempt()) {
+      hasRecorded = true
+      if (this.#log.isFull) break
+    }
+    return hasRecorded
+  }
+
+  /** Records the end of each attempt that has returned, in that order, and then the timeouts. Yields each key. */
+  *recordEachAttempt(): Generator<string> {
+    for (const key of [...this.#returned, ...this.#attempts.keys()]) {
+      const attempt = this.#attempts.get(key)
+      if (attempt === undefined) continue
       const { request, result, phase } = attempt
       const step = this.#log.history.steps.get(key)
       if (phase === 'recorded' || step?.status !== 'running' || (result === undefined && !this.#isDue(step)))
         continue
       if (result !== undefined && attempt.child !== undefined) {
         this.#log.record('stepChanged', { ...step, child: attempt.child })
-        return this.#attempts.delete(key)
+        this.#attempts.delete(key)
+        this.#returned.delete(key)
+        yield key
+        continue
       }
       const ended = { ...step, dueMs: undefined, ticket: undefined }
       const run = {
@@ -188,9 +207,8 @@ export class StepRunner {
           ? this.#completed(ended, result?.value)
           : afterFailure(attempt, ended, fault, run),
       )
-      return true
+      yield key
     }
-    return false
   }
 
   /** Begins the requests that are new, or whose attempt a crash or move interrupted. Returns whether there were any. */
@@ -223,16 +241,28 @@ export class StepRunner {
     return hasBegun
   }
 
-  /** Ends the sleep, wait or retry delay that was due first, so that downtime does not change a race's winner. */
+  /** Fires the first of `fireEachDue`, and returns whether there was one. */
   fireDue(requests: readonly StepRequest[]): boolean {
-    let first: { request: StepRequest; step: StepRecord } | undefined
+    return this.fireEachDue(requests).next().done !== true
+  }
+
+  /**
+   * Ends the sleeps, waits and retry delays in the order in which they were due, so that downtime does not change a race's
+   * winner. Yields each key.
+   */
+  *fireEachDue(requests: readonly StepRequest[]): Generator<string> {
+    const due: [request: StepRequest, step: StepRecord][] = []
     for (const request of requests) {
       const step = this.#log.history.steps.get(request.key)
-      if (step?.status !== 'waiting' || (step.dueMs ?? Infinity) >= (first?.step.dueMs ?? Infinity)) continue
-      first = { request, step }
+      if (step?.status === 'waiting' && this.#isDue(step)) due.push([request, step])
     }
-    if (first === undefined || !this.#isDue(first.step)) return false
-    const { request, step } = first
+    for (const [request, step] of due.toSorted(([, a], [, b]) => (a.dueMs ?? 0) - (b.dueMs ?? 0))) {
+      this.#fire(request, step)
+      yield request.key
+    }
+  }
+
+  #fire(request: StepRequest, step: StepRecord): void {
     if (request.run !== undefined) this.#attempt(request, step)
     else if (request.kind === 'sleep')
       this.#log.record('stepChanged', { ...step, status: 'completed', dueMs: undefined })
@@ -240,7 +270,6 @@ export class StepRunner {
       const fault = signalTimeout(this.#self.path, request).toJSON()
       this.#log.record('stepChanged', { ...step, status: 'failed', dueMs: undefined, fault })
     }
-    return true
   }
 
   /** Whether the bug that has blocked the step may be gone. That of an entity can be fixed on another node alone. */
@@ -261,6 +290,7 @@ export class StepRunner {
       for (const release of releases.concat(refusals ?? [])) release()
       if (ticket !== undefined) this.tickets.finished(ticket)
       this.#self.cancel(key)
+      this.#returned.delete(key)
       if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
     })
   }
@@ -452,8 +482,8 @@ export class StepRunner {
     return options.timeoutMs === undefined ? undefined : Math.max(nowMs, untilMs ?? nowMs + options.timeoutMs)
   }
 
-  #isDue({ dueMs = Infinity }: StepRecord): boolean {
-    return dueMs <= this.#self.now()
+  #isDue({ dueMs }: StepRecord): boolean {
+    return dueMs !== undefined && dueMs <= this.#self.now()
   }
 }
 

@@ -67,7 +67,7 @@ test.each([
   const { send, journal } = await openRun(body)
   const append = vi.spyOn(journal, 'append')
   expect((await send('start')).status).toBe('completed')
-  expect(append.mock.calls.filter(([{ kind }]) => kind === 'commit')).toHaveLength(21)
+  expect(append.mock.calls.filter(([{ kind }]) => kind === 'commit')).toHaveLength(2)
 })
 
 test('transitions that exceed one record are split over several', async () => {
