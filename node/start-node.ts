@@ -31,7 +31,7 @@ export const historyKeepMsMax = 315_360_000_000
  * await using node = await startNode({ name: 'amsterdam' })
  */
 export function startNode(options: NodeOptions = {}): Promise<Node> {
-  return openNode(options, { requiresListing: false })
+  return openNode(options, { requiresListing: options.data !== undefined && (options.apps?.length ?? 0) > 0 })
 }
 
 /** @param requiresListing see `ListedTypes` @internal */

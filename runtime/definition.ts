@@ -162,7 +162,7 @@ export class ActorDefinition {
     if (this.hasOutputGate && !isAtomic) checkOutputGate(this)
     this.snapshotEvery = spec.snapshots?.every ?? snapshotEveryDefault
     this.readOnly = new Set(spec.readOnly)
-    this.interceptors = [...(spec.interceptors ?? [])]
+    this.interceptors = (spec.interceptors ?? []).map(hidingNested)
     this.resources = Object.entries<(self: Self) => unknown>(spec.resources ?? {})
     if (isAtomic) checkList(name, 'creates', spec.creates, 'string')
     this.creates = isAtomic && spec.creates !== undefined ? new Set(spec.creates) : undefined

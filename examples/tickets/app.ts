@@ -88,7 +88,14 @@ export const app = defineApp({
         allows: async ({ caller, key, entity }) => (await entity(org, key).ask('members'))[0] === caller.id,
       },
     ],
-    seat: { role: 'user', query: true, allows: isMember },
+    seat: {
+      role: 'user',
+      async query({ caller, query }) {
+        const { rows } = await query(org, { where: { members: { contains: caller.id } } })
+        return { org: { in: rows.map(({ key }) => key) } }
+      },
+      allows: isMember,
+    },
     wallet: { role: 'user', watch: true, allows: ({ caller, key }) => key === caller.id },
     checkout: {
       role: 'user',

@@ -10,7 +10,7 @@ import type { MarkRef } from './self-checks.ts'
 import type { QueryAccess } from '../features/queries/queries.ts'
 import type { Timers } from '../../runtime/contracts/clock.ts'
 import type { Caller } from '../commands/framework/access.ts'
-import type { AccessAttempt, AccessContext, Rule } from './access-rules.ts'
+import type { AccessAttempt, AccessContext, QueryContext, Rule } from './access-rules.ts'
 import type { AppNode } from './app-node.ts'
 
 /** How long an app's access rule may take before the request is refused. */
@@ -285,6 +285,10 @@ function asks(
     : answer === true
 }
 
-function contextOf(node: AppNode, caller: Caller): AccessContext {
-  return { caller, entity: (definition, key) => node.entity(definition, key) }
+function contextOf(node: AppNode, caller: Caller): QueryContext {
+  return {
+    caller,
+    entity: (definition, key) => node.entity(definition, key),
+    query: (definition, query) => node.query(definition, query),
+  }
 }

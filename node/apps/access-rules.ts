@@ -13,6 +13,11 @@ export interface AccessContext {
   readonly entity: Self['entity']
 }
 
+export interface QueryContext extends AccessContext {
+  /** For finding entities, such as the caller's teams. No access rule applies to it. */
+  readonly query: Self['query']
+}
+
 export interface AccessAttempt extends AccessContext {
   /** The entity's key, unescaped. */
   readonly key: string
@@ -25,8 +30,8 @@ export interface AccessAttempt extends AccessContext {
 export interface AccessRule extends Omit<ExposedMessages, 'path' | 'allows'> {
   /** Clients may subscribe to `topic(self.path)` of these entities. */
   readonly topic?: boolean
-  /** Clients may query the type, and get the rows that `allows` permits. A function narrows the query first. */
-  readonly query?: boolean | ((context: AccessContext) => Where | Promise<Where>)
+  /** `true` lets clients query all rows. A function selects the caller's rows, which `allows` then checks one by one. */
+  readonly query?: boolean | ((context: QueryContext) => Where | Promise<Where>)
   /** Only `true` allows. It is asked again while an operation is open. */
   allows?(this: void, attempt: AccessAttempt): boolean | Promise<boolean>
 }

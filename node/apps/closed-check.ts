@@ -15,7 +15,7 @@ export interface TypeProblem extends ExposureProblem {
 /** At most one problem of each kind for each type. */
 export function* looseRules(app: App, apps: readonly App[]): Generator<TypeProblem> {
   for (const [definition, rules] of rulesByDefinition(app, apps))
-    for (const find of [missingSchemas, unnamedSignals, seatlessQueries, rivalQueries]) {
+    for (const find of [missingSchemas, unnamedSignals, seatlessQueries, unnarrowedQueries, rivalQueries]) {
       const found = find(definition, rules, apps)
       if (found !== undefined) yield { ...found, type: definition.name }
     }
@@ -54,13 +54,20 @@ function unnamedSignals(definition: ActorDefinition, rules: readonly Rule[]): Ex
 
 /** All else in a `presence` rule needs a seat. A query reads many rooms without asking them, so it cannot check one. */
 function seatlessQueries(definition: ActorDefinition, rules: readonly Rule[]): ExposureProblem | undefined {
-  const isLoose = rules.some(
-    ({ presence, query, allows }) => presence === true && query === true && allows === undefined,
-  )
+  const isLoose = rules.some(({ presence, query }) => presence === true && query === true)
   if (!admitsByHandler(definition) || !isLoose) return undefined
   return {
     problem: `a rule with "presence" opens queries of "${definition.name}", which also show the rooms where the caller has no seat`,
     hint: 'Narrow them with a "query" function. To list every room, move "query: true" to a rule of its own.',
+  }
+}
+
+/** The rows that `allows` refuses count towards the limit of checks, so its fault would tell what those rows contain. */
+function unnarrowedQueries({ name }: ActorDefinition, rules: readonly Rule[]): ExposureProblem | undefined {
+  if (!rules.some(({ query, allows }) => query === true && allows !== undefined)) return undefined
+  return {
+    problem: `a rule with "allows" has "query: true", so a query of "${name}" would search the rows of other users too`,
+    hint: 'Replace true by a function that selects the rows of the caller, such as: query: ({ caller }) => ({ owner: caller.id }).',
   }
 }
 
@@ -70,8 +77,7 @@ function rivalQueries(
   own: readonly Rule[],
   apps: readonly App[],
 ): ExposureProblem | undefined {
-  const isConditional = ({ type, query = false, allows }: Rule): boolean =>
-    type === name && query !== false && (query !== true || allows !== undefined)
+  const isConditional = ({ type, query }: Rule): boolean => type === name && typeof query === 'function'
   const rules = apps.flatMap((app) => app.rules).filter(isConditional)
   if (!own.some(isConditional) || new Set(rules.map(({ query }) => query)).size < 2) return undefined
   const roles = [...new Set(rules.map(({ role }) => `"${role}"`))].join(' and ')

@@ -37,5 +37,6 @@ export type {
   ExposedMessages,
   ExposedQuery,
   ExposedTopic,
+  QueryContext,
 } from './access-rules.ts'
 export type { AppSocket, EntitySocket } from './app-socket.ts'

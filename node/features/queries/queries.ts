@@ -107,8 +107,6 @@ export async function runQuery(
   const { offset = 0, limit = 0 } = query
   const end = hasMore ? offset + limit : plan.limit
   const last = hasMore ? found[end - 1] : undefined
-  // The backlog counts the entities of the whole type.
-  const seesAllRows = mayShow === undefined && Object.keys(scope ?? {}).length === 0
   return {
     rows: found.slice(offset, end).map(({ id, data }) => ({
       key: decodeKey(id.slice(type.length + 1)) ?? '',
@@ -122,8 +120,13 @@ export async function runQuery(
       query.limit,
     ),
     isComplete,
-    ...(!isComplete && seesAllRows && { waiting: waitingIn(parts) }),
+    // The backlog counts the entities of the whole type.
+    ...(!isComplete && seesAllRows({ scope, mayShow }) && { waiting: waitingIn(parts) }),
   }
+}
+
+export function seesAllRows({ scope, mayShow }: QueryAccess): boolean {
+  return mayShow === undefined && Object.keys(scope ?? {}).length === 0
 }
 
 function without(hidden: readonly string[], fields: IndexFields): IndexFields {
@@ -153,7 +156,7 @@ async function permitted<Row extends Place>(
         'query-too-large',
         `Cannot query "${type}": its access rule would have to check more than ${queryRowsMax} rows`,
         {
-          hint: 'Narrow the query, or give the rule a "query" function that selects the rows of its caller.',
+          hint: 'Narrow the query. The "query" function of the rule should select only the rows of its caller.',
         },
       )
     const some = rows.slice(from, from + checkedAtOnce)

@@ -1,5 +1,7 @@
 // Runs clients' queries, limited to the entities that an app exposes to the caller.
 import { decideQuery } from '../../apps/access-decision.ts'
+import { seesAllRows } from '../../features/queries/queries.ts'
+import { planQuery } from '../../features/queries/query-plan.ts'
 import { runsForUser } from '../../features/workflows/user-status.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
@@ -16,7 +18,25 @@ export const clientQueryMsMax = 60_000
 /** @throws {Fault} `request-invalid` `auth-required` `access-denied`, and those of `node.query` */
 export async function queryFor(node: Node, caller: Caller, request: JsonObject): Promise<unknown> {
   const { type, query, redact, ...access } = await acceptQuery(node, caller, request)
-  return encodeReply(redact(await node.queries.query(type, query, access)), readCodec(request['codec']))
+  return encodeReply(redact(await queryAsClient(node, type, query, access)), readCodec(request['codec']))
+}
+
+/**
+ * A query with `keys` is incomplete only if the index lacks one of those entities, which shows that the entity exists. So
+ * a caller who may not see all rows learns only whether the whole index is complete.
+ */
+export async function queryAsClient(
+  { queries }: Node,
+  type: string,
+  query: Query,
+  access: QueryAccess,
+): Promise<QueryResult> {
+  if (query?.keys === undefined || seesAllRows(access)) return await queries.query(type, query, access)
+  const { allowIncomplete, timeoutMs, staleMs } = planQuery(type, query)
+  const probe = { limit: 0, allowIncomplete, timeoutMs, staleMs }
+  const { isComplete } = await queries.query(type, probe, { skipped: access.skipped })
+  const result = await queries.query(type, query, access)
+  return { ...result, isComplete: isComplete && result.isComplete }
 }
 
 /** @throws {Fault} `request-invalid` `auth-required` `access-denied` */

@@ -28,6 +28,19 @@ export const edits: readonly Edit[] = [
       "[{ role: 'user', presence: true, watch: true, messages: ['steer'] }, { role: 'user', query: true }]",
   },
   {
+    row: 'A rule with `query: true` and `allows`',
+    file: 'examples/tickets/app.ts',
+    find: "{ role: 'user', query: true, allows: isMember }",
+    replace: `{
+      role: 'user',
+      async query({ caller, query }) {
+        const { rows } = await query(org, { where: { members: { contains: caller.id } } })
+        return { org: { in: rows.map(({ key }) => key) } }
+      },
+      allows: isMember,
+    }`,
+  },
+  {
     row: 'A workflow with compensations, and a step that has none',
     file: 'examples/tickets/payment.ts',
     find: 'retry: { attemptsMax: 6 },',

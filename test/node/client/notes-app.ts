@@ -43,7 +43,7 @@ export const app = defineApp({
       role: 'user',
       messages: ['add', 'plan', 'echo'],
       watch: true,
-      query: true,
+      query: () => ({}),
       allows: ({ caller, key }) => key.startsWith(caller.id),
     },
     double: { role: 'user', messages: ['start', 'ended'] },

@@ -10,7 +10,7 @@ import { clockOf } from '../../../features/live-views/live-node.ts'
 import { liveServerOf } from '../../../features/live-views/live-server.ts'
 import { planQuery, queryInvalid } from '../../../features/queries/query-plan.ts'
 import { readName } from '../client-message.ts'
-import { acceptQuery } from '../query-gateway.ts'
+import { queryAsClient, acceptQuery } from '../query-gateway.ts'
 import { encodeReply } from '../value-codec.ts'
 import { acceptRead } from './watched-read.ts'
 import { roomEdgeOf } from '../../../features/rooms/room-edge.ts'
@@ -198,12 +198,13 @@ export class LiveGateway {
     // No write announces the end of a build, so only entities that cannot be indexed may be missing.
     const current = { ...query, allowIncomplete: false }
     const skipped = plan.allowIncomplete ? () => undefined : undefined
-    const { queries } = this.#node
     const watched: Computed = {
       name: `${type} ${text}`,
       compute: (dependencies) =>
         dependencies.query(type, plan, (dependsOn) =>
-          queries.query(type, current, { scope, hidden, mayShow, dependsOn, skipped }).then(redact),
+          queryAsClient(this.#node, type, current, { scope, hidden, mayShow, dependsOn, skipped }).then(
+            redact,
+          ),
         ),
     }
     await this.#watch(channel, (watcher) => {

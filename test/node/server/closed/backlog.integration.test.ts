@@ -6,7 +6,7 @@ import { defineApp, defineEntity } from 'troupe'
 import { expect, test } from 'vitest'
 import { serveInProcess } from '../../../support/serve.ts'
 
-test('only a caller who sees all rows learns how many entities cannot be indexed', async () => {
+test('only a caller who sees all rows learns which or how many entities cannot be indexed', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'troupe-backlog-'))
   const data = folder.path
   function serve(indexVersion) {
@@ -37,4 +37,13 @@ test('only a caller who sees all rows learns how many entities cannot be indexed
   const result = await query('acme')
   expect(result.isComplete).toBe(false)
   expect(result).not.toHaveProperty('waiting')
+
+  const client = service.client('acme')
+  for (const keys of [['b'], ['absent']]) {
+    await expect(client.query('doc', { keys })).rejects.toMatchObject({ code: 'index-incomplete' })
+    const lenient = { keys, allowIncomplete: true }
+    expect(await client.query('doc', lenient)).toEqual({ rows: [], next: null, isComplete: false })
+    using watch = client.watchQuery('doc', lenient)
+    await expect.poll(() => watch.state.value?.isComplete).toBe(false)
+  }
 })

@@ -93,6 +93,7 @@ export function loginOf(id: string) {
   return { id, kind: 'user', roles: rolesOf(id), attributes: { session: marker } } as const
 }
 
+const allOrders = () => ({})
 const ownOrders = ({ caller }) => ({ customer: caller.id })
 
 export function appWith({ clubs, queries, signals }: Rules) {
@@ -122,7 +123,7 @@ export function appWith({ clubs, queries, signals }: Rules) {
       ],
       order: queries.map(({ role, rows, allows }) => ({
         role,
-        query: rows === 'all' || ownOrders,
+        query: rows === 'own' ? ownOrders : allows === undefined || allOrders,
         ...(allows && { allows: ({ key }) => key.endsWith(allows) }),
       })),
       job: [

@@ -6,6 +6,10 @@ import { defineEntity, Fault, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { expect, test } from 'vitest'
 import { digestOf, uuidOf } from '../../../../runtime/durable/keys/digest.ts'
+import { migrateToStore } from '../../../../node/stores/postgres/store-transfer/migrate.ts'
+import { postgresBin, startPostgres } from '../../../support/postgres.ts'
+import { runCli } from '../../../support/serve.ts'
+import { freshUrl, secret as clusterSecret } from '../../stores/postgres/servers.ts'
 import { apps, attempt, user } from './ids-app.ts'
 
 async function attemptIn(data: string, threads = 0): Promise<string> {
@@ -22,6 +26,25 @@ test('another service makes other ids, and a copy of the data makes the same in 
   expect(id).toMatch(/^[\da-f-]{36} 1$/)
   expect([await attemptIn(first, 1), await attemptIn(copy)]).toEqual([id, id])
   expect(await attemptIn(other)).not.toBe(id)
+})
+
+test('a restored backup makes the same ids', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-ids-'))
+  const [data, saved, restored] = ['data', 'saved', 'restored'].map((name) => join(folder.path, name))
+  const id = await attemptIn(data)
+  expect(await runCli(['backup', saved, '--journal', join(data, 'journal')])).toMatchObject({ code: 0 })
+  expect(await runCli(['restore', saved, '--journal', join(restored, 'journal')])).toMatchObject({ code: 0 })
+  expect(await attemptIn(restored)).toBe(id)
+})
+
+test.skipIf(postgresBin() === undefined)('so does a service that has moved to PostgreSQL', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-ids-'))
+  await using server = await startPostgres({ fsync: 'off' })
+  const store = { url: freshUrl(server), secret: clusterSecret }
+  const id = await attemptIn(folder.path)
+  await migrateToStore({ folders: [folder.path], ...store })
+  await using node = await startNode({ store, apps, threads: 0, log: false })
+  expect(await attempt(node.entity(user, 'ada'))).toBe(id)
 })
 
 test('work that has run before the service had a secret keeps its ids', async () => {

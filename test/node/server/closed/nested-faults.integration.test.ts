@@ -29,9 +29,11 @@ const run = (node, how) => operations[how](node)
 const desk = defineEntity('desk', {
   state: () => ({}),
   readOnly: ['read', 'list'],
-  accepts: { write: z.string(), read: z.string(), list: z.string() },
+  interceptors: [({ self, name, payload }, next) => (name === 'guarded' ? run(self, payload) : next())],
+  accepts: { guarded: z.string(), write: z.string(), read: z.string(), list: z.string() },
   on: {
     write: run,
+    guarded() {},
     read: run,
     async *list(self, how) {
       yield await run(self, how)
@@ -57,7 +59,7 @@ const app = defineApp({
   routes: (http, { node }) =>
     void http.get('/go/:how', { config: { role: 'public' } }, ({ params }) => run(node, params.how)),
   access: {
-    desk: { role: 'user', messages: ['write', 'read', 'list', 'pass'] },
+    desk: { role: 'user', messages: ['guarded', 'write', 'read', 'list', 'pass'] },
     job: { role: 'user', messages: ['start', 'ended', 'status'] },
     vault: [
       {
@@ -93,6 +95,7 @@ async function faultsOf(service, how) {
     await caught(entity.ask('write', how, { idempotencyKey: how })),
     await caught(entity.ask('write', how, { idempotencyKey: how })),
     await caught(entity.ask('read', how)),
+    await caught(entity.ask('guarded', how)),
     await caught(Array.fromAsync(entity.stream('list', how))),
     await caught(client.call('go', { how })),
     (await (await fetch(`${service.url}/go/${how}`)).json()).error,

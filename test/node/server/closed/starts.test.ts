@@ -90,7 +90,6 @@ test('a rule with presence cannot open every row of a room that admits by its ha
   })
   for (const rules of [
     [seated, { role: 'user', query: true }],
-    [{ ...seated, query: true, allows: () => true }],
     [{ ...seated, query: ({ caller }) => ({ members: { contains: caller.id } }) }],
   ]) {
     await using service = await serve(...rules)
@@ -115,4 +114,13 @@ test('a refusal names the key that a rule lacks', async () => {
   await expect(client.entity('order', 'a').ask('signal', { name: 'paid' })).rejects.toThrow(
     /"paid".*"signals"/,
   )
+})
+
+test('a rule that checks rows must select them first', async () => {
+  const note = defineEntity('note', { state: () => ({ owner: '' }), index: (state) => state, on: {} })
+  const access = { note: { role: 'user', query: true, allows: () => true } }
+  await expect(serveInProcess({ apps: [appWith({ entities: [note], access })] })).rejects.toMatchObject({
+    code: 'app-invalid',
+    hint: expect.stringContaining('selects the rows of the caller'),
+  })
 })

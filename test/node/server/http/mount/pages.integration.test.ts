@@ -25,7 +25,7 @@ const app = defineApp({
       role: 'user',
       messages: ['add'],
       watch: true,
-      query: true,
+      query: () => ({}),
       allows: ({ caller, key }) => key.includes(caller.id),
     },
   },
