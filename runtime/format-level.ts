@@ -15,6 +15,7 @@ export const formatLevels = {
   roomAttributeRequests: 10,
   markedCreations: 10,
   storedDeadLetters: 10,
+  staleResultMails: 10,
 } as const
 
 /**

@@ -47,13 +47,25 @@ export function Build(): ReactNode {
   const change = (changes: Partial<typeof draft>) => setDraft((last) => ({ ...last, ...changes }))
   const changeType = (type: EntityType) =>
     change({ type, file: draft.file === templates[draft.type] ? templates[type] : draft.file })
-  const edit = async ({ id, type, owner }: Listed) =>
+  const [openedId, setOpenedId] = useState('')
+  const save = async () => {
+    const owner = draft.shared ? '' : caller.id
+    const taken = (await call<Listed[]>('academy entity list')).find(
+      (row) => row.owner === owner && row.id.replace(/^.*\//, '') === draft.name,
+    )
+    if (taken !== undefined && taken.id !== openedId)
+      throw new Error(t('{id} already exists. Use another name, or open it to change it.', { id: taken.id }))
+    setOpenedId((await call<{ id: string }>('academy entity put', draft)).id)
+  }
+  const edit = async ({ id, type, owner }: Listed) => {
+    setOpenedId(id)
     setDraft({
       type,
       name: id.replace(/^.*\//, ''),
       file: pretty(await call('academy entity show', { id })),
       shared: owner === '',
     })
+  }
   const actions = (row: Listed) => (
     <Row>
       <Button disabled={row.owner !== '' && row.owner !== caller.id} onClick={() => edit(row)}>
@@ -84,11 +96,7 @@ export function Build(): ReactNode {
       ))}
       <Grid min={460}>
         <Card title={t('Editor')}>
-          <Form
-            submit={t('Save entity')}
-            success={t('Saved')}
-            onSubmit={() => call('academy entity put', draft)}
-          >
+          <Form submit={t('Save entity')} success={t('Saved')} onSubmit={save}>
             <div className="toolbar">
               <Field
                 label={t('Type')}

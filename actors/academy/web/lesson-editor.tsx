@@ -53,15 +53,20 @@ export function LessonEditor(): ReactNode {
   const [id, setId] = useKept('id', '')
   const [file, setFile] = useKept('file', template)
   const [saved, setSaved] = useKept('saved', template)
+  const [openedId, setOpenedId] = useKept('opened', '')
   const open = async (lesson: string) => {
     if (file !== saved && !confirm(t('Discard the lesson that you have not saved?'))) return
     const opened = await call<{ file: string }>('academy lesson file', { lesson })
     setFile(opened.file)
     setSaved(opened.file)
     setId(lesson)
+    setOpenedId(lesson)
   }
   const save = async () => {
+    if (id !== openedId && (await call<LessonRow[]>('academy lessons')).some((row) => row.id === id))
+      throw new Error(t('{id} already exists. Use another name, or open it to change it.', { id }))
     await call('academy lesson put', { lesson: id, file })
+    setOpenedId(id)
     setSaved(file)
   }
   const actions = ({ id: lesson, title, isRemovable }: LessonRow) => (

@@ -61,6 +61,8 @@ export interface Generation {
   spentUsd: number
   /** While running: the role that is working, or `checks`. */
   working?: string
+  /** While running: why the model has not answered yet. */
+  waitingFor?: string | undefined
   /** Whether the user chose the name, which allows a new version of an existing pipeline. */
   isNamed?: boolean
   pipeline?: Pipeline

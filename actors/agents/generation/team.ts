@@ -1,6 +1,6 @@
 // Workflow steps that give agents tasks, deliver their messages and record progress.
 import { Fault } from 'troupe'
-import { runAgent } from '../agent/run-agent.ts'
+import { followTask } from '../agent/run-agent.ts'
 import { withoutReasoning } from './answers.ts'
 import { generationRecord } from './record.ts'
 import { roleNames, roles } from './roles.ts'
@@ -59,7 +59,7 @@ export class Team {
     return this.step(name, async (context) => {
       await context
         .entity(generationRecord, this.#flow.id)
-        .ask('change', { from: ['running'], set: { working: name } })
+        .ask('change', { from: ['running'], set: { working: name, waitingFor: undefined } })
       return run(context)
     })
   }
@@ -161,7 +161,15 @@ export class Team {
     }
     const result = await this.work(role, async ({ entity, signal }) => {
       const agent = entity(roles[role], this.#flow.id)
-      const { transcript, ...run } = await runAgent(agent, task, { signal })
+      let shown: string | undefined
+      const { transcript, ...run } = await followTask(agent, task, signal, async ({ waitingFor }) => {
+        if (waitingFor?.message === shown) return
+        shown = waitingFor?.message
+        await entity(generationRecord, this.#flow.id).ask('change', {
+          from: ['running'],
+          set: { waitingFor: shown },
+        })
+      })
       // A person is waiting, so the request fails with the cause of a pause.
       if (run.status === 'paused') await agent.ask('cancel')
       const content = transcript.at(-1)?.content

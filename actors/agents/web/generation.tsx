@@ -12,10 +12,16 @@ import {
   Row,
   Stack,
   Tabs,
-  call,
-  useCommand,
 } from 'troupe/inspector'
-import { Dag, ErDiagram, RevisionCard, RowsTable } from '../../pipelines/web/index.ts'
+import {
+  call,
+  Dag,
+  ErDiagram,
+  forPage,
+  RevisionCard,
+  RowsTable,
+  useCommand,
+} from '../../pipelines/web/index.ts'
 import { Difference } from './difference.tsx'
 import './agents.css'
 import type { GenerationView } from '../service/generations.ts'
@@ -67,11 +73,16 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                   </Button>
                 )}
               </Row>
-              {record.error && <Notice tone="bad">{record.error}</Notice>}
+              {record.status === 'running' && record.waitingFor && (
+                <Notice tone="warn">
+                  The model does not answer, and is being asked again. {record.waitingFor}
+                </Notice>
+              )}
+              {record.error && <Notice tone="bad">{forPage(record.error)}</Notice>}
               {record.difference && <Difference text={record.difference} />}
               {record.check?.warnings.map((warning) => (
                 <Notice key={warning} tone="warn">
-                  {warning}
+                  {forPage(warning)}
                 </Notice>
               ))}
               {record.check?.effect && (

@@ -15,6 +15,7 @@ import {
   navigate,
   useCommand,
 } from 'troupe/inspector'
+import { checkName, ReplaceField } from '../../shared/web/taken-name.tsx'
 import type { ReactElement } from 'react'
 import type { VoterInfo } from '../governance.ts'
 import type { MessageDecision, MessagePolicy } from '../message-policy.ts'
@@ -134,11 +135,14 @@ export function Contracts(): ReactElement {
         </Loaded>
       </Card>
       <Card title="Add or replace a contract">
-        <Form<{ kind: string }>
+        <Form<{ name: string; kind: string }>
           submit="Propose contract"
           requires="voter"
-          onSubmit={(values) =>
-            propose('contract set', { ...values, kind: values.kind.split(/[\s,]+/).filter(Boolean) })
+          onSubmit={async (values) =>
+            propose('contract set', {
+              ...(await checkName('contract', 'contract ls', values)),
+              kind: values.kind.split(/[\s,]+/).filter(Boolean),
+            })
           }
         >
           <Field label="Name" name="name" required />
@@ -149,6 +153,7 @@ export function Contracts(): ReactElement {
             hint="Patterns of proposal kinds, separated by commas."
           />
           <Field label="Source" name="source" rows={6} required defaultValue={contractExample} />
+          <ReplaceField kind="contract" />
         </Form>
       </Card>
     </Stack>

@@ -14,6 +14,7 @@ import {
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
+import { checkName, ReplaceField } from '../../shared/web/taken-name.tsx'
 import type { ReactNode } from 'react'
 import type { Runbook } from '../knowledge/store.ts'
 
@@ -65,10 +66,13 @@ export function Runbooks(): ReactNode {
           requires="operate"
           success="Saved"
           reset
-          onSubmit={(values) => call('healing runbook add', values)}
+          onSubmit={async (values) =>
+            call('healing runbook add', await checkName('runbook', 'healing runbook ls', values))
+          }
         >
           <Field label="Name" name="name" required />
           <Field label="Text" name="file" rows={8} required />
+          <ReplaceField kind="runbook" />
         </Form>
       </Card>
       {selected !== '' && (

@@ -1,5 +1,6 @@
 // Edits Cedar policies.
 import { Button, Card, Field, Form, Loaded, Notice, Stack, call, useCommand } from 'troupe/inspector'
+import { checkName } from '../../shared/web/taken-name.tsx'
 import { useState } from 'react'
 import type { ReactNode } from 'react'
 
@@ -20,7 +21,12 @@ export function Policies(): ReactNode {
         {(rows) => rows.map((policy) => <Policy key={policy.name} {...policy} save={save} />)}
       </Loaded>
       <Card title="New policy">
-        <Form reset submit="Add policy" success="Policy saved" onSubmit={save}>
+        <Form<{ name: string }>
+          reset
+          submit="Add policy"
+          success="Policy saved"
+          onSubmit={async (values) => save(await checkName('policy', 'policy list', values))}
+        >
           <Field label="Name" name="name" required />
           <Field
             label="Cedar statements"

@@ -11,6 +11,7 @@ import {
   formatTime,
   useCommand,
 } from 'troupe/inspector'
+import { checkName, ReplaceField } from '../../shared/web/taken-name.tsx'
 import type { ReactNode } from 'react'
 import type { Column } from 'troupe/inspector'
 
@@ -37,11 +38,11 @@ export function Secrets(): ReactNode {
   return (
     <Stack>
       <Card title="Add or replace a secret">
-        <Form
+        <Form<{ name: string }>
           reset
           submit="Store secret"
           success="Secret stored"
-          onSubmit={(values) => call('secret set', values)}
+          onSubmit={async (values) => call('secret set', await checkName('secret', 'secret list', values))}
         >
           <Field label="Name" name="name" autoComplete="off" required />
           <Field
@@ -52,6 +53,7 @@ export function Secrets(): ReactNode {
             hint="Apps can read it. It is not shown again."
             required
           />
+          <ReplaceField kind="secret" />
         </Form>
       </Card>
       <Card flush>

@@ -317,7 +317,10 @@ const builtIn: readonly Connector[] = [
     guarantees: { read: 'The whole file, in each run' },
     options: {
       url: address('the URL of the file'),
-      format: { ...address("the file's format"), choices: Object.keys(formatOptions) },
+      format: {
+        ...address("the file's format; default: by the extension in the URL"),
+        choices: Object.keys(formatOptions),
+      },
       token: { ...setting('a bearer token'), isSecret: true },
       headers: { ...setting('further request headers'), type: 'map', isSecret: true },
       path: onRead('text', 'a path below the URL'),

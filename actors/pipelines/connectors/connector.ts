@@ -59,6 +59,10 @@ export interface ReadContext extends ConnectorContext {
   readonly isStrict?: boolean | undefined
   /** The task's policy for changed columns. */
   readonly drift?: string | undefined
+  /** Set in a run: whether rows that seem to be missing fail it. */
+  readonly onMissing?: 'fail' | 'warn' | undefined
+  /** The task's `allowEmpty`. */
+  readonly allowsEmpty?: boolean | undefined
   /** Set in a run. See `WriteContext`. */
   readonly loadId?: string | undefined
   readonly typing: TypingOptions
@@ -89,12 +93,12 @@ export interface ReadResult {
    * The source changed while it was read, so rows may have been skipped, and a cursor must not advance.
    * `outdatedRows` are the positions of the rows of which the table also has a later version.
    * `idField` has identified the records, so it tells a skipped row from a changed one with the same cursor value.
-   * With `hasOnlyGrown`, the only sign is a rising total, and the cursor may pass the rows that two runs have read.
+   * With `isUnproven`, nothing shows that a row was skipped, and the cursor may pass the rows that two runs have read.
    */
   readonly shift?:
     | {
         readonly outdatedRows: readonly number[]
-        readonly hasOnlyGrown?: boolean
+        readonly isUnproven?: boolean
         readonly idField?: string | undefined
       }
     | undefined

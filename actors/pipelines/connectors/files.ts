@@ -2,15 +2,17 @@
 import { createReadStream, createWriteStream, existsSync, statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join, matchesGlob } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Fault, S3Client } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
-import { RecordWriter } from '../data/records.ts'
+import { hasUnknownColumns, RecordWriter } from '../data/records.ts'
 import { formatOfPath, formats } from '../formats/formats.ts'
 import { publishFile } from '../storage/files.ts'
 import { combineFiles } from './combine-files.ts'
 import { newFiles, withoutCopies } from './new-files.ts'
+import { withoutBadFiles } from './series/bad-files.ts'
 import { compareFiles } from './series/copies.ts'
 import { hasPlainLayout, readJoined } from './series/joined-csv.ts'
 import { checkUsedColumns, hideRenamed, newName, withNames } from './series/file-columns.ts'
@@ -145,19 +147,26 @@ async function readFiles(
   // Any other source may date from 0.6.0, and keeps that release's types and reasons.
   const isNewSource = fileColumn !== undefined || context.isStrict === true
   const isPattern = options.path.includes('*') || options.series === true
+  const currencies = new Map<string, string>()
   const nearlyTyped = new Set<string>()
   const onNearlyTyped = (column: string): void => void nearlyTyped.add(newName(column, options.rename))
-  const findLine: FindLine = async ({ name, path }, cells) =>
-    format.findLine?.(workspace, await gunzip(workspace, name, path), options, cells)
+  const findLine: FindLine = async ({ path }, cells) =>
+    format.findLine?.(workspace, await gunzip(workspace, path), options, cells)
 
   async function read({ name, path }: LocalFile, target: Workspace): Promise<FileTable> {
-    const settings = { ...options, ...typing, previous, limit, namesLines: isNewSource }
+    const settings = { ...options, ...typing, previous, limit, currencies, namesLines: isNewSource }
     try {
-      const file = await gunzip(target, name, path)
+      const file = await gunzip(target, path)
       const namesPlaces = isPattern && target === workspace
-      const table = await format.read(target, file, { ...settings, ...(namesPlaces && { onNearlyTyped }) })
+      const table = await format
+        .read(target, file, { ...settings, ...(namesPlaces && { onNearlyTyped }) })
+        .catch((error: unknown) => {
+          // A series judges all its files without rows alike.
+          if (options.series !== true || !Fault.is(error) || error.code !== 'file-empty') throw error
+          return new RecordWriter(target).finish({})
+        })
       if (namesPlaces) await placeFirstRejected(workspace, { name, path }, findLine)
-      previous = table.columns
+      if (!hasUnknownColumns(table)) previous = table.columns
       return {
         name,
         files: [{ name, path }],
@@ -170,9 +179,10 @@ async function readFiles(
         },
       }
     } catch (error) {
-      throw Fault.is(error)
-        ? Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}` })
-        : error
+      if (!Fault.is(error)) throw error
+      // Alerts name the file, but no part of an address.
+      const details = { ...error.details, ...(!('url' in options) && { file: basename(name) }) }
+      throw Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}`, details })
     }
   }
 
@@ -183,7 +193,7 @@ async function readFiles(
   const isCursor = fileColumn !== undefined && fileColumn.toLowerCase() === options.cursor?.toLowerCase()
   const usesNames = isCursor || usesFileNames(fileColumn, context)
   const keepsNames = fileColumn !== undefined && options.cursor !== undefined
-  const { counted, position, formerNames } = await compareFiles(
+  const { counted, position, series, formerNames } = await compareFiles(
     files,
     {
       isSeries,
@@ -196,7 +206,7 @@ async function readFiles(
     },
     context,
   )
-  const tables: FileTable[] = []
+  let tables: FileTable[] = []
   if (isSeries && isText && formatName === 'csv' && hasPlainLayout(options))
     tables.push(
       ...(await readJoined(counted, read, workspace, {
@@ -206,6 +216,14 @@ async function readFiles(
       })),
     )
   else for (const file of counted) tables.push(await read(file, workspace))
+  // A copy of a bad file is not counted, but is remembered so that it fails only one run.
+  const badIds: Record<string, string> = {}
+  if (series !== undefined) {
+    const isPadded = formatName.startsWith('json') && typing.types !== undefined
+    const checked = await withoutBadFiles(tables, series, isPadded, context)
+    tables = checked.tables
+    for (const { name, id } of series) if (checked.bad.includes(name)) badIds[name] = id
+  }
   checkUsedColumns(tables, isSeries, context)
   context.onFiles?.(counted.map(({ name }) => name))
   const [first, second] = tables
@@ -225,17 +243,20 @@ async function readFiles(
       column: fileColumn,
       formerNames,
     }),
-    position,
+    position: position && { ...position, ...badIds },
   }
 }
 
-async function gunzip(workspace: Workspace, name: string, file: string): Promise<string> {
+/** The first bytes decide and not the name, because a download may already have undone a `Content-Encoding`. */
+async function gunzip(workspace: Workspace, file: string): Promise<string> {
+  const start = await buffer(createReadStream(file, { end: 1 }))
+  if (start[0] !== 0x1f || start[1] !== 0x8b) return file
   try {
-    return await transformGzip(workspace, name, file, createGunzip)
+    return await transformGzip(workspace, file, createGunzip)
   } catch (error) {
     if (!String((error as NodeJS.ErrnoException).code).startsWith('Z_')) throw error
     throw new Fault('file-invalid', `The file cannot be unpacked as gzip: ${messageOf(error)}`, {
-      hint: 'Check that the file is complete. If it is already unpacked, remove .gz from its name.',
+      hint: 'Check that the file is complete.',
     })
   }
 }
@@ -244,16 +265,10 @@ async function encode(workspace: Workspace, table: Table, options: FileOptions):
   const format = await formats[formatOf(options)]()
   const defaults = /\.tsv(\.gz)?$/i.test(options.path) ? { delimiter: '\t' } : {}
   const file = await format.write(workspace, table, { ...defaults, ...options })
-  return transformGzip(workspace, options.path, file, createGzip)
+  return /\.gz$/i.test(options.path) ? transformGzip(workspace, file, createGzip) : file
 }
 
-async function transformGzip(
-  workspace: Workspace,
-  name: string,
-  file: string,
-  create: () => Transform,
-): Promise<string> {
-  if (!/\.gz$/i.test(name)) return file
+async function transformGzip(workspace: Workspace, file: string, create: () => Transform): Promise<string> {
   const result = workspace.file('data')
   await pipeline(createReadStream(file), create(), createWriteStream(result), { signal: workspace.signal })
   return result

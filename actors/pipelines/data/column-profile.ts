@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { familyOf, fitsNumber, quoteName, scaleOf } from './columns.ts'
 import { DecimalSpelling } from './decimal-spelling.ts'
-import { notations } from './notations.ts'
+import { declaredAmounts, notations } from './notations.ts'
 import { nullWords } from '../../shared/text/notations.ts'
 import { conventionAnswers } from './question.ts'
 import type { NumberRange, TypeFamily } from './columns.ts'
@@ -56,7 +56,7 @@ export class ColumnProfile {
   constructor(plan: ColumnPlan, declared: string | undefined, conventions: Conventions) {
     this.plan = plan
     this.declared = declared
-    for (const notation of notations) {
+    for (const notation of declared === undefined ? notations : [...notations, ...declaredAmounts]) {
       if (this.#allows(notation, conventions)) this.#matches.set(notation, 0)
     }
     this.add(plan.example ?? null)
@@ -99,6 +99,8 @@ export class ColumnProfile {
   hasText = false
   /** Set once a number had so many digits that a double might round it. */
   hasLongNumber = false
+  /** Set once a number of a declared type had a currency sign. */
+  hasCurrency = false
 
   add(text: string | null): void {
     if (text === null) return
@@ -119,6 +121,7 @@ export class ColumnProfile {
       } else if (this.declared === undefined) this.#matches.delete(notation)
     }
     if (isNumber) this.#measure(value)
+    if (isNumber && this.declared !== undefined) this.hasCurrency ||= /\p{Sc}/u.test(value)
     if (this.#matches.size === 0) this.#misfit = value
   }
 

@@ -1,5 +1,5 @@
 // Adds to each notation the SQL that converts its values.
-import { notations as patterns, nullWords } from '../../shared/text/notations.ts'
+import { localDigits, notations as patterns, nullWords } from '../../shared/text/notations.ts'
 import { instantType, quoteText } from './columns.ts'
 import type { Notation as Pattern } from '../../shared/text/notations.ts'
 
@@ -13,6 +13,21 @@ export const notations: readonly Notation[] = Array.from(patterns, (pattern) => 
   ...pattern,
   normalize: (value: string) => normalize(pattern, value),
 }))
+
+/** Amounts with a plus or a currency sign. Only a declared type tells them from phone numbers and labels. */
+export const declaredAmounts: readonly Notation[] = (['.', ','] as const).map((decimal) => {
+  const [digits, space, sign] = [localDigits(decimal), '[ \u00A0\u202F]?', '[-−+]']
+  const amount = `(?:\\p{Sc}${space}${digits}|${digits}(?:${space}\\p{Sc})?)`
+  const source = `^(?:${sign}?${amount}|\\p{Sc}${space}${sign}${digits}|${amount}-|\\(${amount}\\))$`
+  const pattern: Pattern = {
+    family: 'number',
+    type: 'DECIMAL',
+    decimal,
+    isLocal: true,
+    pattern: new RegExp(source, 'u'),
+  }
+  return { ...pattern, normalize: (value) => normalize(pattern, value) }
+})
 
 function normalize({ type, formats, isLocal, decimal }: Pattern, value: string): string {
   if (formats !== undefined)

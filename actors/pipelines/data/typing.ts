@@ -12,7 +12,7 @@ import {
   requireColumn,
   scaleOf,
 } from './columns.ts'
-import { isBlank, trimmed } from './notations.ts'
+import { declaredAmounts, isBlank, trimmed } from './notations.ts'
 import { nullWords } from '../../shared/text/notations.ts'
 import type { ColumnPlan, Conventions } from './column-profile.ts'
 import type { Column, Table } from './columns.ts'
@@ -41,6 +41,8 @@ export interface TypingOptions extends Conventions {
   readonly series?: boolean
   /** Replaces the warning about a column that is text because of a few values. */
   readonly onNearlyTyped?: (column: string) => void
+  /** The currency sign of each column in the other files of the source. It receives those of this file. */
+  readonly currencies?: Map<string, string> | undefined
   /** Set if fields must keep their columns from run to run. */
   readonly fieldNames?: Pick<FieldNames, 'assign'> | undefined
 }
@@ -96,6 +98,7 @@ export async function typeColumns(
   })
 
   const table = await convert(workspace, relation, profiles, options)
+  await refuseMixedCurrencies(workspace, relation, profiles, options)
   await options.history?.add(workspace, relation, profiles, table.columns)
   for (const profile of profiles) {
     if (options.onNearlyTyped !== undefined && profile.isNearlyTyped())
@@ -103,6 +106,28 @@ export async function typeColumns(
     else for (const warning of profile.warnings) workspace.warn(`${quoteName(profile.plan.name)} ${warning}`)
   }
   return table
+}
+
+/** The sum of two currencies means nothing. Throws `value-invalid`. */
+async function refuseMixedCurrencies(
+  workspace: Workspace,
+  relation: string,
+  profiles: readonly ColumnProfile[],
+  { currencies = new Map(), rename }: TypingOptions,
+): Promise<void> {
+  for (const [index, { plan, declared, hasCurrency }] of profiles.entries()) {
+    if (declared === undefined || !hasCurrency) continue
+    const name = rename?.[plan.name] ?? plan.name
+    const signs = await workspace.query(
+      `SELECT DISTINCT regexp_extract(c${index}, '\\p{Sc}') AS sign FROM ${relation} WHERE sign <> '' ORDER BY 1`,
+    )
+    const [first, second] = new Set([currencies.get(name) ?? [], ...signs].flat())
+    if (first) currencies.set(name, first)
+    if (second)
+      throw new Fault('value-invalid', `Column ${quoteName(name)} has amounts in ${first} and in ${second}`, {
+        hint: 'Declare it as VARCHAR, and separate the amount from its currency in SQL.',
+      })
+  }
 }
 
 async function convert(
@@ -294,7 +319,9 @@ function parse(source: string, type: string, notation: Notation | undefined, isD
   if (notation === undefined) return exactCast(source, type)
   const text = trimmed(source)
   const matches = `regexp_matches(${text}, ${quoteText(notation.pattern.source)}, 'i')`
-  const otherwise = isDeclared && notation.isLocal !== true ? exactCast(text, type) : 'NULL'
+  const takesCasts =
+    notation.isLocal !== true || (declaredAmounts.includes(notation) && notation.decimal === '.')
+  const otherwise = isDeclared && takesCasts ? exactCast(text, type) : 'NULL'
   return `if(${matches}, ${exactCast(notation.normalize(text), type)}, ${otherwise})`
 }
 

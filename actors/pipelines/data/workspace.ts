@@ -19,12 +19,17 @@ export const taskMemoryMiBDefault = 512
 /** Warnings of one pipeline task that the result of its run lists. */
 const taskWarningsMax = 10
 
+/** A run shows that it waits for a response after this time. */
+const lateResponseMs = 3_000
+
 export interface WorkspaceOptions {
   readonly signal?: AbortSignal | undefined
   readonly memoryMiB?: number | undefined
   readonly log?: ((message: string) => void) | undefined
   /** Gets the reason when a wait begins, and undefined when it ends. */
   readonly onWait?: ((reason: string | undefined) => void) | undefined
+  /** Like `onWait`, for a response that is late. */
+  readonly onLate?: ((reason: string | undefined) => void) | undefined
   /** Where to create the temporary folder. Default: the system's. */
   readonly parent?: string | undefined
 }
@@ -91,6 +96,20 @@ export class Workspace implements AsyncDisposable {
       await setTimeout(delayMs, undefined, { signal: this.signal })
     } finally {
       this.#options.onWait?.(undefined)
+    }
+  }
+
+  /** Shows in the run that a response is late. Unlike `waitFor`, the time counts towards the task's timeout. */
+  async responseOf<T>(host: string, response: Promise<T>): Promise<T> {
+    const timer = globalThis.setTimeout(
+      () => this.#options.onLate?.(`a response from ${host}`),
+      lateResponseMs,
+    )
+    try {
+      return await response
+    } finally {
+      clearTimeout(timer)
+      this.#options.onLate?.(undefined)
     }
   }
 

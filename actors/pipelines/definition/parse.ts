@@ -129,10 +129,36 @@ function* structureIssues(pipeline: Pipeline): Generator<Issue> {
     for (const problem of taskProblems(task, names)) yield error(`tasks.${name}`, problem)
   }
   yield* issuesThrown('tasks', () => taskOrder(pipeline))
-  const { timeZone } = pipeline
-  if (timeZone !== undefined)
-    yield* issuesThrown('timeZone', () => new Intl.DateTimeFormat('en', { timeZone }))
-  yield* issuesThrown('schedule', () => nextScheduled(pipeline, 0))
+  const zones = [
+    ...zoneIssues('timeZone', pipeline.timeZone),
+    ...zoneIssues('schedule', pipeline.schedule?.timeZone),
+  ]
+  yield* zones
+  if (zones.length === 0 && issuesThrown('', () => nextScheduled(pipeline, 0)).length > 0)
+    yield error('schedule', cronProblem(pipeline.schedule?.cron ?? ''))
+}
+
+function* zoneIssues(path: string, timeZone: string | undefined): Generator<Issue> {
+  if (
+    timeZone === undefined ||
+    issuesThrown('', () => new Intl.DateTimeFormat('en', { timeZone })).length === 0
+  )
+    return
+  const city = `/${timeZone.trim().replaceAll(' ', '_').toLowerCase()}`
+  const meant = Intl.supportedValuesOf('timeZone').find((name) => name.toLowerCase().endsWith(city))
+  yield error(
+    path,
+    `"${timeZone.slice(0, 60)}" is not a time zone. Write ${meant ?? 'a name such as Europe/Berlin'}`,
+  )
+}
+
+function cronProblem(cron: string): string {
+  const [time, hour, minute] = /^([01]?\d|2[0-3])[:.]([0-5]\d)$/.exec(cron.trim()) ?? []
+  const advice =
+    time === undefined
+      ? 'Write the minute (0-59), hour (0-23), day, month and weekday, such as 30 7 * * * for every day at 7:30'
+      : `For every day at ${time}, write ${Number(minute)} ${Number(hour)} * * *`
+  return `"${cron.slice(0, 60)}" is not a schedule. ${advice}`
 }
 
 function* taskProblems(task: TaskSpec, names: readonly string[]): Generator<string> {

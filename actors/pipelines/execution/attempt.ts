@@ -80,6 +80,7 @@ export async function runAttempt(
   using timeout = new AttemptTimeout(timeoutMs)
   const signal = AbortSignal.any([cancel, timeout.signal])
   const outcome: Outcome = {}
+  const waits: { quota?: string | undefined; response?: string | undefined } = {}
   try {
     await using workspace = new Workspace({
       signal,
@@ -87,7 +88,12 @@ export async function runAttempt(
       onWait(reason) {
         if (reason === undefined) timeout.resume()
         else timeout.pause()
-        onWait?.(reason)
+        waits.quota = reason
+        onWait?.(waits.quota ?? waits.response)
+      },
+      onLate(reason) {
+        waits.response = reason
+        onWait?.(waits.quota ?? waits.response)
       },
       memoryMiB: task.memoryMiB,
       parent: environment.temporaryFolder,

@@ -3,7 +3,8 @@
 import { hash } from 'node:crypto'
 import { normalize } from 'node:path/posix'
 import { Fault } from 'troupe'
-import { quoteName, scan } from '../data/columns.ts'
+import { quoteName } from '../data/columns.ts'
+import { filledColumns } from '../data/filled-columns.ts'
 import { checkJoins } from '../review/query-checks.ts'
 import { scopeOf } from './checkpoint.ts'
 import { resolveEndpoint } from './endpoint.ts'
@@ -85,13 +86,6 @@ export async function judgeSource(
 /** Whether a source that is read whole had rows in the last run, and has none in this one. */
 export function hasEmptied({ allowEmpty }: TaskSpec, checkpoint: BaselineContext['checkpoint']): boolean {
   return allowEmpty !== true && checkpoint?.baseline?.empty === 'now'
-}
-
-/** Declared and remembered columns are added to rows that lack them, so only a value shows that a column was sent. */
-async function filledColumns(workspace: Workspace, table: Table): Promise<Table['columns']> {
-  const list = table.columns.map(({ name }) => `count(${quoteName(name)})`)
-  const [counts = []] = await workspace.query(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
-  return table.columns.filter((_column, index) => Number(counts[index]) > 0)
 }
 
 /**

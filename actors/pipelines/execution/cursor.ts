@@ -173,8 +173,8 @@ export async function applyCursor(
   const start = await valueOf(whole, column, windowStart(column, options, startedMs), context)
   // Without the check, the rows before the window are forgotten, so it never moves back.
   // After a shift it stays, and the next run finds the skipped rows among the remembered ones.
-  // A source that changes during every reading may stay one run behind instead, so each row is still requested twice.
-  const confirmed = shift?.hasOnlyGrown === true ? seen?.postponed : undefined
+  // A source that only may have shifted stays one run behind instead, so each row is still requested twice.
+  const confirmed = shift?.isUnproven === true ? seen?.postponed : undefined
   const cursor = isComplete
     ? start
     : await later(shift === undefined ? start : confirmed, last.cursor, context)

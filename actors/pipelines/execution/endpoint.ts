@@ -72,11 +72,21 @@ export async function resolveEndpoint(endpoint: Endpoint, use: Use, scope: Endpo
       spec?.type === 'sql' ? substituteSql(String(value), variables) : substitute(value, variables),
     )
   }
+  for (const [name, value] of Object.entries(impliedOptions(connector, Object.fromEntries(options))))
+    options.set(name, value)
   checkOptions(connector, Object.fromEntries(options), use)
   for (const [name, value] of options) {
     if (connector.options[name]?.type === 'path') options.set(name, environment.resolvePath(String(value)))
   }
   return { connector, options: Object.fromEntries(options) }
+}
+
+/** The format of a file at a URL, if only its extension names it. */
+export function impliedOptions({ name }: Connector, { format, url, path }: Options): Options {
+  if (name !== 'http-file' || format !== undefined) return {}
+  const [file = ''] = String(path ?? URL.parse(String(url))?.pathname).split('?')
+  const implied = formatOfPath(file)
+  return implied === undefined ? {} : { format: implied }
 }
 
 export function connectorOfPath(path: unknown): string {

@@ -67,9 +67,14 @@ export async function performTask(
     const { isReplaced, ...needs } = await needsOfSinks(context.consumers, (sink) =>
       stableEndpoint(sink, 'write', context),
     )
-    if (isReplaced && isIncremental(source) && context.checkpoint !== undefined)
-      workspace.warn(
-        'Only new rows are read, and a sink replaces its target with them; append or upsert to keep earlier rows',
+    // Validation refuses this, but an outside scheduler does not validate, nor does a run of a stored version.
+    if (isReplaced && isIncremental(source) && mode === 'run')
+      throw new Fault(
+        'option-invalid',
+        'Only new rows are read, and a sink would replace its target with them',
+        {
+          hint: 'Append, upsert, or put ${run.id} in the path of the sink.',
+        },
       )
     if (isIncremental(source))
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
@@ -78,6 +83,7 @@ export async function performTask(
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,
       drift: task.drift,
+      allowsEmpty: task.allowEmpty,
       transforms: context.consumers?.transforms ?? context.transforms,
       scope: scopeOf(stable),
       origin: source.options['cursor'] === undefined ? undefined : originOf(task.read, stable, params),
@@ -224,6 +230,7 @@ export async function checkRejected(
         : 'The other rows were sent, so this run keeps its input. Set rejectedMax to let it finish, and then load only the corrected rows.'
     throw new Fault('rows-rejected', message, {
       hint: `See them with "pipeline rows --rejected". ${remedy}`,
+      details: place === undefined ? undefined : { file: place },
     })
   }
   workspace.warn(message)

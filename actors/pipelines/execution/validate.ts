@@ -55,7 +55,7 @@ export async function validateDefinition(
     issues.push({
       severity: 'warning',
       path: 'schedule',
-      message: 'No future date fits, so it never starts a run',
+      message: 'This schedule never occurs, because no future date fits it',
     })
   const evaluated = await evaluate(pipeline, 'validate', options).catch((error: unknown) => {
     if (options.allowUnreadable !== true || !Fault.is(error) || error.code !== 'inspection-expired')
@@ -163,7 +163,7 @@ function sinkProblem(
   const isCaptured = sources.some(({ connector }) => capturesChanges(connector))
   if (replacesEarlierRuns(write, sink) && sources.some(isIncremental)) {
     return [
-      write['mode'] === undefined || isCaptured ? 'error' : 'warning',
+      'error',
       'Each run would replace the target with only the new rows. Append, upsert, or put ${run.id} in the path.',
     ]
   }

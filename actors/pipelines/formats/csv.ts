@@ -1,5 +1,4 @@
 // Reads and writes delimited text. DuckDB reads large, regular files; a tolerant parser reads all others.
-import { createReadStream } from 'node:fs'
 import { open, stat, writeFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { CsvError, parse } from 'csv-parse'
@@ -15,7 +14,7 @@ import { isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
 import { tolerantOptions } from '../../shared/text/csv.ts'
 import { sniffCsv } from './csv-dialect.ts'
 import { isStandard, Standardizer } from './csv-standardizer.ts'
-import { endsWithoutLabel, mayEndInUnlabelledTotal } from './unlabelled-total.ts'
+import { withoutTotal } from './total-row.ts'
 import { Workspace } from '../data/workspace.ts'
 import type { Sniffed } from './csv-dialect.ts'
 import type { Marks } from './csv-standardizer.ts'
@@ -47,7 +46,9 @@ export const csv: Format = {
         ? await restoreWindows1252(workspace, original, await readHead(original, encoding, headBytes))
         : original
     const dialect = await detectDialect(workspace, file, { ...options, encoding })
-    return readDialect(workspace, file, encoding, dialect, options)
+    return withoutTotal(workspace, options, (settings) =>
+      readDialect(workspace, file, encoding, dialect, settings),
+    )
   },
 
   async findLine({ signal, folder }, file, options, wanted) {
@@ -130,7 +131,7 @@ async function readDialect(
   const isLarge = !dialect.isPadded && (options.footerRows ?? 0) === 0 && (await stat(file)).size > headBytes
   // DuckDB would expand wildcards in the path.
   async function readNatively(path: string, name: 'utf-8' | 'latin-1'): Promise<Table | undefined> {
-    if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path, dialect, options))) return undefined
+    if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path))) return undefined
     return convert(nativeRelation(path, name, dialect, options.limit)).catch((error: unknown) => {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
       return undefined
@@ -211,15 +212,10 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
   return { ...sniffed, layout: { ...layout, isDoubleSpaced: head.includes('\r\r\n') } }
 }
 
-async function mayHaveFooter(file: string, { layout }: Dialect, options: FormatOptions): Promise<boolean> {
+async function mayHaveFooter(file: string): Promise<boolean> {
   await using handle = await open(file)
   const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
-  const tail = buffer.toString()
-  if (mayEndInFooter(tail)) return true
-  if (options.series !== true) return false
-  // A preview does not read the whole file.
-  if (options.limit !== undefined) return endsWithoutLabel(tail)
-  return await mayEndInUnlabelledTotal(tail, () => createReadStream(file, 'utf8'), layout.start)
+  return mayEndInFooter(buffer.toString())
 }
 
 /** Whether one of the last rows begins like a total or a note. */

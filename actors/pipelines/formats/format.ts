@@ -16,6 +16,8 @@ export interface FormatOptions extends TypingOptions {
   readonly footerRows?: number
   /** The reason of a malformed row has its line in the file, instead of its number among the rows. */
   readonly namesLines?: boolean
+  /** Gets the number of notes below the table that were skipped. */
+  readonly onNotes?: (rows: number) => void
   readonly sheet?: string
   readonly records?: string
   readonly escapeFormulas?: boolean

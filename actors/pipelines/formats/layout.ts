@@ -153,7 +153,7 @@ export async function* bodyRows<T extends { cells: TextRow }>(
 ): AsyncGenerator<T> {
   const held: { row: T; nulls: T[] }[] = []
   const hasNullRows = layout.names.length === 1 && layout.isDoubleSpaced !== true
-  const footer = options.series === true ? new SeriesFooter() : undefined
+  const footer = options.series === true && options.footerRows !== undefined ? new SeriesFooter() : undefined
   let nulls: T[] = []
   let nullCount = 0
   let total: { label: string; count: number } | undefined
@@ -227,8 +227,7 @@ export async function* bodyRows<T extends { cells: TextRow }>(
       details: { answers: footerAnswers(count - total.count + noteCount) },
     })
   }
-  if (options.footerRows === undefined) footer?.checkLastRecord()
-  else if (footer !== undefined)
+  if (footer !== undefined)
     yield* footer.recordsIn(
       workspace,
       held.map(({ row }) => row),
@@ -242,6 +241,7 @@ export async function* bodyRows<T extends { cells: TextRow }>(
       details: { answers: footerAnswers(noteCount) },
     })
   }
+  options.onNotes?.(noteCount)
   workspace.warn(`The footer that starts with "${note}" is skipped; set footerRows to 0 if it is data`)
 }
 

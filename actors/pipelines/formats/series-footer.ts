@@ -1,6 +1,5 @@
 // Tells a total from a record at the end of a file in a series, where only some files may have the footer.
 import { Fault } from 'troupe'
-import { footerAnswers } from '../data/question.ts'
 import { hasOnlyFirstCell, isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
 import type { TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -16,15 +15,6 @@ export class SeriesFooter {
       this.#sums[column] = (this.#sums[column] ?? 0) + (amountOf(cell) ?? 0)
     this.#last = cells
     this.#count++
-  }
-
-  /** For a source without `footerRows`. Throws `value-ambiguous` if the last record is a total without a label. */
-  checkLastRecord(): void {
-    if (isFilled(this.#last[0]) || !this.#isAllSums) return
-    throw new Fault('value-ambiguous', 'The last row has the sums of the rows above it and may be a total', {
-      hint: 'Set footerRows to 1 to skip it, or to 0 to keep it.',
-      details: { answers: footerAnswers(1) },
-    })
   }
 
   /** The rows that `footerRows` would skip although they are records. Throws `value-ambiguous`. */
@@ -73,10 +63,22 @@ export class SeriesFooter {
   }
 }
 
-export const isSameAmount = (a: number, b: number): boolean => Math.abs(a - b) < 0.011
+/** An export may round each row to cents, and its total separately. */
+export const isSameAmount = (a: number, b: number): boolean =>
+  Math.abs(a - b) <= Math.min(0.011, Math.abs(a) / 1000) + Math.abs(a) * 1e-13
 
-/** The notation of the column is not known yet, so a mark before exactly three digits counts as grouping. */
-export function amountOf(cell: string | null): number | undefined {
-  const bare = cell?.replaceAll(/[\s\p{Sc}']|[.,](?=\d{3}(?!\d))/gu, '').replace(',', '.') ?? ''
-  return /^-?\d+(\.\d+)?$/.test(bare) ? Number(bare) : undefined
+const groupingMarks = { '.': /,(?=\d{3})/g, ',': /\.(?=\d{3})/g, unknown: /[.,](?=\d{3}(?!\d))/g }
+
+/** If the `decimal` mark is unknown, a mark before exactly three digits counts as grouping. */
+export function amountOf(
+  cell: string | null,
+  decimal: keyof typeof groupingMarks = 'unknown',
+): number | undefined {
+  if (cell === null || /^\d+$/.test(cell)) return cell === null ? undefined : Number(cell)
+  const bare = cell
+    .replaceAll(/[\s\p{Sc}'’]/gu, '')
+    .replaceAll(groupingMarks[decimal], '')
+    .replace(',', '.')
+    .replace(/^\((.+)\)$|^(.+)-$|^−(.+)/, '-$1$2$3')
+  return /^[-+]?\d+(\.\d+)?$/.test(bare) ? Number(bare) : undefined
 }

@@ -1,11 +1,12 @@
 // Reads and writes Excel workbooks.
 import { Fault } from 'troupe'
-import { familyOf, scan } from '../data/columns.ts'
+import { familyOf, scaleOf, scan } from '../data/columns.ts'
 import { loadLibrary, messageOf } from '../data/libraries.ts'
 import { typeColumns } from '../data/typing.ts'
 import { Workspace } from '../data/workspace.ts'
 import { checkDocumentSize } from './format.ts'
 import { bodyRows, dropEmptyColumns, findLayout } from './layout.ts'
+import { withoutTotal } from './total-row.ts'
 import { prepareWorkbook } from './xlsx-archive.ts'
 import type { Cell } from 'write-excel-file/node'
 import type { Table } from '../data/columns.ts'
@@ -17,47 +18,8 @@ const sheetCellsMax = 2_000_000
 type SheetCell = string | boolean | Date | { digits: string } | null
 
 export const xlsx: Format = {
-  async read(workspace, file, options) {
-    const data = await readSheet(workspace, file, options)
-    const rows = data.map((values) => ({ values, cells: values.map(textOf) }))
-    const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
-    const layout = findLayout(workspace, sample, options)
-    const body = await Array.fromAsync(bodyRows(workspace, rows.slice(layout.start), layout, options))
-    const isNumeric = layout.names.map((_, position) =>
-      body.every(({ values }) => isNumber(values[position]) || (values[position] ?? null) === null),
-    )
-    // Among text cells, a fourth decimal keeps the number 1.234 from being read as thousands.
-    const isMixed = (position: number, { values, cells }: (typeof body)[number]): boolean =>
-      isNumeric[position] === false && isNumber(values[position]) && /\.\d{3}$/.test(cells[position] ?? '')
-    async function convert(target: Workspace, texts: readonly number[]): Promise<Table> {
-      const spool = target.spool()
-      for (const row of body)
-        spool.add(
-          row.cells.map((text, position) =>
-            isMixed(position, row) && !texts.includes(position) ? `${text}0` : text,
-          ),
-        )
-      const { relation, kept } = await dropEmptyColumns(target, spool.relation(layout.names.length), layout)
-      const plans = kept.map(({ name, position }) => ({
-        name,
-        type: texts.includes(position) ? 'VARCHAR' : undefined,
-        families: isNumeric[position] === true ? (['number'] as const) : undefined,
-      }))
-      return typeColumns(target, relation, plans, { ...options, usualDecimal: false })
-    }
-    const table = await convert(workspace, [])
-    const texts = table.columns
-      .filter(({ type }) => type === 'VARCHAR')
-      .map(({ name }) => layout.names.indexOf(name))
-      .filter((position) => body.some((row) => isMixed(position, row)))
-    if (texts.length === 0) return table
-    // A column that stays text must not keep that digit. The warnings and rejected rows are already recorded.
-    await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
-    return {
-      ...(await workspace.table(`FROM ${scan(await convert(scratch, texts))}`)),
-      columns: table.columns,
-    }
-  },
+  read: (workspace, file, options) =>
+    withoutTotal(workspace, options, (settings) => readTable(workspace, file, settings)),
 
   async write(workspace, table, { sheet = 'Sheet1' }) {
     if (table.rows * table.columns.length > sheetCellsMax || table.rows >= 2 ** 20) {
@@ -87,6 +49,48 @@ export const xlsx: Format = {
     await library.default(data, { sheet, columns, stickyRowsCount: 1 }).toFile(file)
     return file
   },
+}
+
+async function readTable(workspace: Workspace, file: string, options: FormatOptions): Promise<Table> {
+  const data = await readSheet(workspace, file, options)
+  const rows = data.map((values) => ({ values, cells: values.map(textOf) }))
+  const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
+  const layout = findLayout(workspace, sample, options)
+  const body = await Array.fromAsync(bodyRows(workspace, rows.slice(layout.start), layout, options))
+  const isNumeric = layout.names.map((_, position) =>
+    body.every(({ values }) => isNumber(values[position]) || (values[position] ?? null) === null),
+  )
+  // Among text cells, a fourth decimal keeps the number 1.234 from being read as thousands.
+  const isMixed = (position: number, { values, cells }: (typeof body)[number]): boolean =>
+    isNumeric[position] === false && isNumber(values[position]) && /\.\d{3}$/.test(cells[position] ?? '')
+  async function convert(target: Workspace, texts: readonly number[]): Promise<Table> {
+    const spool = target.spool()
+    for (const row of body)
+      spool.add(
+        row.cells.map((text, position) =>
+          isMixed(position, row) && !texts.includes(position) ? `${text}0` : text,
+        ),
+      )
+    const { relation, kept } = await dropEmptyColumns(target, spool.relation(layout.names.length), layout)
+    const plans = kept.map(({ name, position }) => ({
+      name,
+      type: texts.includes(position) ? 'VARCHAR' : undefined,
+      families: isNumeric[position] === true ? (['number'] as const) : undefined,
+    }))
+    return typeColumns(target, relation, plans, { ...options, usualDecimal: false })
+  }
+  const table = await convert(workspace, [])
+  const texts = table.columns
+    .filter(({ type }) => type === 'VARCHAR')
+    .map(({ name }) => layout.names.indexOf(name))
+    .filter((position) => body.some((row) => isMixed(position, row)))
+  if (texts.length === 0) return table
+  // A column that stays text must not keep that digit. The warnings and rejected rows are already recorded.
+  await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+  return {
+    ...(await workspace.table(`FROM ${scan(await convert(scratch, texts))}`)),
+    columns: table.columns,
+  }
 }
 
 interface Sheet {
@@ -180,8 +184,12 @@ function fitsExcel(text: string | null, type: string): boolean {
 function cellOf(text: string | null, type: string): Cell {
   if (text === null) return null
   if (type === 'BOOLEAN') return { type: Boolean, value: text === 'true' }
-  if (familyOf(type) === 'number')
-    return { type: Number, value: type === 'DOUBLE' ? Number(text) : Number(Number(text).toPrecision(15)) }
+  if (familyOf(type) === 'number') {
+    const value = type === 'DOUBLE' ? Number(text) : Number(Number(text).toPrecision(15))
+    const places = scaleOf(type)
+    // Money keeps its trailing zeros.
+    return { type: Number, value, ...(places > 0 && places <= 4 && { format: `0.${'0'.repeat(places)}` }) }
+  }
   if (familyOf(type) === 'time' && /^\d{4}-\d\d-\d\d( [\d:]{8})?$/.test(text) && text >= '1900-03') {
     const format = type === 'DATE' ? 'yyyy-mm-dd' : 'yyyy-mm-dd hh:mm:ss'
     return { type: Date, value: new Date(`${text}Z`), format }

@@ -7,7 +7,8 @@ import { resolveParams } from '../definition/variables.ts'
 import { findAnomalies, findLosses } from './anomalies.ts'
 import { latestDue, skippedWarnings } from './catch-up.ts'
 import { initialState, isFinished, pipelineEvents } from './pipeline-state.ts'
-import { mailResults, recipientQueue, reportRun, resultQueue } from './report.ts'
+import { mailReaders, recipientQueue, reportRun, resultQueue } from './report.ts'
+import { newerWriterOf } from './run-order.ts'
 import { runActor } from './run-actor.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Params, Pipeline } from '../definition/pipeline.ts'
@@ -139,7 +140,7 @@ export const pipelineActor = defineActor('pipeline', {
 
     async rerun(self: PipelineSelf, request: number | { number: number; accepts: true }): Promise<void> {
       const { number, accepts } = typeof request === 'number' ? { number: request, accepts: false } : request
-      const { incremental } = requireLive(self.state)
+      const { pipeline, incremental } = requireLive(self.state)
       const run = requireRun(self.state, number)
       if (!isFinished(run)) return
       const isSuperseded =
@@ -153,9 +154,9 @@ export const pipelineActor = defineActor('pipeline', {
       if (isSuperseded) throw conflict(`A later run has read the rows of run ${number}`, 'Start a new run.')
       if (accepts && run.fault?.code !== 'rows-missing')
         throw conflict(`Run ${number} has not failed because of missing rows`, 'Rerun it without --accept.')
-      const later = self.state.runs.find((each) => each.status === 'succeeded' && each.number > number)
-      if (accepts && later !== undefined && run.trigger !== 'backfill')
-        throw conflict(`Run ${later.number} has a newer result than run ${number}`, 'Start a new run.')
+      const newer = newerWriterOf(run, self.state.runs, pipeline)
+      if (newer !== undefined)
+        throw conflict(`Run ${newer.number} has a newer result than run ${number}`, 'Start a new run.')
       await requeue(self, number, accepts)
     },
     cancel,
@@ -172,7 +173,7 @@ export const pipelineActor = defineActor('pipeline', {
         ...findAnomalies(run, self.state.runs),
       ]
       reportRun(self, self.state, { ...run, anomalies })
-      mailResults(self, self.state, run, results)
+      mailReaders(self, self.state, run, results)
       dispatchSoon(self)
       const warnings = [
         ...skippedWarnings(requireSaved(self.state).pipeline, run),

@@ -18,6 +18,7 @@ import { catalogActor } from './catalog-actor.ts'
 import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
 import { resultsOf } from './results.ts'
+import { lastSuccessOf } from './run-order.ts'
 import { runActor } from './run-actor.ts'
 import { changedKeyIssues } from '../review/changed-key.ts'
 import type { Node, RefOf } from 'troupe'
@@ -300,12 +301,10 @@ export class PipelineClient {
     return batch && openBatch(await projectEnvironment(this.#node, this.project).store(), batch, workspace)
   }
 
-  /** The results of the run that has succeeded last. A deleted pipeline has none. */
+  /** The results of the newest successful run. A deleted pipeline has none. */
   async lastResults(known?: PipelineInfo): Promise<{ run: RunSummary; results: Result[] } | undefined> {
     const { runs, isDeleted } = known ?? (await this.info(Infinity))
-    const [run] = runs
-      .filter(({ status }) => status === 'succeeded')
-      .toSorted((a, b) => (b.endedMs ?? 0) - (a.endedMs ?? 0))
+    const run = lastSuccessOf(runs)
     if (run === undefined || isDeleted) return undefined
     const { pipeline, tasks } = await this.#tasks(run.number)
     return { run, results: resultsOf(pipeline, tasks) }

@@ -147,8 +147,11 @@ export const pipelineEvents = {
     }
     runChanged(state, summary)
     state.totals = totals
-    if (result.status === 'failed') state.failingSince ??= result.number
-    if (result.status === 'succeeded') state.failingSince = undefined
+    // The rerun of an old run does not begin or end the failures of the newest ones.
+    if (!isOutdated(result, state.runs)) {
+      if (result.status === 'failed') state.failingSince ??= result.number
+      if (result.status === 'succeeded') state.failingSince = undefined
+    }
     const replaced = new Set(Object.values(checkpoints).map(({ replaces }) => replaces))
     const kept = Object.entries(state.checkpoints).filter(([task]) => !replaced.has(task))
     state.checkpoints = { ...Object.fromEntries(kept), ...checkpoints }
@@ -157,6 +160,11 @@ export const pipelineEvents = {
   forgotten(state: PipelineState, number: number): void {
     state.runs = state.runs.filter((run) => run.number !== number)
   },
+}
+
+/** Whether a newer run has succeeded. */
+export function isOutdated({ number }: Pick<RunSummary, 'number'>, runs: readonly RunSummary[]): boolean {
+  return runs.some((other) => other.status === 'succeeded' && other.number > number)
 }
 
 export function isFinished({ status }: Pick<RunSummary, 'status'>): boolean {

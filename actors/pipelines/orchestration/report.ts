@@ -1,8 +1,10 @@
 // Reports a finished run to the log, the alert targets and the exports.
-import { appSettings } from 'troupe'
+import { appSettings, formatLevels } from 'troupe'
 import { alertActor } from './alert-actor.ts'
 import { exportEvents } from './export-actor.ts'
-import { asOfMsOf, durationOf } from './pipeline-state.ts'
+import { failureText } from './failure-text.ts'
+import { lastSuccessOf } from './run-order.ts'
+import { asOfMsOf, durationOf, isOutdated } from './pipeline-state.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
@@ -39,23 +41,29 @@ function pageOf(
   return url && `${url.replace(/\/$/, '')}/#/${page}?project=${project}&name=${name}`
 }
 
-/** Queues the email with the calling handler's next write. */
-export function mailResults(
-  self: Pick<Self, 'ref' | 'entity'>,
+/**
+ * Queues the email with the result of a run, or the notice that the last result stays, with the calling handler's
+ * next write. `state` does not have the run's outcome yet.
+ */
+export function mailReaders(
+  self: Pick<Self, 'ref' | 'entity' | 'node'>,
   state: PipelineState,
   run: RunSummary,
   results: readonly Result[],
 ): void {
-  const { project, name, current, resultRecipients = [] } = state
-  if (results.length === 0 || resultRecipients.length === 0) return
+  const { project, name, current, runs, resultRecipients = [] } = state
+  const last = lastSuccessOf(runs)
+  if (resultRecipients.length === 0 || isOutdated(run, runs)) return
   const { title = name, timeZone } = current?.pipeline ?? {}
-  const [{ runId = '' }, asOfMs] = [run, asOfMsOf(run)]
-  const link = pageOf(self, state, 'pipeline-reports')
-  resultQueue(self, state).tell(
-    'add',
-    { runId, project, name, title, asOfMs, timeZone, link, results },
-    { reliable: true },
-  )
+  const mail = { project, name, title, timeZone, link: pageOf(self, state, 'pipeline-reports'), results }
+  const queue = resultQueue(self, state)
+  if (results.length > 0)
+    return queue.tell('add', { ...mail, runId: run.runId ?? '', asOfMs: asOfMsOf(run) }, { reliable: true })
+  if (run.status !== 'failed' || last === undefined || self.node.formatLevel < formatLevels.staleResultMails)
+    return
+  if (state.failingSince !== undefined) return
+  const notice = { ...mail, runId: `${last.runId}-stale`, asOfMs: asOfMsOf(last), isStale: true }
+  queue.tell('add', notice, { reliable: true })
 }
 
 export function reportRun(
@@ -91,7 +99,10 @@ export function reportRun(
 }
 
 /** A series of failures is one alert, which the next success resolves. Messages that may quote data are left out. */
-function* alertsOf({ project, name, id, failingSince }: PipelineState, run: RunSummary): Generator<Alert> {
+function* alertsOf(
+  { project, name, id, failingSince, runs }: PipelineState,
+  run: RunSummary,
+): Generator<Alert> {
   const subject = `Pipeline ${project}/${name}`
   const failure = {
     source: 'pipelines',
@@ -99,16 +110,16 @@ function* alertsOf({ project, name, id, failingSince }: PipelineState, run: RunS
     severity: 'critical',
   } as const
   const details = `See: troupe pipeline status ${name} ${run.number} --project ${project}`
-  const cause = run.fault?.code === 'rows-missing' ? `${run.fault.message}. The last result is kept. ` : ''
-  if (run.status === 'failed' && failingSince === undefined) {
+  const isNewest = !isOutdated(run, runs)
+  if (isNewest && run.status === 'failed' && failingSince === undefined) {
     yield {
       ...failure,
       status: 'firing',
       title: `${subject} failed`,
-      text: `The fault is ${run.fault?.code}. ${cause}${details}`,
+      text: run.fault === undefined ? details : `${failureText(run.fault)} ${details}`,
     }
   }
-  if (run.status === 'succeeded' && failingSince !== undefined) {
+  if (isNewest && run.status === 'succeeded' && failingSince !== undefined) {
     yield { ...failure, status: 'resolved', title: `${subject} succeeded again`, text: details }
   }
   if (run.anomalies !== undefined && run.anomalies.length > 0) {

@@ -29,6 +29,8 @@ export interface Delivery {
   readonly timeZone: string | undefined
   readonly link: string | undefined
   readonly results: readonly Result[]
+  /** It has no results, and says that an update has failed and the result of `asOfMs` stays. */
+  readonly isStale?: boolean
   /** The readers who still lack it, once the mail server has deferred some. */
   readonly deferred?: readonly string[]
   /** The attempts that have left a reader without it. */
@@ -116,20 +118,22 @@ function outcomeOf(to: readonly string[], rejections: readonly Rejection[]): Mai
 }
 
 function resultMail(delivery: Delivery, files: NonNullable<Mail['attachments']> | string): Mail {
-  const { runId, title, asOfMs, timeZone = 'UTC', link, results } = delivery
+  const { runId, title, asOfMs, timeZone = 'UTC', link, results, isStale = false } = delivery
   const time = new Date(asOfMs).toLocaleString('sv', { timeZone, dateStyle: 'short', timeStyle: 'short' })
   const lines = [
-    `Data from ${time} (${timeZone}).`,
+    isStale
+      ? `The report could not be updated. Its last result is from ${time} (${timeZone}). The next result will be sent as usual.`
+      : `Data from ${time} (${timeZone}).`,
     ...results.map(
       ({ task, batch, isWhole }) =>
         `${results.length > 1 ? `${task}: ` : ''}${batch.rows} ${batch.rows === 1 ? 'row' : 'rows'}${isWhole ? '' : ' added or changed'}.`,
     ),
-    ...(typeof files === 'string' ? [`No file is attached, because ${files}.`] : []),
+    ...(typeof files === 'string' && !isStale ? [`No file is attached, because ${files}.`] : []),
     ...(link === undefined ? [] : [`The latest result: ${link}`]),
   ]
   return {
     key: hash('sha256', runId).slice(0, 32),
-    subject: `${title.replaceAll(/\s+/g, ' ')}, ${time}`,
+    subject: `${title.replaceAll(/\s+/g, ' ')}${isStale ? ': not updated since' : ','} ${time}`,
     text: lines.join('\n'),
     hidesRecipients: true,
     attachments: typeof files === 'string' ? [] : files,

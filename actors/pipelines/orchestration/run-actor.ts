@@ -6,6 +6,8 @@ import { variablesOf } from '../definition/variables.ts'
 import { resumeSource, settleSource, timeoutOf } from '../execution/attempt.ts'
 import { formerCheckpoints } from '../execution/checkpoint.ts'
 import { actorEnvironment, groupIdOf, taskIdOf } from '../execution/environment.ts'
+import { resolveEndpoint } from '../execution/endpoint.ts'
+import { acceptUploads, hasReplacedFiles } from '../storage/replaced-files.ts'
 import { exportEvents, taskEvents } from './export-actor.ts'
 import { afterProgress, initialTasks, isActive, resultOf, schedule, withLog } from './run-state.ts'
 import { endSpan } from './spans.ts'
@@ -244,12 +246,28 @@ function confirmPositions(self: RunSelf, job: RunJob): void {
   self.task(confirm, { key: 'confirm', done: 'confirmed', failed: 'advance' })
 }
 
+async function acceptSources(self: RunSelf, job: RunJob): Promise<void> {
+  const environment = actorEnvironment(self, job.project)
+  if (!hasReplacedFiles(environment)) return
+  const variables = variablesOf(job.pipeline, job.params, job.number, job.logicalMs)
+  for (const [name, { read }] of Object.entries(job.pipeline.tasks)) {
+    if (read === undefined) continue
+    const { connector, options } = await resolveEndpoint(read, 'read', { environment, variables })
+    if (connector.options['path']?.type === 'path')
+      await acceptUploads(environment, String(options['path']), self.state.tasks[name]?.startedMs ?? 0)
+  }
+}
+
 async function end(self: RunSelf): Promise<void> {
   const { job, tasks, isCancelled, isRunning } = self.state
   if (job === undefined || !isRunning) return
   self.cancel('wake')
   self.cancel('advance')
   const result = resultOf(job, tasks, isCancelled)
+  if (result.status === 'succeeded')
+    await acceptSources(self, job).catch((error: unknown) =>
+      self.log.warn(`Cannot remove the replaced uploads; the next run will: ${messageOf(error)}`),
+    )
   endSpan(self, job, { error: result.fault?.code })
   job.owner.tell('finished', result, { reliable: true })
   exportEvents(self, 'task', () => taskEvents(job, tasks))

@@ -31,7 +31,7 @@ export interface TaskState extends Readonly<Outcome> {
   readonly startedMs?: number
   readonly endedMs?: number | undefined
   readonly retryAtMs?: number
-  /** The rate limit that a running task waits for, with the time of its reset. */
+  /** What a running task waits for: a late response, or a rate limit with the time of its reset. */
   readonly waitingFor?: string | undefined
   /** It has failed with `rows-missing`, and a user has accepted that outcome. */
   readonly isAccepted?: boolean
@@ -75,6 +75,7 @@ export interface RunResult {
   readonly results?: readonly Result[]
   /** After a successful rerun that has kept the rows of a source: when the first of them was read. */
   readonly readMs?: number
+  /** Its details name the `task`, and the `connection` and `file` if they are known. */
   readonly fault: FaultRecord | undefined
   /** A sink may have rows that the checkpoints do not cover yet, or that a new run would repeat. */
   readonly isPartlyLoaded: boolean
@@ -213,6 +214,15 @@ function keepsRows(write: Endpoint = {}): boolean {
   return /^(append|upsert)$/.test(String(write['mode'])) && !JSON.stringify(write).includes('${')
 }
 
+/** Where a task has failed, without data or addresses. */
+function placeOf(pipeline: Pipeline, task: string, { details }: FaultRecord): Record<string, string> {
+  const { read, write } = pipeline.tasks[task] ?? {}
+  const { connection, connector, path } = read ?? write ?? {}
+  const isFile = connection === undefined && connector?.startsWith('http') !== true
+  const file = details?.['file'] ?? (isFile ? path : undefined)
+  return { task, ...(connection !== undefined && { connection }), ...(typeof file === 'string' && { file }) }
+}
+
 export function resultOf(
   { number, pipeline, incremental, mailsResults, startedMs = 0 }: RunJob,
   tasks: Tasks,
@@ -254,6 +264,7 @@ export function resultOf(
       code: failed.fault.code,
       message: `${name}: ${withOddValues(failed.fault, pipeline, name ?? '', (task) => tasks[task]?.oddValues)}`,
       hint: failed.fault.hint,
+      details: placeOf(pipeline, name ?? '', failed.fault),
     },
     isPartlyLoaded:
       !isSuccess && ((incremental.length > 0 && hasLoaded(pipeline, tasks)) || hasSentRows(pipeline, tasks)),

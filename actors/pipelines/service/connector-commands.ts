@@ -1,14 +1,16 @@
 // Commands for connections, uploaded files and the inspection of sources.
-import { rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { defineCommand, Fault, param } from 'troupe'
 import { vault } from 'troupe/identity'
 import { getConnector, listConnectors } from '../connectors/catalog.ts'
 import { isRecord } from '../data/json.ts'
-import { checkOptions, hidePassword } from '../execution/endpoint.ts'
+import { checkOptions, hidePassword, impliedOptions } from '../execution/endpoint.ts'
 import { checkName, connectionSecret } from '../execution/environment.ts'
 import { describeSource, inWorkspace, previewSource, querySource } from '../execution/inspect.ts'
-import { publishFile } from '../storage/files.ts'
+import { listPipelines } from '../orchestration/pipeline-client.ts'
+import { deleteUpload, publishUpload } from '../storage/replaced-files.ts'
+import type { PipelineInfo } from '../orchestration/pipeline-actor.ts'
 import { listFiles, requireFile, uploadProblem } from '../storage/project-files.ts'
 import { limit } from './parameters.ts'
 import { projectCommand } from './project-command.ts'
@@ -22,6 +24,8 @@ export interface ConnectionView {
   readonly connector: string
   /** Secrets are `***`. */
   readonly options: Readonly<Record<string, unknown>>
+  /** In a list: the pipelines that use it, if there are any. */
+  readonly pipelines?: readonly string[]
 }
 
 const connectionName = param.text('connection name')
@@ -42,6 +46,15 @@ function viewOf(name: string, { connector = '', ...options }: Endpoint): Connect
     return [option, typeof value === 'string' ? hidePassword(value) : value]
   })
   return { name, connector, options: Object.fromEntries(shown) }
+}
+
+function usersOf(connection: string, all: readonly PipelineInfo[]): Pick<ConnectionView, 'pipelines'> {
+  const users = all.filter(
+    ({ pipeline, isDeleted }) =>
+      !isDeleted &&
+      Object.values(pipeline.tasks).some(({ read, write }) => (read ?? write)?.connection === connection),
+  )
+  return users.length === 0 ? {} : { pipelines: users.map(({ name }) => name) }
 }
 
 export const connectorCommands: readonly AppCommand[] = [
@@ -71,8 +84,12 @@ export const connectorCommands: readonly AppCommand[] = [
       const names = (await vault(node).list()).flatMap(({ name }) =>
         name.startsWith(prefix) ? name.slice(prefix.length) : [],
       )
+      const pipelines = await listPipelines(node, project, 0)
       return Promise.all(
-        names.toSorted().map(async (name) => viewOf(name, await environment.connection(name, undefined))),
+        names.toSorted().map(async (name) => ({
+          ...viewOf(name, await environment.connection(name, undefined)),
+          ...usersOf(name, pipelines),
+        })),
       )
     },
   }),
@@ -87,7 +104,8 @@ export const connectorCommands: readonly AppCommand[] = [
       test: param.flag('store nothing, and only list the tables or read the file with these options'),
     },
     http: { method: 'POST', path: '/connectors', status: 201 },
-    async run({ name, connector, options, test }, { node, project, environment, signal }) {
+    async run({ name, connector, options: given, test }, { node, project, environment, signal }) {
+      const options = { ...given, ...impliedOptions(getConnector(connector), given) }
       checkOptions(getConnector(connector), options, 'connection')
       if (typeof options['path'] === 'string') environment.resolvePath(options['path'])
       if (test) {
@@ -104,13 +122,14 @@ export const connectorCommands: readonly AppCommand[] = [
   }),
   projectCommand({
     name: 'connector delete',
-    summary: 'Delete a connection.',
+    summary: 'Delete a connection, and name the pipelines that use it.',
     role: 'pipeline-owner',
     parameters: { name: connectionName },
     http: { method: 'DELETE', path: '/connectors/:name' },
     async run({ name }, { node, project, environment }) {
       await environment.connection(name, undefined)
-      return { name, isDeleted: await vault(node).remove(connectionSecret(project, name)) }
+      const users = usersOf(name, await listPipelines(node, project, 0))
+      return { name, isDeleted: await vault(node).remove(connectionSecret(project, name)), ...users }
     },
   }),
   projectCommand({
@@ -161,12 +180,12 @@ export const connectorCommands: readonly AppCommand[] = [
   }),
   projectCommand({
     name: 'pipeline file delete',
-    summary: "Delete one of a project's files.",
+    summary: "Delete one of a project's files, with its replaced versions.",
     role: 'pipeline-editor',
     parameters: { path: param.text('its path in the project') },
     http: { method: 'DELETE', path: '/pipeline-projects/:project/files' },
     async run({ path }, { environment }) {
-      await rm(await requireFile(environment, path))
+      await deleteUpload(environment, await requireFile(environment, path))
       return { path, isDeleted: true }
     },
   }),
@@ -183,7 +202,7 @@ export const connectorCommands: readonly AppCommand[] = [
       inWorkspace({ environment }, async (workspace) => {
         const temporary = workspace.file('upload')
         await writeFile(temporary, file.bytes)
-        await publishFile(temporary, environment.resolvePath(path), true).catch((error: unknown) => {
+        await publishUpload(environment, temporary, environment.resolvePath(path)).catch((error: unknown) => {
           throw new Fault('upload-failed', `Cannot store "${path}": ${uploadProblem(error)}`, {
             hint: 'Use another path.',
           })

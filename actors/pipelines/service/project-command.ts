@@ -11,7 +11,10 @@ export const roles = {
   'pipeline-viewer': { summary: 'sees pipelines, runs and logs' },
   'pipeline-runner': { summary: 'starts and cancels runs', includes: ['pipeline-viewer'] },
   'pipeline-editor': { summary: 'edits pipelines and reads their data', includes: ['pipeline-runner'] },
-  'pipeline-owner': { summary: 'manages connections', includes: ['pipeline-editor'] },
+  'pipeline-owner': {
+    summary: 'manages connections',
+    includes: ['pipeline-editor', 'pipeline-result-reader'],
+  },
 }
 
 export type ProjectRole = keyof typeof roles

@@ -32,7 +32,7 @@ export const resultsCommand: AppCommand = projectCommand({
       const { run, results = [] } = (await pipeline(info.name).lastResults(info)) ?? {}
       if (run === undefined || results.length === 0) continue
       const failedMs = info.runs.find(
-        ({ status, endedMs = 0 }) => status === 'failed' && endedMs > (run.endedMs ?? 0),
+        ({ status, number }) => status === 'failed' && number > run.number,
       )?.endedMs
       views.push({
         name: info.name,

@@ -6,7 +6,8 @@ import { pipeline } from 'node:stream/promises'
 import { getSystemErrorMap } from 'node:util'
 import { Fault } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
-import { publishFile } from './files.ts'
+import { publishUpload, replacedVersions } from './replaced-files.ts'
+import type { ReplacedFile } from './replaced-files.ts'
 import type { Readable } from 'node:stream'
 import type { Environment } from '../execution/environment.ts'
 
@@ -23,6 +24,8 @@ export interface ProjectFile {
   readonly path: string
   readonly bytes: number
   readonly modified: string
+  /** The uploads that it has replaced, until a run has accepted it. */
+  readonly previous?: readonly ReplacedFile[]
 }
 
 export interface UploadPart {
@@ -44,8 +47,14 @@ export async function listFiles(environment: Environment): Promise<ProjectFile[]
     const names = relative(root, file).split(sep)
     if (names.some((name) => name.startsWith('.')) || entry.name.endsWith('.duckdb.lock')) continue
     const stats = await stat(file).catch(() => undefined)
-    if (stats?.isFile())
-      files.push({ path: names.join('/'), bytes: stats.size, modified: stats.mtime.toISOString() })
+    if (stats?.isFile() !== true) continue
+    const previous = await replacedVersions(environment, file)
+    files.push({
+      path: names.join('/'),
+      bytes: stats.size,
+      modified: stats.mtime.toISOString(),
+      ...(previous.length > 0 && { previous }),
+    })
   }
   return files.toSorted((a, b) => b.modified.localeCompare(a.modified)).slice(0, listedFilesMax)
 }
@@ -89,7 +98,7 @@ export async function receivePart(
     await handle.truncate(offset)
     await pipeline(body, handle.createWriteStream({ start: offset }))
     if (offset + length < size) return false
-    await publishFile(partial, target, true)
+    await publishUpload(environment, partial, target)
   } catch (error) {
     if (offset === 0) await rm(partial, { force: true })
     throw failure(uploadProblem(error), 'Check the path and the free disk space, and upload the file again.')

@@ -1,6 +1,7 @@
 // The form for a connection, generated from the connector's options.
 import { useRef, useState } from 'react'
-import { Button, call, Dialog, Facts, Field, Form, parseJson, useCommand } from 'troupe/inspector'
+import { Button, Dialog, Facts, Field, Form, parseJson } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import type { ReactNode } from 'react'
 import type { Connector, OptionSpec } from '../connectors/connector.ts'
 import type { ConnectionView } from '../service/connector-commands.ts'
@@ -89,7 +90,7 @@ function OptionField({ name, spec, saved }: { name: string; spec: OptionSpec; sa
       label={name}
       name={`option.${name}`}
       hint={`${spec.summary}${format}${isHidden ? '; enter it again' : ''}`}
-      required={spec.isRequired === true || isHidden}
+      required={(spec.isRequired === true && name !== 'format') || isHidden}
       defaultValue={isHidden ? '' : text}
       {...(spec.isSecret === true && { type: 'password', autoComplete: 'new-password' })}
       {...(choices && { options: ['', ...choices] })}

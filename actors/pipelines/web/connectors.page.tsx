@@ -2,7 +2,6 @@
 import { useState } from 'react'
 import {
   Button,
-  call,
   Card,
   Field,
   Form,
@@ -13,9 +12,9 @@ import {
   parseJson,
   Row,
   Table,
-  useCommand,
   useUrlState,
 } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import { ConnectionDialog } from './connection-dialog.tsx'
 import { ErDiagram } from './er-diagram.tsx'
 import { FileTable, UploadForm } from './files.tsx'
@@ -47,7 +46,7 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
       <Button
         danger
         disabled={!can('owner')}
-        confirm={`Delete ${connection.name}?`}
+        confirm={`Delete ${connection.name}?${connection.pipelines ? ` These pipelines use it, and will fail: ${connection.pipelines.join(', ')}` : ''}`}
         onClick={() => call('connector delete', { project, name: connection.name })}
       >
         Delete

@@ -2,7 +2,6 @@
 import { useEffect, useState } from 'react'
 import {
   Button,
-  call,
   Card,
   Editor,
   ErrorNotice,
@@ -12,8 +11,9 @@ import {
   Notice,
   Stack,
   Tabs,
-  useCommand,
 } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
+import { forPage } from './hints.ts'
 import { formatIssue } from '../definition/pipeline.ts'
 import { Dag } from './dag.tsx'
 import { RowsTable } from './rows-table.tsx'
@@ -60,10 +60,19 @@ export function PipelineEditor({
     setDryRun(undefined)
   }
   async function save({ message }: { message: string }): Promise<void> {
+    const wanted = (await import('yaml')).parseDocument(text).get('name')
+    const isNew = wanted !== name || baseVersion === 0
+    if (
+      isNew &&
+      (await call<{ name: string }[]>('pipeline list', { project })).some((other) => other.name === wanted)
+    )
+      throw new Error(
+        `There is already a pipeline "${String(wanted)}". Choose another name, or edit that pipeline.`,
+      )
     const saved = await call<Saved>('pipeline save', {
       project,
       definition: text,
-      baseVersion,
+      baseVersion: isNew ? 0 : baseVersion,
       strict: true,
       message: message || undefined,
     })
@@ -98,7 +107,7 @@ export function PipelineEditor({
           <ErrorNotice error={error} />
           {validation?.issues.map((issue) => (
             <Notice key={formatIssue(issue)} tone={issue.severity === 'error' ? 'bad' : 'warn'}>
-              {formatIssue(issue)}
+              {forPage(formatIssue(issue))}
             </Notice>
           ))}
           {validation?.isValid === true && settled === text && (

@@ -2,7 +2,6 @@
 import { useState } from 'react'
 import {
   Button,
-  call,
   Field,
   Form,
   formatBytes,
@@ -12,8 +11,8 @@ import {
   Notice,
   Row,
   Table,
-  useCommand,
 } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import type { ReactNode } from 'react'
 import type { Query } from 'troupe/inspector'
 import type { ProjectFile } from '../storage/project-files.ts'
@@ -31,13 +30,22 @@ export function urlOf(route: string, query: Record<string, string | number>): st
 export const useFiles = (project: string): Query<FileList> =>
   useCommand<FileList>('pipeline file list', { project }, { refreshMs: 5_000 })
 
-/** `progress` is an element that is visible during an upload. */
-export function useUpload(project: string): {
+/** `progress` is an element that is visible during an upload. With `corrects`, a file is replaced without a question. */
+export function useUpload(
+  project: string,
+  { corrects = false } = {},
+): {
   upload: (file: File, path?: string) => Promise<void>
   progress: ReactNode
 } {
   const [sent, setSent] = useState<{ file: File; bytes: number }>()
   async function upload(file: File, path = file.name): Promise<void> {
+    const { files = [] } = corrects ? {} : await call<FileList>('pipeline file list', { project })
+    if (
+      files.some((other) => other.path === path) &&
+      !confirm(`Replace ${path} for every pipeline that reads it?`)
+    )
+      throw new Error(`There is already a file "${path}". Rename your file, or choose the existing one.`)
     const id = crypto.getRandomValues(new Uint32Array(4)).join('-')
     try {
       for (let offset = 0; offset === 0 || offset < file.size; offset += partBytes) {
@@ -84,12 +92,32 @@ export function UploadForm({
         type="file"
         multiple
         required
-        hint="One or more of CSV, JSON, Parquet, XLSX or SQLite. Each replaces a file of the same name."
+        hint="One or more of CSV, JSON, Parquet, XLSX or SQLite."
         onInput={({ target }) => choose([...((target as HTMLInputElement).files ?? [])])}
       />
       {progress}
     </Form>
   )
+}
+
+/** The uploads that a file has replaced, while no run has accepted it. */
+export function ReplacedVersions({ project, file }: { project: string; file: ProjectFile }): ReactNode {
+  const { upload } = useUpload(project, { corrects: true })
+  async function restore(path: string): Promise<void> {
+    const response = await fetch(urlOf(project, { path }))
+    if (!response.ok) throw new Error('That version is no longer kept.')
+    await upload(new File([await response.blob()], file.path))
+  }
+  return file.previous?.map(({ path, replaced }) => (
+    <Row key={path}>
+      <a download href={urlOf(project, { path })}>
+        Until {new Date(replaced).toLocaleString(undefined, { dateStyle: 'short', timeStyle: 'medium' })}
+      </a>
+      <Button success="Restored. Run the pipeline to use it" onClick={() => restore(path)}>
+        Restore this version
+      </Button>
+    </Row>
+  ))
 }
 
 export function FileTable({ project }: { project: string }): ReactNode {
@@ -127,6 +155,10 @@ export function FileTable({ project }: { project: string }): ReactNode {
               },
               { title: 'Size', numeric: true, cell: ({ bytes }) => formatBytes(bytes) },
               { title: 'Changed', cell: ({ modified }) => formatTime(modified) },
+              {
+                title: 'Replaced versions',
+                cell: (file) => <ReplacedVersions project={project} file={file} />,
+              },
               { title: 'Actions', cell: actionsOf },
             ]}
           />
@@ -145,14 +177,15 @@ export function Downloads({
   label: string
   name: string
   task: string
-  run: number
+  /** Default: the newest result at the time of the download. */
+  run?: number
   rows: string
 }): ReactNode {
   const decimal = (0.5).toLocaleString().includes(',') ? ',' : '.'
   return (
     <Row>
       {['xlsx', 'csv'].map((format) => (
-        <a key={format} href={urlOf(`${project}/result`, { ...query, format, decimal })}>
+        <a key={format} download href={urlOf(`${project}/result`, { ...query, format, decimal })}>
           Download {label} as {format.toUpperCase()}
         </a>
       ))}

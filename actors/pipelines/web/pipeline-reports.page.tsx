@@ -1,16 +1,6 @@
 // The page of a `pipeline-result-reader`: the last successful result of each pipeline.
-import {
-  Card,
-  Empty,
-  Field,
-  formatNumber,
-  Loaded,
-  Notice,
-  Page,
-  Stack,
-  useCommand,
-  useUrlState,
-} from 'troupe/inspector'
+import { Card, Empty, Field, formatNumber, Loaded, Notice, Page, Stack, useUrlState } from 'troupe/inspector'
+import { useCommand } from './commands.ts'
 import { Downloads } from './files.tsx'
 import { WithProject } from './project.tsx'
 import { ResultChart } from './result-chart.tsx'
@@ -80,8 +70,8 @@ function Result({
   rows,
   isWhole,
 }: ReportView['results'][number] & { project: string; report: ReportView }): ReactNode {
-  const address = { name: report.name, run: report.run, task, rows: 'result' }
-  const preview = useRows(project, address)
+  const address = { name: report.name, task, rows: 'result' }
+  const preview = useRows(project, { ...address, run: report.run })
   const title = report.results.length > 1 ? task : 'Result'
   return (
     <Card title={title}>

@@ -2,7 +2,6 @@
 import { useState } from 'react'
 import {
   Button,
-  call,
   Card,
   Code,
   Facts,
@@ -20,8 +19,8 @@ import {
   Stack,
   Table,
   Tabs,
-  useCommand,
 } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import { Dag } from './dag.tsx'
 import { PipelineEditor } from './editor.tsx'
 import { RevisionCard } from './request-form.tsx'
@@ -91,6 +90,11 @@ function Details(props: DetailProps): ReactNode {
           <Link page="pipelines" params={{ project }}>
             All pipelines
           </Link>
+          {can('result-reader') && details.lastSuccess !== undefined && (
+            <Link page="pipeline-reports" params={target}>
+              The readers' page
+            </Link>
+          )}
           {actions}
         </>
       }
@@ -248,6 +252,24 @@ function Triggers({ project, can, details }: DetailProps): ReactNode {
             <Field label="From" name="from" type="date" required />
             <Field label="To" name="to" type="date" required />
           </Form>
+        </Card>
+      )}
+      {can('editor') && (
+        <Card title="Cursors">
+          <Stack>
+            <p className="muted">
+              A source with a cursor reads only new rows. Each run is also compared with the last one.
+            </p>
+            <Row>
+              <Button
+                confirm="Forget what earlier runs have read? A sink that appends then repeats its rows, unless you empty its target."
+                success="The next run reads everything"
+                onClick={() => call('pipeline reset', { project, name })}
+              >
+                Read everything again
+              </Button>
+            </Row>
+          </Stack>
         </Card>
       )}
       {can('runner') && pipeline.params && (

@@ -12,10 +12,10 @@ import {
   Stat,
   Stats,
   Table,
-  useCommand,
   useSession,
   useUrlState,
 } from 'troupe/inspector'
+import { useCommand } from './commands.ts'
 import { PipelineEditor } from './editor.tsx'
 import { PipelineView } from './pipeline-view.tsx'
 import { WithProject } from './project.tsx'

@@ -2,7 +2,6 @@
 import { useEffect, useState } from 'react'
 import {
   Button,
-  call,
   Dialog,
   Empty,
   Field,
@@ -10,15 +9,15 @@ import {
   Loaded,
   navigate,
   Page,
-  useCommand,
   useSession,
   useUrlState,
 } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import type { ReactNode } from 'react'
 
 export interface ProjectProps {
   readonly project: string
-  readonly can: (role: 'runner' | 'editor' | 'owner') => boolean
+  readonly can: (role: 'runner' | 'editor' | 'owner' | 'result-reader') => boolean
   /** Controls that switch or create a project. */
   readonly picker: ReactNode
 }
@@ -86,6 +85,7 @@ function ProjectPicker({
   const [isOpen, setOpen] = useState(false)
   const session = useSession()
   async function create({ name }: { name: string }): Promise<void> {
+    if (names.includes(name)) throw new Error(`There is already a project "${name}". Choose another name.`)
     await call('pipeline project create', { name })
     setOpen(false)
     navigate(page, { project: name })

@@ -1,7 +1,8 @@
 // The parts of a request to the pipeline agents: its sources, what the model may see, and the form for a revision.
 import { useState } from 'react'
 import { createPortal } from 'react-dom'
-import { Button, call, Card, Field, Form, navigate, useCommand, useSession } from 'troupe/inspector'
+import { Button, Card, Field, Form, navigate, useSession } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import { ConnectionDialog } from './connection-dialog.tsx'
 import { useFiles } from './files.tsx'
 import { useSourceChoices } from './source-choices.tsx'

@@ -1,12 +1,14 @@
 // Draws a result whose first column names each row once: lines for dates, and bars for a few labels.
-import { Fragment } from 'react'
-import { Chart } from 'troupe/inspector'
-import { isNumeric } from './rows-table.tsx'
+import { Fragment, useState } from 'react'
+import { Chart, formatNumber, Grid } from 'troupe/inspector'
+import { isNumeric, textOf } from './rows-table.tsx'
 import type { ReactNode } from 'react'
+import type { Column } from '../data/columns.ts'
 import type { Preview } from '../execution/inspect.ts'
 
 const barsMax = 30
 const linesMax = 4
+const midnight = /^(\d{4}-\d\d-\d\d)(?:[ T]00:00:00Z?)?$/
 const grid = {
   display: 'grid',
   gridTemplateColumns: 'fit-content(40%) 1fr auto',
@@ -16,29 +18,27 @@ const grid = {
 
 export function ResultChart({ preview: { columns, rows, hasMore } }: { preview: Preview }): ReactNode {
   const [key, ...others] = columns
-  const measures = others.filter(({ type }) => isNumeric(type)).map(({ name }) => name)
+  const measures = others.filter(({ type }) => isNumeric(type))
   const [measure] = measures
   if (key === undefined || measure === undefined || hasMore || rows.length < 2) return null
   const labels = rows.map((row) => row[key.name])
   if (!labels.every((label) => typeof label === 'string') || new Set(labels).size < rows.length) return null
-  const valuesOf = (name: string, list = rows) =>
-    list.map((row) => (row[name] === null ? null : Number(row[name])))
-  const label = `${measure} by ${key.name}`
-  if (key.type === 'DATE') {
-    // The axis has its ticks at local midnight, so the points are there too.
-    const timeOf = (row: Preview['rows'][number]): number => Date.parse(`${row[key.name] as string}T00:00`)
-    const sorted = rows.toSorted((a, b) => timeOf(a) - timeOf(b))
-    if (!sorted.map(timeOf).every(Number.isFinite)) return null
+  if (/^(DATE|TIMESTAMP)/.test(key.type)) {
+    // The server has converted instants to the pipeline's time zone.
+    const days = rows.map((row) => ({ row, day: midnight.exec(row[key.name] as string)?.[1] ?? '' }))
+    if (days.some(({ day }) => day === '')) return null
+    const sorted = days.toSorted((a, b) => a.day.localeCompare(b.day))
+    // Each measure has its own axis, because a count and an amount have different units.
     return (
-      <Chart
-        label={label}
-        times={sorted.map(timeOf)}
-        formatX={(atMs) => new Date(atMs).toLocaleDateString()}
-        series={measures.slice(0, linesMax).map((name) => ({ label: name, values: valuesOf(name, sorted) }))}
-      />
+      <Grid min={420}>
+        {measures.slice(0, linesMax).map((column) => (
+          <DayChart key={column.name} label={`${column.name} by ${key.name}`} column={column} days={sorted} />
+        ))}
+      </Grid>
     )
   }
-  const values = valuesOf(measure).map((value) => value ?? 0)
+  const label = `${measure.name} by ${key.name}`
+  const values = rows.map((row) => Number(row[measure.name] ?? 0))
   const largest = Math.max(...values)
   const isDrawable = values.every((value) => Number.isFinite(value) && value >= 0) && largest > 0
   if (key.type !== 'VARCHAR' || rows.length > barsMax || !isDrawable) return null
@@ -56,10 +56,48 @@ export function ResultChart({ preview: { columns, rows, hasMore } }: { preview: 
                 width: `${(100 * (values[index] ?? 0)) / largest}%`,
               }}
             />
-            <span style={{ textAlign: 'right' }}>{rows[index]?.[measure] as string | number | null}</span>
+            <span style={{ textAlign: 'right' }}>{textOf(rows[index]?.[measure.name] ?? '', measure)}</span>
           </Fragment>
         ))}
       </div>
+    </figure>
+  )
+}
+
+interface DayChartProps {
+  readonly label: string
+  readonly column: Column
+  readonly days: readonly { readonly day: string; readonly row: Preview['rows'][number] }[]
+}
+
+function DayChart({ label, column, days }: DayChartProps): ReactNode {
+  const [isPointing, setPointing] = useState(false)
+  // The axis has its ticks at the browser's midnight, so the points are there too.
+  const times = days.map(({ day }) => Date.parse(`${day}T00:00`))
+  const cells = days.map(({ row }) => row[column.name] ?? null)
+  const exact = new Map(cells.map((cell) => [Number(cell), textOf(cell ?? 0, column)]))
+  const dateOf = (atMs: number): string => new Date(atMs).toLocaleDateString()
+  const day = isPointing ? 'the day under the pointer' : dateOf(times.at(-1) ?? 0)
+  return (
+    <figure
+      style={{ margin: 0, minWidth: 0 }}
+      onMouseOver={({ target }) => setPointing((target as Element).closest('.u-over') !== null)}
+      onMouseLeave={() => setPointing(false)}
+    >
+      <figcaption className="muted">{label}</figcaption>
+      <Chart
+        label={label}
+        times={times}
+        format={(value) => exact.get(value) ?? formatNumber(value)}
+        // A short range also has ticks within a day.
+        formatX={(atMs) => (new Date(atMs).setHours(0, 0, 0, 0) === atMs ? dateOf(atMs) : '')}
+        series={[
+          {
+            label: `${column.name} on ${day}:`,
+            values: cells.map((cell) => (cell === null ? null : Number(cell))),
+          },
+        ]}
+      />
     </figure>
   )
 }

@@ -1,20 +1,9 @@
 // The top of a pipeline's page: the result of its last successful run, and the files that it reads.
 import { useEffect, useState } from 'react'
-import {
-  Button,
-  call,
-  Card,
-  Field,
-  Form,
-  formatNumber,
-  formatTime,
-  Notice,
-  Stack,
-  Table,
-  useCommand,
-} from 'troupe/inspector'
+import { Button, Card, Field, Form, formatNumber, formatTime, Notice, Stack, Table } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import { fitsPattern } from '../definition/file-names.ts'
-import { Downloads, urlOf, useFiles, useUpload } from './files.tsx'
+import { Downloads, ReplacedVersions, urlOf, useFiles, useUpload } from './files.tsx'
 import { RowsTable } from './rows-table.tsx'
 import type { ReactNode } from 'react'
 import type { Preview } from '../execution/inspect.ts'
@@ -123,7 +112,7 @@ export function InputFiles({ onChanged, ...props }: Props & { onChanged: () => P
   const read = new Set(useLastSuccess(props)?.tasks.flatMap(({ files = [] }) => files))
   const { files = [], warning } = useFiles(project).data ?? {}
   const [chosen, choose] = useState<File[]>([])
-  const { upload, progress } = useUpload(project)
+  const { upload, progress } = useUpload(project, { corrects: true })
   const paths = Object.values(details.pipeline.tasks).flatMap(({ read: source }) =>
     source?.connection ? [] : (source?.['path'] ?? []),
   )
@@ -167,7 +156,12 @@ export function InputFiles({ onChanged, ...props }: Props & { onChanged: () => P
               { title: 'Changed', cell: ({ modified }) => formatTime(modified) },
               {
                 title: 'Last successful run',
-                cell: ({ path }) => read.size > 0 && (read.has(nameOf(path)) ? 'read' : 'not read'),
+                cell: ({ path, previous }) =>
+                  read.size > 0 && (read.has(nameOf(path)) && !previous ? 'read' : 'not read'),
+              },
+              {
+                title: 'Replaced versions',
+                cell: (file) => <ReplacedVersions project={project} file={file} />,
               },
               {
                 title: 'Actions',

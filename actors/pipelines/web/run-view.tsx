@@ -2,7 +2,6 @@
 import { useState } from 'react'
 import {
   Button,
-  call,
   Card,
   Chart,
   Code,
@@ -17,9 +16,10 @@ import {
   Stat,
   Stats,
   Table,
-  useCommand,
   useUrlState,
 } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
+import { forPage } from './hints.ts'
 import { ConnectionDialog } from './connection-dialog.tsx'
 import { RunDag } from './dag.tsx'
 import { Downloads } from './files.tsx'
@@ -82,7 +82,7 @@ function Run({
     <Stack>
       {run.fault && (
         <Notice tone="bad">
-          {run.fault.message}. {run.fault.hint}
+          {run.fault.message}. {forPage(run.fault.hint)}
         </Notice>
       )}
       {run.fault?.code === 'connector-failed' && can('owner') && (
@@ -120,7 +120,7 @@ function Run({
       )}
       {[...new Set([...(run.anomalies ?? []), ...(run.warnings ?? [])])].map((text) => (
         <Notice key={text} tone="warn">
-          {text}
+          {forPage(text)}
         </Notice>
       ))}
       {run.status === 'failed' && can('editor') && (

@@ -1,7 +1,9 @@
 // Edits a pipeline's schedule, and saves the definition as a new version with its comments intact.
-import { call, Field, Form } from 'troupe/inspector'
+import { Field, Form } from 'troupe/inspector'
+import { call } from './commands.ts'
 import { scheduleZoneOf } from '../definition/pipeline.ts'
 import type { ReactNode } from 'react'
+import type { Validation } from '../execution/validate.ts'
 import type { PipelineDetails } from '../service/pipeline-commands.ts'
 
 type Values = { cron: string; timeZone: string }
@@ -21,9 +23,13 @@ export function ScheduleForm({
       definition.setIn(['schedule', 'cron'], cron.trim())
       if (timeZone !== zone) definition.setIn(['schedule', 'timeZone'], timeZone)
     }
+    const changed = definition.toString({ lineWidth: 0 })
+    const { issues } = await call<Validation>('pipeline validate', { project, definition: changed })
+    const problem = issues.find(({ path }) => path === 'schedule')
+    if (problem !== undefined) throw new Error(problem.message)
     await call('pipeline save', {
       project,
-      definition: definition.toString({ lineWidth: 0 }),
+      definition: changed,
       baseVersion: version,
       message: 'Change the schedule',
     })

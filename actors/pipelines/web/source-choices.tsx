@@ -1,5 +1,6 @@
 // What the user decides about each source before a model sees it: a series, a reader's questions, and hidden columns.
-import { Button, call, Field, Notice, Row, Stack, useCommand } from 'troupe/inspector'
+import { Button, Field, Notice, Row, Stack } from 'troupe/inspector'
+import { call, useCommand } from './commands.ts'
 import { useState } from 'react'
 import { answersOf } from '../data/question.ts'
 import { fitsPattern, generatedFileColumn, hasDateInName, seriesPattern } from '../definition/file-names.ts'

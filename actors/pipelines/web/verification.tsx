@@ -1,5 +1,6 @@
 // The result of comparing a run's sinks with its sources.
-import { Button, call, Card, formatNumber, formatTime, Notice, Stack, Table } from 'troupe/inspector'
+import { Button, Card, formatNumber, formatTime, Notice, Stack, Table } from 'troupe/inspector'
+import { call } from './commands.ts'
 import type { ReactNode } from 'react'
 import type { RunView } from '../orchestration/pipeline-client.ts'
 import type { SinkVerification } from '../verification/verify.ts'

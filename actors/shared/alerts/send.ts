@@ -1,5 +1,8 @@
 // Sends an alert by webhook, Slack, Alertmanager or SMTP, with retries.
-import { hash } from 'node:crypto'
+import { hash, X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { checkServerIdentity } from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { errorText } from '../error-text.ts'
@@ -151,7 +154,7 @@ export interface Rejection {
 
 /** Makes one attempt. If the server accepts no address, it throws an error that has `rejectedErrors`. */
 export async function sendMail(
-  { url, from, to }: SmtpTarget,
+  { url, from, to, certificate }: SmtpTarget,
   { key, hidesRecipients = false, ...mail }: Mail,
   timeoutMs: number,
 ): Promise<readonly Rejection[]> {
@@ -168,7 +171,8 @@ export async function sendMail(
     secure,
     ...(username === '' ? {} : { auth, requireTLS: !isLoopback }),
     // A stock mail server has a self-signed certificate, and nobody else can answer on loopback.
-    tls: { rejectUnauthorized: !isLoopback },
+    tls: certificate === undefined ? { rejectUnauthorized: !isLoopback } : await trusting(certificate),
+    ...(certificate !== undefined && { requireTLS: true }),
     connectionTimeout: timeoutMs,
     greetingTimeout: timeoutMs,
     socketTimeout: timeoutMs,
@@ -185,6 +189,17 @@ export async function sendMail(
     return rejectedErrors
   } finally {
     transport.close()
+  }
+}
+
+/** A server that has exactly this certificate may have any name. */
+async function trusting(file: string): Promise<ConnectionOptions> {
+  const ca = await readFile(file, 'utf8')
+  const { fingerprint256 } = new X509Certificate(ca)
+  return {
+    ca,
+    checkServerIdentity: (host, peer) =>
+      peer.fingerprint256 === fingerprint256 ? undefined : checkServerIdentity(host, peer),
   }
 }
 

@@ -14,6 +14,8 @@ export interface SmtpTarget {
   readonly url: string
   readonly from: string
   readonly to: string | readonly string[]
+  /** The path of a PEM file with the server's self-signed certificate, or with its private authority. */
+  readonly certificate?: string
 }
 
 export type AlertTarget = WebhookTarget | SmtpTarget
@@ -26,10 +28,17 @@ export function parseAlertTargets(value: unknown): AlertTarget[] {
       const fields = new Fields(label, item, ['type', 'url', 'headers'])
       return { type, url: fields.url('url'), headers: fields.headers() }
     }
-    const fields = new Fields(label, item, ['type', 'url', 'from', 'to'])
+    const fields = new Fields(label, item, ['type', 'url', 'from', 'to', 'certificate'])
     const to = fields.texts('to')
     if (to.length === 0 || !to.every((address) => address.includes('@')))
       throw fields.invalid('to', 'email addresses')
-    return { type, url: fields.url('url', 'smtp'), from: fields.text('from'), to }
+    const certificate = fields.optionalText('certificate')
+    return {
+      type,
+      url: fields.url('url', 'smtp'),
+      from: fields.text('from'),
+      to,
+      ...(certificate && { certificate }),
+    }
   })
 }

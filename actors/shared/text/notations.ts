@@ -39,9 +39,14 @@ const monthName = '(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*'
 const isoDate = '\\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\\d|3[01])'
 const clock = '(?:[01]?\\d|2[0-3]):[0-5]\\d(?::[0-5]\\d(?:\\.\\d{1,6}0*)?)?'
 
-function localNumber(decimal: '.' | ','): Notation {
+/** The pattern of a number without a sign, whose thousands may be grouped. */
+export function localDigits(decimal: '.' | ','): string {
   const separator = `[${decimal === '.' ? ',' : '.'} \u00A0\u202F'’]`
-  const digits = `(?:${integer}|[1-9]\\d{0,2}(?:${separator}\\d{3})+)(?:[${decimal}]\\d+)?`
+  return `(?:${integer}|[1-9]\\d{0,2}(?:${separator}\\d{3})+)(?:[${decimal}]\\d+)?`
+}
+
+function localNumber(decimal: '.' | ','): Notation {
+  const digits = localDigits(decimal)
   return {
     family: 'number',
     type: 'DECIMAL',

@@ -1,4 +1,5 @@
 // Temporary folders, and direct access to sources and sinks.
+import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -105,6 +106,12 @@ export async function api(
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => server.close().closeAllConnections())
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+/** Writes the files `key` and `cert`. */
+export function selfSign(cwd: string, extension = 'basicConstraints=CA:FALSE'): void {
+  const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mail -keyout key -out cert -addext ${extension}`
+  execFileSync('openssl', request.split(' '), { cwd, stdio: 'ignore' })
 }
 
 /** Applies one task to rows, which it sees as `input`. */

@@ -1,11 +1,11 @@
 // Mail through a real server that behaves like a stock Postfix.
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { sendAlert } from 'troupe/healing'
 import { expect, onTestFinished, test } from 'vitest'
 import { sendResult } from '../../../actors/pipelines/orchestration/result-mail.ts'
 import { freePort } from '../../support/programs.ts'
 import { acceptsConnections } from '../../support/readiness.ts'
-import { eventually, project } from './fixtures.ts'
+import { eventually, project, selfSign } from './fixtures.ts'
 import { python, smtpTarget } from './mailed-report.ts'
 
 const handler = `
@@ -28,9 +28,7 @@ class Stock(Debugging):
 /** It requires STARTTLS, and has a self-signed certificate. */
 async function startServer() {
   const [port, { folder: cwd }] = [await freePort(), project({ 'stock.py': handler })]
-  const request =
-    'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mail -keyout key -out cert'
-  execFileSync('openssl', request.split(' '), { cwd, stdio: 'ignore' })
+  selfSign(cwd)
   const options = `-u -m aiosmtpd -n -l 127.0.0.1:${port} --tlscert cert --tlskey key -c stock.Stock`
   const server = spawn(`${python}/python`, options.split(' '), { cwd })
   onTestFinished(() => void server.kill())
@@ -62,5 +60,45 @@ test.skipIf(python === undefined)(
     expect(await send({ to })).toEqual({ deferred: [], refused: [] })
     await expect.poll(() => mails().map(readersOf), eventually).toEqual([to.join(' ')])
     expect(mails()[0].replace(/For: .*/, '')).not.toMatch(/ada@|bob@/)
+  },
+)
+
+const withLogin = `
+import ssl, sys, threading
+from aiosmtpd.controller import Controller
+from aiosmtpd.handlers import Debugging
+from aiosmtpd.smtp import AuthResult
+context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+context.load_cert_chain('cert', 'key')
+def check(server, session, envelope, mechanism, login):
+    return AuthResult(success=login.password == b'p@ss', handled=False)
+Controller(Debugging(), hostname='127.0.0.2', port=int(sys.argv[1]), tls_context=context,
+    require_starttls=True, auth_required=True, authenticator=check).start()
+print('ready')
+threading.Event().wait()
+`
+
+// Troupe treats 127.0.0.2 like another host, and only Linux has that address.
+test.skipIf(python === undefined || process.platform !== 'linux')(
+  'another host needs its certificate, and takes a login over TLS',
+  async () => {
+    const [port, { folder: cwd, path }, other] = [await freePort(), project(), project()]
+    for (const folder of [cwd, other.folder]) selfSign(folder)
+    const server = spawn(`${python}/python`, ['-u', '-c', withLogin, String(port)], { cwd })
+    onTestFinished(() => void server.kill())
+    let output = ''
+    server.stdout.on('data', (chunk) => (output += chunk))
+    await expect.poll(() => output, eventually).toContain('ready')
+    const send = (password, certificate?) =>
+      sendAlert(
+        { ...smtpTarget(port), url: `smtp://ada:${password}@127.0.0.2:${port}`, certificate },
+        { id: '1', status: 'firing', title: 'Full', text: '' },
+        { attemptsMax: 1 },
+      )
+    await expect(send('p%40ss')).rejects.toThrow('certificate')
+    await expect(send('p%40ss', other.path('cert'))).rejects.toThrow('certificate')
+    await expect(send('wrong', path('cert'))).rejects.toThrow('535')
+    await send('p%40ss', path('cert'))
+    await expect.poll(() => output.split('END MESSAGE').length, eventually).toBe(2)
   },
 )

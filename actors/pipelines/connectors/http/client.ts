@@ -5,6 +5,7 @@ import { Fault } from 'troupe'
 import { isRecord } from '../../data/json.ts'
 import { documentBytesMax } from '../../formats/format.ts'
 import { quotaDelayMs, retryAfterMs } from './rate-limit.ts'
+import { followRedirect, hasPublicHost, redirectStatuses } from './redirect.ts'
 import { decodeBytes } from '../../../shared/text/decode-bytes.ts'
 
 export interface ClientOptions {
@@ -36,7 +37,6 @@ type QuotaWait = (delayMs: number) => Promise<void>
 const quotaWaitMsMax = 90_000_000
 
 const attemptsMax = 6
-const redirects = new Set([301, 302, 303, 307, 308])
 
 /** Throws `connector-failed` unless the status is a success. */
 export function requireSuccess(reply: Reply): Reply {
@@ -107,7 +107,7 @@ export class ApiClient {
       const location = post === undefined ? reply.headers.get('location') : null
       if (reply.status === 401 && oauthUrl !== undefined && !hasNewToken) this.#token = undefined
       else if (attempt >= attemptsMax) return reply
-      else if (location !== null && redirects.has(reply.status)) url = new URL(location, url)
+      else if (location !== null && redirectStatuses.has(reply.status)) url = new URL(location, url)
       else if (await this.#waitToRetry(reply, attempt, isWrite)) hasNewToken = false
       else return reply
     }
@@ -140,11 +140,29 @@ export class ApiClient {
     })
   }
 
+  /** A file may be served by another origin, often under a link that is valid once, so a retry starts at `url`. */
+  async #respond(
+    url: URL,
+    init: RequestInit,
+  ): Promise<{ status: number; headers: Headers; body: AsyncIterable<Uint8Array> | null }> {
+    const signal = this.#signal
+    const own = await fetch(url, { ...init, signal, redirect: 'manual' })
+    const target = new URL((redirectStatuses.has(own.status) && own.headers.get('location')) || url, url)
+    if (this.#options.isFile !== true || target.origin === url.origin) return own
+    await own.body?.cancel()
+    const body = await followRedirect(target, { isFromPublic: await hasPublicHost(url), signal })
+    const headers = Object.entries(body.headers).map(([name, value]): [string, string] => [
+      name,
+      String(value),
+    ])
+    return { status: body.statusCode ?? 0, headers: new Headers(headers), body }
+  }
+
   async #fetch(url: URL, init: RequestInit): Promise<Reply> {
-    const { status, headers, body } = await fetch(url, { ...init, signal: this.#signal, redirect: 'manual' })
+    const { status, headers, body } = await this.#respond(url, init)
     const chunks = []
     let size = 0
-    for await (const chunk of (body ?? []) as AsyncIterable<Uint8Array>) {
+    for await (const chunk of body ?? []) {
       size += chunk.length
       if (size > documentBytesMax) {
         const [subject, hint] =

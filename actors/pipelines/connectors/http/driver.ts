@@ -42,10 +42,11 @@ export const http: Driver<HttpOptions> = {
       await workspace.waitFor(`the rate limit of ${new URL(options.url).host}`, delayMs)
     }
     const client = new ApiClient(options, workspace.signal, saved && waitForQuota)
-    const request = async (url: URL): Promise<Reply> =>
+    const send = async (url: URL): Promise<Reply> =>
       options.body === undefined
         ? client.send(url)
         : { ...(await client.send(...postOf(url, options.body))), url }
+    const request = (url: URL): Promise<Reply> => workspace.responseOf(url.host, send(url))
     const pages = {
       send: (url: URL) => saved?.through(url, () => request(url)) ?? request(url),
       excerpt: client.excerpt.bind(client),
@@ -63,7 +64,8 @@ export const http: Driver<HttpOptions> = {
     let offset = 0
     for await (const lines of jsonLines(workspace, table)) {
       const post = { body: `[${lines.join(',')}]`, id: `${loadId}:${offset}` }
-      requireSuccess(await client.send(firstUrl(options), post))
+      const url = firstUrl(options)
+      requireSuccess(await workspace.responseOf(url.host, client.send(url, post)))
       offset += lines.length
     }
   },
@@ -91,24 +93,28 @@ async function readListing(
     defersEqual,
   })
   let filledPages = 0
+  let pages = 0
   for await (const page of listing.read(url)) {
+    pages++
     await detector.checkForMove(page, listing)
     for (const record of detector.add(page)) writer.add(withNestedFields(record, nested))
     if (page.records.length > 0) filledPages++
     if (writer.rows >= limit) break
   }
-  if (
-    filledPages > 1 &&
-    detector.lacksIds &&
-    options.cursorParam !== undefined &&
-    options.cursorCheck !== true
-  )
+  const isUnchecked = options.cursorParam !== undefined && options.cursorCheck !== true
+  if (filledPages > 1 && detector.lacksIds && isUnchecked)
     workspace.warn(
       'The records have no id, so an edit between two pages can skip a record unnoticed; set cursorKey to the fields that identify a record',
     )
   const result = { table: await writer.finish(typing), position: detector.repeats }
-  if (detector.evidence === undefined) return result
   const { hasOnlyGrown, outdatedRows, idField } = detector
+  if (detector.evidence === undefined) {
+    // A deletion between two pages skips a record without any sign. A counter's last request may have had no page.
+    const isPaged = pages > 1 || (options.pageParam ?? options.offsetParam) !== undefined
+    return isUnchecked && isPaged
+      ? { ...result, shift: { isUnproven: true, idField, outdatedRows: [] } }
+      : result
+  }
   const mayRepeat = !detector.defersEqual && (detector.lacksIds || outdatedRows.length > 0)
   // A busy API grows during every reading.
   const isUsual = hasOnlyGrown && earlier?.hasGrown === true && outdatedRows.length === 0
@@ -118,7 +124,11 @@ async function readListing(
   // A rejected row changes the positions of the rows after it.
   return {
     ...result,
-    shift: { hasOnlyGrown, idField, outdatedRows: workspace.firstRejected === undefined ? outdatedRows : [] },
+    shift: {
+      isUnproven: hasOnlyGrown,
+      idField,
+      outdatedRows: workspace.firstRejected === undefined ? outdatedRows : [],
+    },
   }
 }
 

@@ -16,12 +16,11 @@ export const httpFile: Driver<HttpFileOptions> = {
   async read(options, context) {
     const { workspace } = context
     const client = new ApiClient({ ...options, isFile: true }, workspace.signal)
-    const { bytes = Buffer.alloc(0) } = requireSuccess(await client.send(firstUrl(options)))
+    const url = firstUrl(options)
+    const { bytes = Buffer.alloc(0) } = requireSuccess(await workspace.responseOf(url.host, client.send(url)))
     const file = workspace.file('download')
     await writeFile(file, bytes)
-    // A URL need not have an extension, and `fetch` has already undone a Content-Encoding.
-    const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
-    const name = `download.${options.format}${isGzip ? '.gz' : ''}`
+    const name = `download.${options.format}`
     return readListed(
       [{ name, version: '' }],
       () => Promise.resolve(file),

@@ -12,6 +12,7 @@ import { getOrInsert } from '../../../shared/get-or-insert.ts'
 import type { Table } from '../../data/columns.ts'
 import type { LocalFile, ReadFile } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
+import type { SeriesFile } from './bad-files.ts'
 import type { EdgeLines } from './edge-lines.ts'
 import type { Edges, SeriesPosition } from './file-alerts.ts'
 
@@ -38,6 +39,8 @@ interface Comparison {
 interface ComparedFiles {
   readonly counted: readonly LocalFile[]
   readonly position?: SeriesPosition
+  /** All files of a series, including the copies. */
+  readonly series?: readonly (SeriesFile & { readonly id: string })[]
   /** By their current names, the names under which earlier runs have delivered files. */
   readonly formerNames?: ReadonlyMap<string, string> | undefined
 }
@@ -112,7 +115,13 @@ export async function compareFiles(
   // `x_16_old` and `x_16_final` may be two versions, or two subjects like `x_16_north` and `x_16_south`.
   const overlapGroupOf = (name: string): string => periodOf(name).replace(/(?<=\d)\D+$/, '')
   alertOfOverlaps(counted, known, overlapGroupOf, workspace)
-  return { counted, position, formerNames }
+  const series = contents.map((file) => ({
+    name: file.name,
+    id: headId(file),
+    isKnown: known[file.name] === headId(file),
+    original: (copies.get(file) ?? file).name,
+  }))
+  return { counted, position, series, formerNames }
 }
 
 /** Finds the files that stand for an earlier one, such as a copy whose original is gone. */
@@ -207,6 +216,7 @@ function refuseRivals(
         `${file.name} may be another version of ${rival.name}${wasCompared ? ', and has other rows' : ''}`,
         {
           hint: 'Delete the outdated file. If both count, give both a suffix, such as _part1 and _part2.',
+          details: { file: file.name },
         },
       )
     }

@@ -53,6 +53,7 @@ export function checkUsedColumns(
     if (isSeries && drift !== 'warn')
       throw new Fault('column-unknown', `${problem}, but ${nameList(table.columns)}`, {
         hint: 'Upload a corrected file, or set rename on the source, as {NAME IN THE FILE: USUAL NAME}. "drift: warn" reads a missing column as empty.',
+        details: { file: name },
       })
     getOrInsert(gaps, nameList(lacking), []).push(name)
   }

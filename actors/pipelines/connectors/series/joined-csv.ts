@@ -6,7 +6,7 @@ import { Fault } from 'troupe'
 import { familyOf, quoteName, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { mayEndInFooter } from '../../formats/csv.ts'
-import { endsWithoutLabel, mayEndInUnlabelledTotal } from '../../formats/unlabelled-total.ts'
+import { mayEndInTotal } from '../../formats/total-row.ts'
 import type { FormatOptions } from '../../formats/format.ts'
 import type { FileTable, LocalFile, ReadFile } from '../combine-files.ts'
 import type { Table } from '../../data/columns.ts'
@@ -62,7 +62,7 @@ async function joinFiles(
   for (const file of files) {
     workspace.signal.throwIfAborted()
     const bytes = (await stat(file.path)).size > joinedFileBytes ? Buffer.alloc(0) : await readFile(file.path)
-    const header = await headerOf(bytes, joinsEmptyColumns)
+    const header = headerOf(bytes, joinsEmptyColumns)
     let group = groups.at(-1)
     if (header !== undefined && group?.header === header) group.files.push(file)
     else {
@@ -77,13 +77,15 @@ async function joinFiles(
 }
 
 /** The bytes of the first line. Undefined unless the rest of the file can follow the rows of another. */
-async function headerOf(bytes: Buffer, joinsEmptyColumns: boolean): Promise<string | undefined> {
+function headerOf(bytes: Buffer, joinsEmptyColumns: boolean): string | undefined {
   const tail = bytes.subarray(-1024).toString()
-  if (!joinsEmptyColumns && endsWithoutLabel(tail)) return undefined
+  if (!joinsEmptyColumns && /\n[,;\t|].*\s*$/.test(tail)) return undefined
   const line = bytes.toString('latin1', 0, bytes.indexOf('\n') + 1)
   const isWhole = /[,;\t|]/.test(line) && !/\0|^\W*sep=|#/.test(line) && line.split('"').length % 2 === 1
   if (!isWhole || !isUtf8(bytes) || mayEndInFooter(tail)) return undefined
-  return (await mayEndInUnlabelledTotal(tail, () => [bytes.toString()], 1)) ? undefined : line
+  // A file without rows is judged on its own.
+  const hasRows = /[^\s,;|"]/.test(bytes.toString('latin1', line.length, line.length + 1024))
+  return hasRows && !mayEndInTotal(bytes.toString()) ? line : undefined
 }
 
 /** Undefined unless the files read together as the first one reads alone: without remarks, and with the same types. */

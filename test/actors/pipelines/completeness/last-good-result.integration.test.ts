@@ -30,7 +30,7 @@ test('an append, an increment and a new target may be empty', async () => {
     ...copy(csv, { ...table, mode: 'append' }).tasks,
     each: { inputs: ['a'], write: { path: 'out-${run.id}.csv' } },
     fresh: { read: { ...csv, cursor: 'id' } },
-    latest: { inputs: ['fresh'], write: { path: 'latest.sqlite', table: 't', mode: 'replace' } },
+    latest: { inputs: ['fresh'], write: { path: 'latest-${run.id}.sqlite', table: 't', mode: 'replace' } },
   }
   await run({ tasks })
   put('in.csv', 'id\n')
@@ -135,7 +135,7 @@ test('the tasks of an outside scheduler compare their runs', async () => {
   const tasks = {
     ...copy(csv, { path: 'out.csv' }).tasks,
     fresh: { read: { ...csv, cursor: 'id' } },
-    latest: { inputs: ['fresh'], write: table },
+    latest: { inputs: ['fresh'], write: { path: 'latest-${run.id}.csv' } },
   }
   const { path, put } = project({ 'in.csv': 'id\n1\n', 'p.json': JSON.stringify({ name: 'p', tasks }) })
   const lines: string[] = []
