@@ -135,7 +135,7 @@ test.skipIf(!hasChromium)('a failing model is shown, and a taken name is refused
   await page.getByText('There is already a file').waitFor()
 
   await service.call('secret set', { name: 'key', value: 'old' })
-  await ui.goto('access?tab=secrets')
+  await ui.goto('users?tab=secrets')
   await page.getByLabel('Name', { exact: true }).fill('key')
   await page.getByLabel('Value').fill('new')
   await page.getByRole('button', { name: 'Store secret' }).click()

@@ -41,7 +41,7 @@ test.for([
   ['csv', 'id,amount\n', 'no rows'],
   ['csv', 'id,amount\n,\n', 'no rows'],
   ['csv', '', 'no rows'],
-  ['csv', '<html>\n<body>Sign in</body>\n</html>\n', 'none of the columns'],
+  ['csv', 'Service unavailable\nTry again later\n', 'none of the columns'],
   ['json', error, 'none of the columns'],
   ['json', '[]', 'no rows'],
   ['jsonl', error, 'none of the columns', { types: { amount: 'BIGINT' } }],
