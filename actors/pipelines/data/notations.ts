@@ -15,7 +15,7 @@ export const notations: readonly Notation[] = Array.from(patterns, (pattern) => 
 }))
 
 /** Amounts with a plus or a currency sign. Only a declared type tells them from phone numbers and labels. */
-export const declaredAmounts: readonly Notation[] = (['.', ','] as const).map((decimal) => {
+export const declaredAmounts: readonly Notation[] = Array.from(['.', ','] as const, (decimal) => {
   const [digits, space, sign] = [localDigits(decimal), '[ \u00A0\u202F]?', '[-−+]']
   const amount = `(?:\\p{Sc}${space}${digits}|${digits}(?:${space}\\p{Sc})?)`
   const source = `^(?:${sign}?${amount}|\\p{Sc}${space}${sign}${digits}|${amount}-|\\(${amount}\\))$`

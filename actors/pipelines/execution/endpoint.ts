@@ -84,7 +84,7 @@ export async function resolveEndpoint(endpoint: Endpoint, use: Use, scope: Endpo
 /** The format of a file at a URL, if only its extension names it. */
 export function impliedOptions({ name }: Connector, { format, url, path }: Options): Options {
   if (name !== 'http-file' || format !== undefined) return {}
-  const [file = ''] = String(path ?? URL.parse(String(url))?.pathname).split('?')
+  const [file = ''] = (typeof path === 'string' ? path : (URL.parse(String(url))?.pathname ?? '')).split('?')
   const implied = formatOfPath(file)
   return implied === undefined ? {} : { format: implied }
 }

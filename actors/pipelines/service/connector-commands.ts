@@ -86,7 +86,7 @@ export const connectorCommands: readonly AppCommand[] = [
       )
       const pipelines = await listPipelines(node, project, 0)
       return Promise.all(
-        names.toSorted().map(async (name) => ({
+        Array.from(names.toSorted(), async (name) => ({
           ...viewOf(name, await environment.connection(name, undefined)),
           ...usersOf(name, pipelines),
         })),

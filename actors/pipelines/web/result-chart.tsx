@@ -64,6 +64,8 @@ export function ResultChart({ preview: { columns, rows, hasMore } }: { preview: 
   )
 }
 
+const dateOf = (atMs: number): string => new Date(atMs).toLocaleDateString()
+
 interface DayChartProps {
   readonly label: string
   readonly column: Column
@@ -76,7 +78,6 @@ function DayChart({ label, column, days }: DayChartProps): ReactNode {
   const times = days.map(({ day }) => Date.parse(`${day}T00:00`))
   const cells = days.map(({ row }) => row[column.name] ?? null)
   const exact = new Map(cells.map((cell) => [Number(cell), textOf(cell ?? 0, column)]))
-  const dateOf = (atMs: number): string => new Date(atMs).toLocaleDateString()
   const day = isPointing ? 'the day under the pointer' : dateOf(times.at(-1) ?? 0)
   return (
     <figure

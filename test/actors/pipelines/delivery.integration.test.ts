@@ -67,11 +67,11 @@ test.skipIf(python === undefined)(
       await service.call('pipeline notify', { name: 'sales', to: ['boss@example.com'], results: true })
       await run(service)
       await run(service, 'city,amount,secret\n')
-      await expect.poll(() => mails().length, eventually).toBe(3)
+      await expect.poll(() => mails().length, eventually).toBe(4)
     }
     await using service = await serveInProcess(options)
     await run(service)
-    await expect.poll(() => mails().length, eventually).toBe(6)
+    await expect.poll(() => mails().length, eventually).toBe(7)
     const results = mails().filter((mail) => mail.includes('sales.xlsx'))
     expect(results.map((mail) => /^To: (.*)/m.exec(mail)?.[1])).toEqual([
       'boss@example.com',

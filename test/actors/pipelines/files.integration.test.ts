@@ -151,7 +151,7 @@ test.each([
   ['a.csv', Buffer.concat([Buffer.from('a\ncafé\n'), Buffer.from('café\n', 'latin1')]), 'only partly UTF-8'],
   ['a.json', '[{"a": 1},]', 'not valid JSON'],
   ['a.json', '[NaN,]', 'not valid JSON'],
-  ['a.csv.gz', 'a,b', 'a.csv.gz: The file cannot be unpacked'],
+  ['a.csv.gz', Buffer.from('1f8b0800', 'hex'), 'a.csv.gz: The file cannot be unpacked'],
   ['a.xlsx', 'a,b', 'cannot be read as XLSX'],
   ['a.parquet', 'a,b', 'cannot be read as Parquet'],
 ])('names the problem of %s with %j', async (path, content, message) => {

@@ -37,12 +37,12 @@ test.skipIf(!hasChromium)('a reader sees right figures, or that they are old', a
     'pipeline-reports',
   )
   const { page } = owner
-  page.on('dialog', (dialog) => void dialog.accept())
   const click = (name) => page.getByRole('button', { name, exact: true }).click()
-  const ends = (status, lastRun) =>
-    expect
+  async function ends(status, lastRun) {
+    await expect
       .poll(() => service.call('pipeline show', { name: 'sales' }), eventually)
       .toMatchObject({ lastRun, status })
+  }
   let run = 0
   async function add(day, text, status = 'succeeded') {
     await page
@@ -73,6 +73,7 @@ test.skipIf(!hasChromium)('a reader sees right figures, or that they are old', a
   await add(4, 'paid,amount\n', 'failed')
   await expectTotals([100, 200, 300], true)
   await click('Accept this run')
+  await page.getByRole('dialog').getByRole('button', { name: 'Accept this run' }).click()
   await ends('succeeded', run)
   await expectTotals([100, 200, 300])
   await add(1, fileOf(1, 150))
@@ -99,7 +100,10 @@ test.skipIf(!hasChromium)('a reader sees right figures, or that they are old', a
     await reader.page.getByText('orders on 3/15/2026: 2').waitFor()
     const chart = await reader.page.getByRole('img', { name: 'total by day' }).boundingBox()
     await expect.poll(() => reader.page.evaluate(`labels['3/13/2026']`)).toBeDefined()
-    await reader.page.mouse.move(chart.x + (await reader.page.evaluate(`labels['3/13/2026']`)), chart.y + 50)
+    await reader.page.mouse.move(
+      chart.x + Number(await reader.page.evaluate(`labels['3/13/2026']`)),
+      chart.y + 50,
+    )
     await reader.page.getByText('total on the day under the pointer: 300.50').waitFor()
     await reader.page.mouse.move(0, 0)
   }

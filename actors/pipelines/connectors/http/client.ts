@@ -147,7 +147,8 @@ export class ApiClient {
   ): Promise<{ status: number; headers: Headers; body: AsyncIterable<Uint8Array> | null }> {
     const signal = this.#signal
     const own = await fetch(url, { ...init, signal, redirect: 'manual' })
-    const target = new URL((redirectStatuses.has(own.status) && own.headers.get('location')) || url, url)
+    const location = redirectStatuses.has(own.status) ? own.headers.get('location') : null
+    const target = new URL(location ?? url, url)
     if (this.#options.isFile !== true || target.origin === url.origin) return own
     await own.body?.cancel()
     const body = await followRedirect(target, { isFromPublic: await hasPublicHost(url), signal })

@@ -75,13 +75,13 @@ export async function withoutBadFiles(
   }
 }
 
+const rowsOf = (group: readonly FileTable[]): number => group.reduce((sum, { table }) => sum + table.rows, 0)
+
 /** The columns that most rows have. */
 function commonestColumns(
   tables: readonly FileTable[],
   columns: ReadonlyMap<FileTable, readonly Column[]>,
 ): readonly Column[] {
-  const rowsOf = (group: readonly FileTable[]): number =>
-    group.reduce((sum, { table }) => sum + table.rows, 0)
   const groups = Map.groupBy(tables, (each) => JSON.stringify(columns.get(each)?.map(({ name }) => name)))
   const [first] = [...groups.values()].toSorted((a, b) => rowsOf(b) - rowsOf(a))[0] ?? []
   return (first && columns.get(first)) ?? []

@@ -175,13 +175,13 @@ test.for([
 ])('asks about the last row "%s" after %i records in %s', async ([label, count, name]) => {
   const random = seededRandom(count)
   const { read, put, write } = project()
-  async function store(file, hasTotal, error = 0) {
-    const rows = Array.from({ length: count }, (_, row) => ({
+  async function store(file: string, hasTotal: boolean, error: number = 0) {
+    const rows: { text: string; n: number; cents: number }[] = Array.from({ length: count }, (_, row) => ({
       text: `Zahlung ${file} ${row}`,
       n: 1 + Math.floor(random() * 9),
       cents: Math.floor(random() * 900_000) - 100_000,
     }))
-    const sum = (key) => rows.reduce((total, row) => total + row[key], 0)
+    const sum = (key: 'n' | 'cents'): number => rows.reduce((total, row) => total + row[key], 0)
     if (hasTotal) rows.push({ text: label, n: sum('n') + error, cents: sum('cents') })
     const records = rows.map(({ cents, ...row }) => ({ ...row, amount: cents / 100 }))
     if (file.endsWith('xlsx')) return write({ path: file }, records)

@@ -276,7 +276,7 @@ test.for(Object.keys(inEncoding))(
       's_2.csv': inEncoding[encoding](sales(0)),
     })
     const tasks = {
-      a: { read: { ...named, cursor: 'id' } },
+      a: { read: { ...named, cursor: 'id' }, allowEmpty: true },
       load: { inputs: ['a'], write: { path: 'out.sqlite', table: 't', mode: 'append' } },
     }
     const runs = [await run({ tasks })]
