@@ -27,7 +27,7 @@ export function ResultChart({ preview: { columns, rows, hasMore } }: { preview: 
     // The server has converted instants to the pipeline's time zone.
     const days = rows.map((row) => ({ row, day: midnight.exec(row[key.name] as string)?.[1] ?? '' }))
     if (days.some(({ day }) => day === '')) return null
-    const sorted = days.toSorted((a, b) => a.day.localeCompare(b.day))
+    const sorted = withGaps(days.toSorted((a, b) => a.day.localeCompare(b.day)))
     // Each measure has its own axis, because a count and an amount have different units.
     return (
       <Grid min={420}>
@@ -64,7 +64,17 @@ export function ResultChart({ preview: { columns, rows, hasMore } }: { preview: 
   )
 }
 
-const dateOf = (atMs: number): string => new Date(atMs).toLocaleDateString()
+/** In daily figures, a line across a missing day would show a value for it. Weeks and months have no gaps. */
+function withGaps(days: DayChartProps['days']): DayChartProps['days'] {
+  const after = days.map(({ day }) => new Date(Date.parse(day) + 86_400_000).toISOString().slice(0, 10))
+  if (!days.some(({ day }, index) => day === after[index - 1])) return days
+  return days.flatMap((each, index) => {
+    const next = after[index] ?? ''
+    return (days[index + 1]?.day ?? next) === next ? [each] : [each, { day: next, row: {} }]
+  })
+}
+
+const dateOf = (atMs: number): string => new Date(atMs).toLocaleDateString(undefined, { dateStyle: 'short' })
 
 interface DayChartProps {
   readonly label: string
@@ -77,7 +87,9 @@ function DayChart({ label, column, days }: DayChartProps): ReactNode {
   // The axis has its ticks at the browser's midnight, so the points are there too.
   const times = days.map(({ day }) => Date.parse(`${day}T00:00`))
   const cells = days.map(({ row }) => row[column.name] ?? null)
-  const exact = new Map(cells.map((cell) => [Number(cell), textOf(cell ?? 0, column)]))
+  const exact = new Map(
+    cells.flatMap((cell) => (cell === null ? [] : [[Number(cell), textOf(cell, column)]])),
+  )
   const day = isPointing ? 'the day under the pointer' : dateOf(times.at(-1) ?? 0)
   return (
     <figure

@@ -96,12 +96,12 @@ test.skipIf(!hasChromium)('a reader sees right figures, or that they are old', a
       }
     }`)
     await expectTotals([150, 200, 300, 500])
-    await reader.page.getByText('total on 3/15/2026: 500.50').waitFor()
-    await reader.page.getByText('orders on 3/15/2026: 2').waitFor()
+    await reader.page.getByText('total on 3/15/26: 500.50').waitFor()
+    await reader.page.getByText('orders on 3/15/26: 2').waitFor()
     const chart = await reader.page.getByRole('img', { name: 'total by day' }).boundingBox()
-    await expect.poll(() => reader.page.evaluate(`labels['3/13/2026']`)).toBeDefined()
+    await expect.poll(() => reader.page.evaluate(`labels['3/13/26']`)).toBeDefined()
     await reader.page.mouse.move(
-      chart.x + Number(await reader.page.evaluate(`labels['3/13/2026']`)),
+      chart.x + Number(await reader.page.evaluate(`labels['3/13/26']`)),
       chart.y + 50,
     )
     await reader.page.getByText('total on the day under the pointer: 300.50').waitFor()
