@@ -12,6 +12,7 @@ export const newestFormatLevel = 10
  */
 export const formatLevels = {
   idSecrets: 10,
+  statePatches: 10,
   roomAttributeRequests: 10,
   markedCreations: 10,
   storedDeadLetters: 10,

@@ -6,3 +6,16 @@ export function setOwn(record: Record<string, unknown>, key: string, value: unkn
     Object.defineProperty(record, key, { value, enumerable: true, writable: true, configurable: true })
   else record[key] = value
 }
+
+export const inspectCustom: symbol = Symbol.for('nodejs.util.inspect.custom')
+
+/** Getters and `inspectCustom` methods of the runtime that stand for a plain value, and run no code of an app. */
+export const valueGetters: WeakSet<object> = new WeakSet()
+
+/** Like `Object.getOwnPropertyDescriptor`, except that a property with one of the `valueGetters` has its value. */
+export function ownProperty(object: object, key: PropertyKey): PropertyDescriptor | undefined {
+  const property = Object.getOwnPropertyDescriptor(object, key)
+  // oxlint-disable-next-line typescript/unbound-method
+  const get = property?.get
+  return get !== undefined && valueGetters.has(get) ? { value: get(), enumerable: true } : property
+}

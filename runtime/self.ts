@@ -52,7 +52,9 @@ export class ActorSelf implements Self {
   }
 
   set state(state: unknown) {
-    writable(this, this.#cell, 'replace the state').state = state
+    const cell = writable(this, this.#cell, 'replace the state')
+    if (cell.atomic === undefined) cell.state = state
+    else cell.atomic.assignState(state)
   }
 
   get ref(): Ref {

@@ -1,5 +1,5 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
-import { fieldCount, parseCommit, sharedObjectsFormat } from './commit-schema.ts'
+import { parseCommit, patchFormat, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -21,6 +21,8 @@ import type {
 
 /** MessagePack's bytes for null, and for a short array, to which its length is added. */
 const [nil, shortArray] = [0xc0, 0x90]
+/** The number of fields up to the cause. A commit with a later field must bring its cause along. */
+const fieldsWithCause = 10
 
 /**
  * Stands for a ref until the shared objects are restored. A stored Set may have two refs to one path. They can now be
@@ -68,11 +70,11 @@ export class BodyCodec implements CommitCodec {
   withCause(body: Uint8Array, cause: CommitCause): Uint8Array {
     // A body begins with a byte of flags and the header of its array.
     const last = this.#causeEncoder.encode([cause], 1).bytes.subarray(2)
-    const lastAt = body.byteLength + fieldCount - 1 - ((body[1] ?? 0) - shortArray)
+    const lastAt = body.byteLength + fieldsWithCause - 1 - ((body[1] ?? 0) - shortArray)
     if (lastAt + last.byteLength > recordBytesMax) return body
     const longer = Buffer.allocUnsafe(lastAt + last.byteLength)
     longer.set(body)
-    longer[1] = shortArray + fieldCount
+    longer[1] = shortArray + fieldsWithCause
     for (let index = body.byteLength; index < lastAt; index++) longer[index] = nil
     longer.set(last, lastAt)
     return new Uint8Array(longer.buffer, longer.byteOffset, longer.byteLength)
@@ -119,6 +121,12 @@ export class BodyCodec implements CommitCodec {
     if (replies !== undefined) row[7] = replies.map((reply) => this.#all(reply, attempt))
     if (converted !== undefined) row[8] = this.#state(converted, attempt)
     if (commit.cause !== undefined) row[9] = commit.cause
+    if (commit.patch !== undefined)
+      row[10] = [
+        patchFormat,
+        this.#encoder.admitState(commit.patch.changes, attempt),
+        this.#admit(commit.patch.removed ?? null, attempt),
+      ]
     for (let index = 0; index < row.length; index++) row[index] ??= null
     return row
   }

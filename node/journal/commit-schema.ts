@@ -4,10 +4,13 @@ import type {
   Commit,
   JournalEvent,
   ReliableMessage,
+  StatePatch,
   TimerChange,
 } from '../../runtime/contracts/commit.ts'
 
-export const fieldCount = 10
+const fieldCount = 11
+/** The version of a patch's entries. */
+export const patchFormat = 1
 /** The version of the list that follows a state with shared objects. It fixes how the objects are numbered. */
 export const sharedObjectsFormat = 1
 
@@ -16,7 +19,7 @@ type Row = readonly unknown[]
 /** @throws {Error} describing the first violation */
 export function parseCommit(row: Row): Commit {
   check(row.length <= fieldCount, `it has ${row.length} fields, there are ${fieldCount}`)
-  const [events, state, timers, sender, sent, arrived, handled, replies, converted, cause] = row
+  const [events, state, timers, sender, sent, arrived, handled, replies, converted, cause, patch] = row
   return {
     ...(isGiven(events) && { events: rowsOf(events, 'events').map(eventOf) }),
     ...(isGiven(state) && { state: stateOf(rowOf(state, 'the state')) }),
@@ -28,6 +31,21 @@ export function parseCommit(row: Row): Commit {
     ...(isGiven(replies) && { replies: rowsOf(replies, 'replies').map(replyOf) }),
     ...(isGiven(converted) && { converted: stateOf(rowOf(converted, 'the converted state')) }),
     ...(isGiven(cause) && { cause: causeOf(rowOf(cause, 'the cause')) }),
+    ...(isGiven(patch) && { patch: patchOf(rowOf(patch, 'the patch')) }),
+  }
+}
+
+/** Its changes are checked when they are applied. */
+function patchOf([format, changes, removed]: Row): StatePatch {
+  check(
+    format === patchFormat,
+    `its patch does not have format ${patchFormat}, which this version of Troupe reads`,
+  )
+  return {
+    changes: rowsOf(changes, 'changes') as unknown as StatePatch['changes'],
+    ...(isGiven(removed) && {
+      removed: rowOf(removed, 'removed fields').map((one) => textOf(one, 'a field')),
+    }),
   }
 }
 

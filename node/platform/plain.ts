@@ -3,6 +3,7 @@ import { types } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
+import { ownProperty } from '../../runtime/own-property.ts'
 
 export interface PlainBounds {
   /** Maximum nesting depth. */
@@ -178,7 +179,7 @@ function ownText(value: object, key: string): string {
 
 /** Reads an own property without invoking getters. */
 function ownValue(value: object, key: string): unknown {
-  const property = Object.getOwnPropertyDescriptor(value, key)
+  const property = ownProperty(value, key)
   if (property === undefined) return null
   return 'value' in property ? (property.value as unknown) : getterMark
 }

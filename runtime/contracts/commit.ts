@@ -33,6 +33,32 @@ export interface ReliableMessage {
  */
 export type SharedObjects = readonly (readonly [repeat: number, first: number])[]
 
+/** A run of old items, a changed old item, or a new item. */
+export type ListPart =
+  | readonly [start: number, count: number]
+  | readonly [position: number, change: Change]
+  | readonly [item: unknown]
+
+/** Turns one value into another. `keys` is for an object or a Map, and `members` for a Set. Both remove before they add. */
+export type Change =
+  | readonly [kind: '=', value: unknown]
+  | readonly [kind: 'text', keptStart: number, inserted: string, keptEnd: number]
+  | readonly [kind: 'list', parts: readonly ListPart[]]
+  | readonly [kind: 'members', added: readonly unknown[], removed: readonly unknown[]]
+  | readonly [
+      kind: 'keys',
+      changes: readonly (readonly [key: unknown, change: Change])[],
+      removed: readonly unknown[],
+    ]
+
+/** Leads from the last saved state, as it was written and patched, to the next. */
+export interface StatePatch {
+  /** One for each handler, in order. */
+  readonly changes: readonly Change[]
+  /** As in a saved state. */
+  readonly removed?: readonly string[] | undefined
+}
+
 /** The state is applied first, then the other fields in declaration order. A `whole` record or snapshot is applied to empty state. */
 export interface Commit {
   readonly events?: readonly JournalEvent[]
@@ -61,6 +87,8 @@ export interface Commit {
   readonly converted?: NonNullable<Commit['state']>
   /** Set where a message has changed the state of an entity. It is only shown, and never applied. */
   readonly cause?: CommitCause
+  /** Instead of `state`, in a `commit` record of a large entity without events. */
+  readonly patch?: StatePatch
 }
 
 /** In a transaction, `message` lists all that the entity has handled. */

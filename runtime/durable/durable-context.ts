@@ -127,6 +127,8 @@ export interface AtomicContext {
   isOpenFor(envelope: Envelope | undefined): boolean
   /** `self.state` for code that runs on behalf of this message. */
   stateFor(envelope: Envelope | undefined): unknown
+  /** `self.state = …` in a handler. */
+  assignState(state: unknown): void
   /** Between messages, appends what is staged, in a record that replaces all earlier ones unless those have events. */
   rewrite(): void
   /**

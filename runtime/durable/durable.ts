@@ -11,6 +11,7 @@ import { CommitLog } from './writes/commit-log.ts'
 import { GatedWrites } from './writes/gated-writes.ts'
 import { StuckWork } from './reliable/stuck-work.ts'
 import { isConnectionTimer } from './room-context.ts'
+import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
 import type { RoomContext } from './room-context.ts'
 import type { Cell } from '../cell.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
@@ -178,6 +179,8 @@ export class Durable implements DurableContext, LogOwner {
     const { epoch, seq, wakeMs = Number.NaN, hasData } = this.#log
     const { snapshotSeq } = this.stored
     this.room?.stop()
+    const current = this.stored.current()
+    expandPreparedPatch(this.deliveryState, current, this.durability.codec)
     return {
       ...(this.room && { transient: this.room.carryTransient() }),
       epoch,
@@ -187,7 +190,7 @@ export class Durable implements DurableContext, LogOwner {
       hasData,
       duties: this.deliveryState.capture(),
       shared: findSharedObjects(this.#cell.state),
-      removed: this.stored.current().removed,
+      removed: current.removed,
     }
   }
 

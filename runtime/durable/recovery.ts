@@ -12,6 +12,7 @@ import { claimingSource, rebuildState } from './state/replay.ts'
 import { numberingSpan } from '../contracts/journal.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { openResources } from '../lifecycle/resources.ts'
+import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
 import type { Cell } from '../cell.ts'
 import type { CapturedDurable, Durability } from './durable-context.ts'
 
@@ -161,6 +162,7 @@ async function recovered(
     )
     invariant(source.claim !== undefined, 'A recovery has not claimed its records')
     const { state, deliveryState, hasData } = replay
+    expandPreparedPatch(deliveryState, replay.written, codec)
     // Deleted records do not count towards the next snapshot.
     const snapshotSeq = replay.seq === 0 ? source.claim.seq : replay.snapshotSeq
     const found = { ...source.claim, snapshotSeq, wakeMs: deliveryState.wakeMsAfter([]), duties: {}, hasData }

@@ -1,5 +1,6 @@
 // Sanitizes fault details into bounded plain data that is safe to print and serialize.
 import { escapeText } from './escape.ts'
+import { ownProperty } from '../own-property.ts'
 
 // Not imported, because faults are also used in browsers, which cannot detect a proxy.
 const types = 'process' in globalThis ? process.getBuiltinModule?.('node:util').types : undefined
@@ -65,7 +66,7 @@ function members(value: object, depth: number): FaultDetail {
 }
 
 function ownValue(value: object, key: string): unknown {
-  return Object.getOwnPropertyDescriptor(value, key)?.value
+  return ownProperty(value, key)?.value
 }
 
 function isList(value: FaultDetail): value is readonly FaultDetail[] {

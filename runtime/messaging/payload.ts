@@ -1,6 +1,7 @@
 // Strict mode: validates that payloads are serializable, and freezes them.
 import { escapeText } from '../faults/escape.ts'
 import { describeUnsupported, payloadKind } from './payload-kind.ts'
+import { inspectCustom, ownProperty, valueGetters } from '../own-property.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 
 /** Maximum nesting depth; the codec and most consumers recurse. */
@@ -69,12 +70,14 @@ class PayloadValidator {
   }
 
   #checkProperty(level: Level, key: PropertyKey): string | undefined {
+    if (key === inspectCustom && valueGetters.has(ownProperty(level.contents, key)?.value as object))
+      return undefined
     if (level.kind === 'list' && key === 'length') return checkListEnd(level)
     if (level.kind === 'record' || level.kind === 'list') {
       const problem = checkKey(level, key)
       if (problem !== undefined) return problem
     }
-    const property = Object.getOwnPropertyDescriptor(level.contents, key)
+    const property = ownProperty(level.contents, key)
     if (property === undefined || !('value' in property)) return 'an accessor property'
     if (property.enumerable !== true) return 'a property that is not enumerable'
     return this.#enter(property.value)
@@ -145,7 +148,7 @@ export function freezeDeep<T>(value: T, isRef: IsRef): T {
 
 function pushContents(level: Level, waiting: unknown[]): void {
   for (const key of level.keys) {
-    const content: unknown = Object.getOwnPropertyDescriptor(level.contents, key)?.value
+    const content: unknown = ownProperty(level.contents, key)?.value
     if (typeof content === 'object' && content !== null) waiting.push(content)
   }
 }

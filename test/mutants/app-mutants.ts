@@ -30,7 +30,7 @@ export const appMutants = [
   {
     name: 'a failed message keeps its change',
     file: 'runtime/durable/atomic/atomic.ts',
-    find: 'cell.state = this.#decode(this.#committed)',
+    find: 'cell.state = this.#saved.undo()',
     plant: 'void 0',
     seenAs: /a query for seat|deep-equal/,
   },

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { configureGlobal } from 'fast-check'
 import { expect, vi } from 'vitest'
 
+if (process.env['TEST_PATCHES'] === '1') await import('./force-patches.ts')
 configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) })
 // The previous file in this worker may have left fake timers installed.
 vi.useRealTimers()

@@ -14,14 +14,7 @@ import { isActive } from '../../features/workflows/history.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { canAnswerMeanwhile, chooseTable } from '../../features/queries/versions/table-choice.ts'
 import { TypeFindings } from './findings.ts'
-import {
-  indexProblem,
-  loadProblem,
-  outdatedRow,
-  shapeProblems,
-  sizeProblem,
-  viewProblem,
-} from './state-checks.ts'
+import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../../runtime/definition-options.ts'
@@ -205,7 +198,6 @@ class ReleaseCheck {
         ? { level: 'warning', claim: 'have a random index value until "troupe migrate" stores it' }
         : indexed,
     )
-    add(sizeProblem(definition, replay.state, store.codec))
     add(viewProblem(definition, replay.state, entityKeyOf(id) ?? ''))
     const body = bodyOfWorkflow(definition)
     if (body === undefined) {

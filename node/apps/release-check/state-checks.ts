@@ -8,7 +8,6 @@ import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { indexFieldsMax } from '../../features/queries/query-sql.ts'
-import { largeStateBytes } from '../../../runtime/durable/state/stored-state.ts'
 import { decodeFields, withoutFields } from '../../features/queries/indexes/row-data.ts'
 import type { Viewer } from '../../../runtime/actor.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
@@ -40,21 +39,6 @@ const failure = (claim: string): Problem => ({
   level: 'failure',
   claim: `${claim} (raise version, and give an upgrade)`,
 })
-
-export function sizeProblem(
-  { keepsState, version }: ActorDefinition,
-  data: unknown,
-  codec: CommitCodec,
-): Problem | undefined {
-  if (
-    !keepsState ||
-    codec.encode({ state: { version, data } }, 'measure the state').length <= largeStateBytes
-  )
-    return undefined
-  return warning(
-    `have a state of more than ${largeStateBytes / 1_024} KiB, which each change stores whole (use events, or one entity for each item)`,
-  )
-}
 
 /** Only top-level fields get their defaults, and nothing converts a field whose type or name has changed. */
 export function* shapeProblems(

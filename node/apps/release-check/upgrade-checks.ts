@@ -4,6 +4,7 @@ import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { appliedTo, commitOf, journalSource } from '../../../runtime/durable/state/replay.ts'
 import { isRecord } from '../../../runtime/durable/state/state-fields.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
+import { patchedState } from '../../../runtime/durable/state/patches/apply.ts'
 import type { Commit, JournalEvent } from '../../../runtime/contracts/commit.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { StoredActor } from '../../../runtime/durable/state/replay.ts'
@@ -15,7 +16,8 @@ export async function upgradeProblem(
 ): Promise<Problem | undefined> {
   const last: { state?: Commit['state']; events: JournalEvent[] } = { events: [] }
   await journalSource(journal, entity.id)('snapshot', (record) => {
-    const { converted, state = converted, events = [] } = commitOf(codec, record)
+    const { converted, state = converted, events = [], patch } = commitOf(codec, record)
+    if (patch !== undefined && last.state !== undefined) last.state = patchedState(last.state, patch)
     if (state !== undefined) Object.assign(last, { state, events: [] })
     if (record.kind === 'commit') last.events.push(...events)
   })

@@ -99,6 +99,28 @@ export class ClusterReader implements RecordReader {
     return new Promise((resolve) => void this.#waiters.add(resolve))
   }
 
+  /** An actor's committed records from a number on, apart from the pages. Waits for an owner like `page`. */
+  async *recordsFrom(id: string, from: number): AsyncGenerator<JournalRecord, void, void> {
+    let outageSinceMs: number | undefined
+    for (let seq = from - 1; ;) {
+      let records: readonly JournalRecord[]
+      try {
+        const cluster = this.#cluster
+        const source = cluster && (ownerOf(cluster, id) ?? cluster.member)
+        if (source === 0) throw eventsUnavailable(`"${id}" has no owner`)
+        records = ((await this.#request(source ?? 0, { read: [[id, seq]] })) as ActorRecords)[0] ?? []
+      } catch (error) {
+        if (this.isClosed) return
+        outageSinceMs = this.#failed(error, outageSinceMs ?? this.#context.clock.now())
+        await this.#pause()
+        continue
+      }
+      if (records.length === 0) return
+      yield* records
+      seq = records.at(-1)?.seq ?? seq
+    }
+  }
+
   wake(): void {
     this.#endPause()
   }
@@ -252,8 +274,8 @@ export class ClusterReader implements RecordReader {
     )
       return
     try {
-      const { state, events } = commitOf(this.#context.codec, record)
-      if ((state ?? events) === undefined) this.deleted.set(id, seq)
+      const { state, events, patch } = commitOf(this.#context.codec, record)
+      if ((state ?? events ?? patch) === undefined) this.deleted.set(id, seq)
     } catch {
       // The consumer's policy decides about an unreadable record.
     }

@@ -7,13 +7,13 @@ import { compileFilter } from './event-filter.ts'
 import { isRewrite } from '../../../runtime/durable/state/replay.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
-import type { FeedPage } from '../../../runtime/contracts/journal.ts'
 import type { EventFilter, CompiledFilter } from './event-filter.ts'
 import type { From } from './position.ts'
 import type { ClusterReaderContext } from './cluster-reader.ts'
 import type { RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 import { CursorArchive, cursorBatch } from './cursor-archive.ts'
+import { SavedStates } from './saved-states.ts'
 
 /** Filters and range of an event stream. */
 export interface EventOptions extends EventFilter {
@@ -107,31 +107,27 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     // A stream does not declare what it wants, and may be after the deletions of entities without events.
     const { withoutEvents } = this.#filter
     if (withoutEvents !== undefined) this.#context.warn?.(`${withoutEvents.message}. ${withoutEvents.hint}`)
+    const { statesOf } = this.#filter
+    const states = statesOf && new SavedStates(this.#context, statesOf)
     let isEmpty = true
     for (let page = await reader.page(); page !== undefined; page = await reader.page()) {
-      for (const event of this.#eventsOf(
-        page,
-        reader instanceof JournalReader ? reader.tipAtLastGap : Infinity,
-      )) {
-        if (reader.isClosed) return
-        isEmpty = false
-        yield event
+      const tipAtLastGap = reader instanceof JournalReader ? reader.tipAtLastGap : Infinity
+      for (const record of page.records) {
+        if (!this.#filter.matches(record)) continue
+        if (record.position >= tipAtLastGap && isRewrite(this.#context.codec, record)) continue
+        if (states !== undefined) await states.prepare(record, reader)
+        for (const stored of eventsOf(record, this.#context.codec, states)) {
+          const event = upcasted(stored, this.#upcast)
+          if (reader.isClosed) return
+          if (event === undefined) continue
+          isEmpty = false
+          yield event
+        }
       }
       if (archive !== undefined && reader instanceof ClusterReader) await archiveCursors(reader, archive)
     }
     const isWholeHistory = this.#options.live !== true && this.#options.from === undefined && !reader.isClosed
     if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
-  }
-
-  *#eventsOf({ records }: FeedPage, tipAtLastGap: number): Generator<RecordedEvent, void, void> {
-    for (const record of records) {
-      if (!this.#filter.matches(record)) continue
-      if (record.position >= tipAtLastGap && isRewrite(this.#context.codec, record)) continue
-      for (const event of eventsOf(record, this.#context.codec, this.#filter.statesOf)) {
-        const now = upcasted(event, this.#upcast)
-        if (now !== undefined) yield now
-      }
-    }
   }
 }
 

@@ -3,6 +3,7 @@ import { eventsOf, upcasted } from './recorded-event.ts'
 import { isThenable, whenSettled } from '../../../runtime/thenable.ts'
 import { JournalReader } from '../../cluster/commit-feed/journal-reader.ts'
 import { isRewrite } from '../../../runtime/durable/state/replay.ts'
+import { SavedStates } from './saved-states.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fault } from '../../../runtime/fault.ts'
@@ -10,6 +11,7 @@ import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { Progress, CheckpointStore, CheckpointContext } from './checkpoint-store.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 import type { CompiledFilter } from './event-filter.ts'
+import type { RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
 
 const slowHandlerMs = 60_000
 
@@ -30,10 +32,12 @@ export class Fold {
   /** Cluster scope only: records since the checkpoint, because a second read would order them differently. */
   #recent: JournalRecord[] = []
   #recentBytes = 0
+  readonly #states: SavedStates | undefined
   #abort: (fault: Fault) => void = () => {}
 
   constructor(options: FoldOptions, progress: Progress) {
     this.#options = options
+    this.#states = options.filter.statesOf && new SavedStates(options.context, options.filter.statesOf)
     this.#progress = { ...progress }
     this.#checkpoint = options.record.pack(progress)
   }
@@ -62,6 +66,11 @@ export class Fold {
     return this.#recentBytes
   }
 
+  /** Call before `pendingEvents`. Undefined if there is nothing to wait for. @throws {Fault} those of the journals */
+  prepare(record: JournalRecord, reader: RecordReader): Promise<void> | undefined {
+    return this.#options.filter.matches(record) ? this.#states?.prepare(record, reader) : undefined
+  }
+
   /** The events of a record that are not applied yet. @throws {Fault} `frame-malformed` */
   pendingEvents(record: JournalRecord): RecordedEvent[] {
     const { context, filter } = this.#options
@@ -69,7 +78,7 @@ export class Fold {
     const { actors, tipAtLastGap = 0 } = this.#progress
     if (actors === undefined && record.position >= tipAtLastGap && isRewrite(context.codec, record)) return []
     const done = this.#processedEvents(record)
-    return eventsOf(record, context.codec, filter.statesOf).filter(({ index }) => index >= done)
+    return eventsOf(record, context.codec, this.#states).filter(({ index }) => index >= done)
   }
 
   /** Applies an event if it has a handler. If this throws, call `undo`: the state may be partly modified. */
@@ -108,13 +117,14 @@ export class Fold {
    * Restores the state from before the last attempted event by replaying from the checkpoint.
    * @throws if a handler fails during replay; the fold is then reset to the checkpoint
    */
-  async undo(): Promise<void> {
+  async undo(reader: RecordReader): Promise<void> {
     const before = this.#progress
     const { next, index, tipAtLastGap = 0 } = before
     this.reset()
     this.noteGap(tipAtLastGap)
     try {
       await this.#replay(
+        reader,
         index > 0 ? next + 1 : next,
         (event) => event.position === next && event.index >= index,
       )
@@ -142,18 +152,23 @@ export class Fold {
     return last?.[0] === seq ? last[1] + 1 : 0
   }
 
-  async #replay(until: number, isBeyond: (event: RecordedEvent) => boolean): Promise<void> {
+  async #replay(
+    source: RecordReader,
+    until: number,
+    isBeyond: (event: RecordedEvent) => boolean,
+  ): Promise<void> {
     const { context, filter } = this.#options
-    if (this.#progress.actors !== undefined) {
-      const records = this.#recent.filter(({ position }) => position < until)
-      for (const event of records.flatMap((record) => this.pendingEvents(record)))
-        if (!isBeyond(event)) await this.apply(event)
-      return
+    const applyAll = async (records: readonly JournalRecord[]): Promise<void> => {
+      for (const record of records) {
+        await this.prepare(record, source)
+        for (const event of this.pendingEvents(record)) if (!isBeyond(event)) await this.apply(event)
+      }
     }
+    if (this.#progress.actors !== undefined)
+      return await applyAll(this.#recent.filter(({ position }) => position < until))
     const reader = new JournalReader(context, { from: this.#progress.next, until, tags: filter.tags })
     for (let page = await reader.page(); page !== undefined; page = await reader.page())
-      for (const event of page.records.flatMap((record) => this.pendingEvents(record)))
-        if (!isBeyond(event)) await this.apply(event)
+      await applyAll(page.records)
   }
 
   async #handle(event: RecordedEvent): Promise<boolean> {

@@ -208,6 +208,10 @@ export class Projection<S = unknown> implements AsyncDisposable {
   async #take(record: JournalRecord): Promise<void> {
     if (this.#reader instanceof ClusterReader && this.#fold.retain(record) > retainedBytesMax)
       this.#isSaveDue = true
+    const preparing = this.#fold.prepare(record, this.#reader)
+    if (preparing !== undefined) await preparing
+    // The earlier records of a patch may be unread, so the next start must take this record again.
+    if (preparing !== undefined && this.#reader.isClosed) return
     for (const event of await this.#eventsOf(record)) {
       if (this.#reader.isClosed) return
       await this.#apply(event)
@@ -252,7 +256,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
 
   async #undo(event: RecordedEvent): Promise<void> {
     try {
-      await this.#fold.undo()
+      await this.#fold.undo(this.#reader)
     } catch (error) {
       throw failed(this.name, event, error)
     }

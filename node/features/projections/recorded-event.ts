@@ -1,16 +1,15 @@
 // Decodes and upcasts the events in journal records.
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
-import { isForgetting, Replay } from '../../../runtime/durable/state/replay.ts'
+import { isForgetting } from '../../../runtime/durable/state/replay.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { revertedEvent } from '../../../runtime/durable/system-messages.ts'
-import { entityKeyOf, storedEntity } from '../../journal/walk.ts'
 import { payloadForReader } from '../../../runtime/durable/state/shared-objects.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { OldEvent } from '../../../runtime/actor.ts'
 import type { CommitCodec, JournalEvent } from '../../../runtime/contracts/commit.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { FilterDefinition, UpcastEvent } from './event-filter.ts'
+import type { SavedStates } from './saved-states.ts'
 
 /** The synthetic event that marks the deletion of an actor's history. */
 export const forgottenName = '$forgotten'
@@ -40,11 +39,7 @@ export interface RecordedEvent<P = unknown> {
 export type Upcast = (event: OldEvent) => UpcastEvent | undefined
 
 /** All events of a record, as they were written. @throws {Fault} `frame-malformed` */
-export function eventsOf(
-  record: JournalRecord,
-  codec: CommitCodec,
-  statesOf?: ActorDefinition,
-): RecordedEvent[] {
+export function eventsOf(record: JournalRecord, codec: CommitCodec, states?: SavedStates): RecordedEvent[] {
   const { position, id, seq, atMs, tags, kind, body } = record
   const commit = codec.decode(body)
   const events = (commit.events ?? []).map((event): JournalEvent => [
@@ -54,14 +49,9 @@ export function eventsOf(
   ])
   const end: JournalEvent[] =
     isForgetting(kind, commit) && !isKeyStream(id) ? [[forgottenName, undefined, 1]] : []
-  // After a rollback, a newer release's conversion does not count.
-  const isUsable = (commit.converted?.version ?? 0) <= (statesOf?.version ?? 0)
-  const saved = commit.state ?? (isUsable ? commit.converted : undefined)
-  if (statesOf !== undefined && saved !== undefined && entityKeyOf(id) !== undefined) {
-    const replay = new Replay(storedEntity(statesOf, id), 'snapshot')
-    replay.take({ kind: 'whole', seq }, { state: saved })
-    end.push([stateName, replay.check().state, statesOf.version])
-  }
+  const saved = states?.stateOf(record, commit)
+  if (states !== undefined && saved !== undefined)
+    end.push([stateName, saved.state, states.definition.version])
   return [...events, ...end].map(([event, payload, version], index) => ({
     position,
     index,

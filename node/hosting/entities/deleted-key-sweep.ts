@@ -84,7 +84,7 @@ export class DeletedKeySweep {
     const deliveryState = new DeliveryState()
     for await (const record of recordsOf(journal, id, snapshotSeq, seq)) {
       const commit = commitOf(codec, record)
-      if ((commit.state ?? commit.events) !== undefined) return false
+      if ((commit.state ?? commit.events ?? commit.patch) !== undefined) return false
       deliveryState.apply(commit)
     }
     return lacksTimedExpiry(deliveryState.capture())

@@ -1,7 +1,7 @@
 // Makes each message of an entity all or nothing: collects its changes, and appends them as one record or undoes them.
 //
 // An entity owns its state. A handler may put a constant or a payload into a state without events, or keep a reference
-// to it, so each commit replaces that state with a copy. With events, the payloads are copied instead.
+// to it, so the entity never goes on with the handler's objects. With events, the payloads are copied instead.
 import { checkNotDeferred } from '../../work/replies.ts'
 import { inContextOf } from '../../context.ts'
 import { Fault } from '../../fault.ts'
@@ -18,7 +18,9 @@ import { isSystemTimer } from '../timers/durable-timer.ts'
 import { reopenAfterUndo } from '../../lifecycle/resources.ts'
 import { entityUnknown, isMissing, refuseRecreation } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
-import { warnOfLargeState } from './size-warning.ts'
+import { AssignmentWatch } from './assignment-watch.ts'
+import { DirectChangeCheck } from './direct-change-check.ts'
+import { SavedState } from './saved-state.ts'
 import { storedCopy } from '../state/stored-copy.ts'
 import { encryptKeptReplies, stageTimedExpiry } from '../keys/key-expiry.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
@@ -30,12 +32,12 @@ import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope, Outcome } from '../../messaging/envelope.ts'
 import type { AtomicContext, Staged } from '../durable-context.ts'
 import type { Gate, OutputGate } from '../output-gate.ts'
+import type { SavedChange } from './saved-state.ts'
 
 /** A message's change of the state, which has been made in memory. */
 interface StateChange {
   readonly events?: readonly JournalEvent[] | undefined
-  /** A commit with nothing but the new state, encoded. */
-  readonly saved?: Uint8Array | undefined
+  readonly saved?: SavedChange | undefined
   /** All that was stored before is deleted. */
   readonly forgets?: boolean
   /** The record must replace all earlier ones. */
@@ -52,8 +54,10 @@ export class Atomic implements AtomicContext, WriteMode {
   readonly #cell: Cell
   readonly #log: CommitLog
   readonly #stored: StoredState
-  /** Without events: the committed state, encoded. It shows a change, and undoes one. */
-  #committed: Uint8Array | undefined = undefined
+  /** Only without events. */
+  readonly #saved: SavedState | undefined
+  /** Only with events, from the first handler that reads the state. */
+  #directChanges: DirectChangeCheck | undefined = undefined
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
   #lent: LentState | undefined = undefined
@@ -66,6 +70,7 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#log = stored.log
     this.#stored = stored
     this.gate = gate
+    this.#saved = cell.definition.keepsState ? new SavedState(cell, stored) : undefined
     this.#mutations = cell.host.isStrict && !cell.definition.keepsState ? new MutationCheck(cell) : undefined
   }
 
@@ -83,7 +88,7 @@ export class Atomic implements AtomicContext, WriteMode {
 
   get isStateChanged(): boolean {
     try {
-      return this.#changedState() !== undefined
+      return this.#saved?.isChanged(this.open?.emptyState) === true
     } catch {
       return true
     }
@@ -132,9 +137,9 @@ export class Atomic implements AtomicContext, WriteMode {
   begin(envelope: Envelope): Gate {
     ownPayload(envelope)
     if (this.open !== undefined && this.isLocked) {
-      this.#checkHandler(this.open)
+      this.#endHandler(this.open)
       // The next handler of the transaction must not change what the last one has put into the state.
-      if (this.open.envelope.name !== lockedName) this.#ownState()
+      if (this.open.envelope.name !== lockedName) this.#saved?.detach(this.open.emptyState)
       return Object.assign(this.open, { envelope })
     }
     this.#mutations?.check('Code that shares an object with this entity', this.#cell.state)
@@ -143,7 +148,7 @@ export class Atomic implements AtomicContext, WriteMode {
     this.open = open
     this.#log.owner.beginCommitting()
     try {
-      if (this.#cell.definition.keepsState) this.#committed ??= new Uint8Array(this.#encode(this.#ownState()))
+      this.#saved?.begin()
     } catch (error) {
       open.failure = { error }
     }
@@ -157,15 +162,19 @@ export class Atomic implements AtomicContext, WriteMode {
 
   stateFor(envelope: Envelope | undefined): unknown {
     const { definition, state, host } = this.#cell
-    if (this.isOpenFor(envelope)) {
-      this.#opened.unseen = undefined
-      return state
-    }
+    if (this.isOpenFor(envelope)) return this.#lendToHandler()
     // A reader that does not wait cannot see later events change its copy.
     const handler = envelope && definition.on.handlers.get(envelope.name)
     if (!definition.keepsState && !this.#hasAppliedEvents && host.hooks > 0 && handler?.mayWait === false)
       return this.#borrow()
     return this.mayRead ? this.#committedView() : state
+  }
+
+  assignState(state: unknown): void {
+    const { open } = this
+    if (open !== undefined && this.#saved === undefined) this.#lendToHandler()
+    else if (open !== undefined && this.#createsByAssignment(open)) open.creates = true
+    this.#cell.state = state
   }
 
   readerEnded(name: string): void {
@@ -186,9 +195,9 @@ export class Atomic implements AtomicContext, WriteMode {
         hint: 'Persist in a later message.',
       })
     this.#beforeEvents()
-    this.#checkHandler(open)
     open.events ??= []
     try {
+      this.#refuseDirectChange(open)
       for (const [name, payload, version] of events) {
         // The record and the state get a copy each, since later events and the sender may change the payload.
         open.events.push([name, copyData(payload), version])
@@ -209,6 +218,7 @@ export class Atomic implements AtomicContext, WriteMode {
       open.failure ??= { error }
       throw error
     }
+    this.#directChanges?.accept(cell.state)
     this.#mutations?.accept()
     return Promise.resolve()
   }
@@ -237,6 +247,8 @@ export class Atomic implements AtomicContext, WriteMode {
     const cell = this.#cell
     const open = this.#opened
     this.#beforeEvents()
+    this.#endWatch(open)
+    this.#directChanges?.end()
     open.forgets = true
     open.creates = false
     open.unseen = undefined
@@ -244,11 +256,13 @@ export class Atomic implements AtomicContext, WriteMode {
     cell.state = cell.definition.spec.state?.(...cell.args)
     this.#lent = undefined
     this.#mutations?.accept()
-    if (cell.definition.keepsState) open.emptyState = new Uint8Array(this.#encode())
+    open.emptyState = this.#saved?.whole().body
   }
 
   stateReplaced(): void {
-    this.#committed = this.#view = this.#lent = this.#appendedChange = undefined
+    this.#saved?.reset()
+    this.#directChanges?.end()
+    this.#view = this.#lent = this.#appendedChange = undefined
     this.#mutations?.accept()
   }
 
@@ -256,11 +270,11 @@ export class Atomic implements AtomicContext, WriteMode {
   describeChange(): { readonly body: Uint8Array; readonly forgets: boolean } | undefined {
     const { open } = this
     if (open?.failure !== undefined) throw open.failure.error
-    const saved = open && (this.#changedState() ?? this.#createdState(open))
+    const saved = open && (this.#saved?.close(open.emptyState).change ?? this.#createdState(open))
     if (open === undefined || (saved === undefined && !open.hasEffects)) return undefined
     // A prepared change must be able to commit.
     if ((saved ?? open.events) !== undefined && this.#mustBeIndexed)
-      indexFieldsOf(this.#cell.definition, copyData(this.#cell.state))
+      indexFieldsOf(this.#cell.definition, this.#saved?.copy() ?? copyData(this.#cell.state))
     const { id, staging, owner } = this.#log
     const { commit, body } = this.#recordOf({ events: open.events, saved }, staging.now)
     const encoded =
@@ -275,13 +289,15 @@ export class Atomic implements AtomicContext, WriteMode {
     const { envelope } = open
     let reply: unknown
     try {
+      this.#endHandler(open)
+      if (open.failure !== undefined) return open.failure
       if (open.staysMissing) void this.forget()
       const { forgets } = open
       if (envelope.origin?.isAsk === true) reply = this.gate.copy(result)
-      this.#checkHandler(open)
       const isUntouched = open.unseen !== undefined && Object.is(open.unseen.state, this.#cell.state)
-      const retired = isUntouched ? undefined : this.#ownState()
-      const saved = (isUntouched ? undefined : this.#changedState(retired)) ?? this.#createdState(open)
+      const closing = isUntouched ? undefined : this.#saved?.close(open.emptyState)
+      const retired = closing?.retired
+      const saved = closing?.change ?? this.#createdState(open)
       const { events } = open
       open.asks?.finish()
       const receipt = envelope.origin?.receipt
@@ -306,10 +322,11 @@ export class Atomic implements AtomicContext, WriteMode {
         (saved ?? events) !== undefined &&
         this.#mustBeIndexed &&
         this.#cell.participant?.prepared === undefined
-      const fields = isChecked ? this.#indexFields(retired?.data, 'throw') : undefined
+      const fields = isChecked ? this.#indexFields(retired, 'throw') : undefined
       if (forgets) this.#cell.extras.durable?.room?.forget()
-      this.#appendChange({ events, saved, forgets, retired: retired?.data, fields })
-      if (this.#cell.definition.keepsState) this.#committed = saved ?? open.emptyState ?? this.#committed
+      this.#appendChange({ events, saved, forgets, retired, fields })
+      if ((closing ?? saved) !== undefined)
+        this.#saved?.commit({ ...closing, retired, change: saved }, open.emptyState)
       if (forgets || (saved ?? events) !== undefined) this.#view = undefined
     } catch (error) {
       this.#lent = undefined
@@ -396,10 +413,14 @@ export class Atomic implements AtomicContext, WriteMode {
     }
     const staged = log.owner.takeStaged()
     let cause = (events ?? saved) && this.#cause()
-    if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged))) {
+    if (!isWhole && !this.#isWholeDue(saved, staged)) {
       const replacesState = saved !== undefined && log.willHaveData !== false
       const origin = { cause, atMs: replacesState ? this.#cell.host.clock.wall() : undefined }
-      this.write(Object.assign(this.#recordOf(change, staged), origin), undefined, change)
+      const record = Object.assign(this.#recordOf(change, staged), origin)
+      // The codec can add a cause only as the last field.
+      if (saved?.patch !== undefined)
+        Object.assign(record, { commit: { ...record.commit, cause }, cause: undefined })
+      this.write(record, undefined, change)
       if (replacesState) this.#appendedChange = origin
       return
     }
@@ -409,10 +430,19 @@ export class Atomic implements AtomicContext, WriteMode {
     if (!hasState && !forgets) cause = rewriteCause
     const commit = hasState ? { state: stored.current(), ...deliveryState } : deliveryState
     const kind = hasState || hasDeliveryState ? 'whole' : 'end'
-    this.write({ kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause }, undefined, change)
+    this.write(
+      { kind, commit, staged, body: hasDeliveryState ? undefined : saved?.body, cause },
+      undefined,
+      change,
+    )
     stored.snapshotSeq = log.appendedSeq
     this.#appendedChange = undefined
     if (forgets) stored.noteInitial()
+  }
+
+  #isWholeDue(saved: SavedChange | undefined, staged: Staged | undefined): boolean {
+    if (this.#saved === undefined || saved?.patch !== undefined) return false
+    return (saved !== undefined || !this.#saved.isChainOpen) && this.#stored.isWholeDue(saved?.body, staged)
   }
 
   #cause(): Commit['cause'] {
@@ -429,20 +459,22 @@ export class Atomic implements AtomicContext, WriteMode {
 
   #recordOf({ events, saved }: StateChange, staged: Staged | undefined): NewRecord {
     if (events !== undefined) return this.#stored.withEvents(events, staged)
+    if (saved?.patch !== undefined)
+      return { kind: 'commit', commit: { patch: saved.patch, ...staged }, staged }
     const commit = { ...(saved && { state: this.#stored.current() }), ...staged }
-    return { kind: 'commit', commit, staged, body: staged === undefined ? saved : undefined }
+    return { kind: 'commit', commit, staged, body: staged === undefined ? saved?.body : undefined }
   }
 
   /** Returns to the committed state. Call when no record is in flight. @throws {Fault} those of `rebuildState` */
   async #undo(): Promise<void> {
     const cell = this.#cell
-    const { definition, incarnation } = cell
+    const { incarnation } = cell
+    this.#endHandler(this.#opened)
     const { hasUsedResources } = this.#opened
     if (this.#hasAppliedEvents) {
       const { state } = await this.#stored.reread()
       if (cell.incarnation === incarnation) cell.state = state
-    } else if (this.#committed !== undefined) cell.state = this.#decode(this.#committed)
-    else if (definition.keepsState) cell.state = definition.spec.state?.(...cell.args)
+    } else if (this.#saved !== undefined) cell.state = this.#saved.undo()
     this.open = undefined
     this.#mutations?.accept()
     if (cell.incarnation !== incarnation) return
@@ -450,23 +482,58 @@ export class Atomic implements AtomicContext, WriteMode {
     if (hasUsedResources) await reopenAfterUndo(cell)
   }
 
-  /** Replaces a state without events with a copy. @returns the replaced state, for the codec */
-  #ownState(): Commit['state'] {
-    const cell = this.#cell
-    if (!cell.definition.keepsState) return undefined
-    const [retired, facts] = [this.#stored.current(), { values: 0, mayRepeat: false }]
-    try {
-      cell.state = storedCopy(cell.state, facts)
-    } catch {
-      // The codec explains what is wrong with this state.
-      return retired
+  #lendToHandler(): unknown {
+    const [cell, open] = [this.#cell, this.#opened]
+    open.unseen = undefined
+    if (this.#saved === undefined) {
+      this.#directChanges ??= new DirectChangeCheck(cell.definition, cell.host.isStrict)
+      this.#directChanges.lend(open.envelope.name, cell.state)
+      return cell.state
     }
-    // This saves the codec its own search for repeated objects, which costs as much as the copy.
-    return facts.mayRepeat ? retired : { ...retired, shared: [] }
+    const state = this.#saved.lend()
+    if (this.#createsByAssignment(open))
+      open.watch ??= new AssignmentWatch(state, () => (open.creates = true))
+    return state
   }
 
-  #checkHandler({ envelope }: OpenMessage): void {
-    this.#mutations?.check(`The handler "${envelope.name}"`, this.#cell.state)
+  /** Start hooks also run for a message that only reads. */
+  #createsByAssignment({ creates, forgets, envelope }: OpenMessage): boolean {
+    return (
+      !creates &&
+      (forgets || this.#log.willHaveData === false) &&
+      envelope.name !== 'started' &&
+      this.#cell.definition.creates === undefined
+    )
+  }
+
+  #endWatch(open: OpenMessage): void {
+    open.watch?.end()
+    open.watch = undefined
+  }
+
+  #endHandler(open: OpenMessage): void {
+    this.#endWatch(open)
+    try {
+      this.#refuseDirectChange(open)
+    } catch (error) {
+      open.failure ??= { error }
+    }
+    this.#directChanges?.end()
+  }
+
+  /** @throws {Fault} `event-failed` */
+  #refuseDirectChange(open: OpenMessage): void {
+    const handler = this.#directChanges?.culprit(this.#cell.state)
+    if (handler === undefined) return
+    // The undo must read the state from the journal again.
+    open.events ??= []
+    throw new Fault(
+      'event-failed',
+      `Cannot store a change of "${this.#cell.path}": the handler "${handler}" changed the state outside an event`,
+      {
+        hint: 'Change the state with self.persist. To sort or edit a part of it for a reply, copy that part first.',
+      },
+    )
   }
 
   get #mustBeIndexed(): boolean {
@@ -476,16 +543,17 @@ export class Atomic implements AtomicContext, WriteMode {
   #indexFields(retired: unknown, onError: 'throw' | 'skip' = 'skip'): NotedFields {
     const { definition } = this.#cell
     if (definition.spec.index === undefined) return undefined
-    const state = retired ?? this.#borrow()
+    const state = retired ?? this.#saved?.copy() ?? this.#borrow()
     const fields = onError === 'throw' ? indexFieldsOf(definition, state) : this.#stored.indexFields(state)
     this.#takeBack('The function "index"')
     return fields
   }
 
   /** Makes a creating message that has changed nothing store the initial state: as such, or with an empty list of events. */
-  #createdState(open: OpenMessage): Uint8Array | undefined {
+  #createdState(open: OpenMessage): SavedChange | undefined {
     if (!open.creates) return undefined
-    if (this.#cell.definition.keepsState || open.forgets) return new Uint8Array(this.#encode())
+    if (this.#saved !== undefined || open.forgets)
+      return (this.#saved ?? new SavedState(this.#cell, this.#stored)).whole()
     open.events ??= []
     return undefined
   }
@@ -520,46 +588,13 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   #committedView(): unknown {
-    if (this.#view === undefined) {
-      const committed = this.open && this.#committed
-      const state = committed === undefined ? this.#cell.state : this.#decode(committed)
-      this.#view = { state: copyData(state, { isFrozen: true }) }
+    this.#view ??= {
+      state:
+        this.#saved === undefined
+          ? copyData(this.#cell.state, { isFrozen: true })
+          : this.#saved.frozenCopy(this.open !== undefined),
     }
     return this.#view.state
-  }
-
-  #changedState(state?: Commit['state']): Uint8Array | undefined {
-    const before = this.open?.emptyState ?? this.#committed
-    if (before === undefined) return undefined
-    const bytes = this.#encode(state)
-    const isChanged = Buffer.compare(bytes, before) !== 0
-    if (this.#cell.host.isStrict) warnOfLargeState(this.#cell, bytes.length, isChanged)
-    return isChanged ? new Uint8Array(bytes) : undefined
-  }
-
-  #encode(state = this.#stored.current()): Uint8Array {
-    const { durability } = this.#log.owner
-    const { host, path } = this.#cell
-    try {
-      return durability.codec.encode({ state }, `store the state of "${path}"`)
-    } catch (error) {
-      const problem =
-        Fault.is(error) && error.code === 'payload-unencodable' && host.findPayloadProblem(state.data)
-      if (!problem) throw error
-      const field = problem.path.replace(/^\$/, 'state')
-      throw new Fault(
-        'payload-unencodable',
-        `Cannot store the state of "${path}": ${field} is ${problem.what}`,
-        {
-          hint: 'Keep plain data, Map, Set, Date, bytes, refs or Faults in the state.',
-        },
-      )
-    }
-  }
-
-  /** Decoded byte arrays may share the memory of their source. */
-  #decode(bytes: Uint8Array): unknown {
-    return this.#log.owner.durability.codec.decode(new Uint8Array(bytes)).state?.data
   }
 
   /** Effects are validated when the handler requests them, so only a limit that they reach together fails here. */

@@ -20,7 +20,7 @@ export class LentState {
     if (this.#copy === undefined) {
       const facts = { values: 0, mayRepeat: false }
       const state = copyData(this.#cell.state, { facts })
-      this.#copy = { state, isKept: facts.values > copiedValues && !this.#cell.definition.keepsState }
+      this.#copy = { state, isKept: facts.values > copiedValues }
     }
     return this.#copy.state
   }

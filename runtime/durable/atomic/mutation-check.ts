@@ -1,4 +1,4 @@
-// In strict mode, warns when the state of an entity with events changes outside them. Production cannot afford this.
+// In strict mode, warns when code other than the running handler changes the state of an entity with events.
 import { warnOnce } from '../../diagnostics/warn-once.ts'
 import type { Cell } from '../../cell.ts'
 

@@ -7,6 +7,7 @@ import type { VolatileEffect } from './volatile-effect.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope } from '../../messaging/envelope.ts'
 import type { Gate, HandlerAsk, Output, OutputGate } from '../output-gate.ts'
+import type { AssignmentWatch } from './assignment-watch.ts'
 
 export interface MessageOwner {
   readonly gate: OutputGate
@@ -26,6 +27,8 @@ export class OpenMessage implements Gate {
   forgets = false
   /** The state at the message's start, until the handler first looks at it. */
   unseen: { readonly state: unknown } | undefined = undefined
+  /** While a handler has the state of an entity with nothing stored. */
+  watch: AssignmentWatch | undefined = undefined
   hasUsedResources = false
   /** It has created the entity, and now runs `recovered` and `started`. */
   isInStartHook = false

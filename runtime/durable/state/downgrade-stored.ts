@@ -5,6 +5,7 @@ import { appendTo } from '../stream-writes.ts'
 import { Fault } from '../../fault.ts'
 import { runHook } from '../../lifecycle/hook.ts'
 import { appliedTo, claimingSource, currentState, commitOf, rebuildState } from './replay.ts'
+import { expandPreparedPatch } from './patches/prepared-patch.ts'
 import type { Prepared } from '../transaction/protocol.ts'
 import type { Host } from '../../cell.ts'
 import type { ActorDefinition } from '../../definition.ts'
@@ -42,6 +43,7 @@ export async function downgradeStored(
         runHook(host, () => take(record, isChecked))
       }),
     )
+    expandPreparedPatch(replay.deliveryState, replay.written, codec)
     const timer = replay.deliveryState.timers.get(preparedTimer)
     if (source.claim === undefined || !(found.newerState || found.events || timer !== undefined)) return
     const older = (data: unknown) => ({ version, data: runHook(host, () => spec.downgrade?.(data, version)) })

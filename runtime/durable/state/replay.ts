@@ -7,8 +7,10 @@ import { hasTrait } from '../../faults/declaration.ts'
 import { escapeText } from '../../faults/escape.ts'
 import { addNewFields, gainsFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
 import { payloadForReader } from './shared-objects.ts'
+import { copyData } from './copy-data.ts'
+import { patchedState } from './patches/apply.ts'
 import type { ActorDefinition } from '../../definition.ts'
-import type { Commit, CommitCodec, JournalEvent, CommitCause } from '../../contracts/commit.ts'
+import type { Commit, CommitCodec, JournalEvent, CommitCause, StatePatch } from '../../contracts/commit.ts'
 import type { Claim, Journal, JournalHead, JournalRecord, RecordKind } from '../../contracts/journal.ts'
 
 /** The actor being replayed. */
@@ -94,9 +96,9 @@ export function commitOf(codec: CommitCodec, { body }: StoredRecord): Commit {
 }
 
 /** A stored state as the loaded definition sees it. @throws {Fault} those of `Replay.check` */
-export function currentState(actor: StoredActor, state: NonNullable<Commit['state']>): unknown {
+export function currentState(actor: StoredActor, state: NonNullable<Commit['state']>, seq = 1): unknown {
   const replay = new Replay(actor, 'snapshot')
-  replay.take({ kind: 'whole', seq: 1 }, { state })
+  replay.take({ kind: 'whole', seq }, { state })
   return replay.check().state
 }
 
@@ -135,6 +137,8 @@ export class Replay {
   addedFields: readonly string[] = []
   /** The factory's fields that the last stored state had removed. */
   removed: readonly string[] | undefined = undefined
+  /** The last saved state as it was written, with its patches. An upgrade and new fields come afterwards. */
+  written: Commit['state'] = undefined
   readonly deliveryState: DeliveryState = new DeliveryState()
   readonly #actor: StoredActor
   readonly #from: 'snapshot' | 'start'
@@ -146,6 +150,10 @@ export class Replay {
   #unconverted: readonly string[] = []
   /** A state has a higher version than the definition, or a failed record has an event that newer code may have added. */
   #hasNewerRecords = false
+  /** The record that has last changed `written`, while `state` does not reflect that yet. */
+  #unrestoredSeq: number | undefined = undefined
+  /** `state` is still what the factory has returned. */
+  #isFresh = true
 
   /** @param from with `start`, a snapshot is used only if the records before it are not */
   constructor(actor: StoredActor, from: 'snapshot' | 'start') {
@@ -157,6 +165,7 @@ export class Replay {
   take({ kind, seq }: Pick<StoredRecord, 'kind' | 'seq'>, commit: Commit, isChecked = false): void {
     const { definition } = this.#actor
     this.#hasNewerRecords ||= ((commit.converted ?? commit.state)?.version ?? 0) > definition.version
+    if ((commit.events ?? commit.converted) !== undefined || kind === 'snapshot') this.#restoreWritten()
     if (this.seq === 0) this.snapshotSeq = seq - 1
     if (kind === 'commit') {
       this.#isDeliveryStateWhole &&= isChecked || seq === this.seq + 1
@@ -175,6 +184,7 @@ export class Replay {
       this.#failure = undefined
     try {
       if (commit.converted !== undefined) this.#takeConverted(commit.converted)
+      else if (!this.hasGap && commit.patch !== undefined) this.#takePatch(commit.patch)
       else if (!this.hasGap && this.#failure === undefined) this.#apply(kind, commit)
     } catch (error) {
       this.#failure = { error }
@@ -189,6 +199,7 @@ export class Replay {
    * @throws {Fault} `definition-differs` `upgrade-failed` a state of another version
    */
   check(): this {
+    this.#restoreWritten()
     if (this.#failure !== undefined) throw this.#marked(this.#failure.error)
     if (!this.hasGap) return this
     const { id, definition } = this.#actor
@@ -217,7 +228,9 @@ export class Replay {
   }
 
   #restartAt(seq: number): void {
-    if (this.hasData) this.state = this.#actor.fresh()
+    if (!this.#isFresh) this.state = this.#actor.fresh()
+    this.#isFresh = true
+    this.written = this.#unrestoredSeq = undefined
     this.hasData = this.hasGap = this.lacksFields = false
     this.#failure = undefined
     this.#isDeliveryStateWhole = true
@@ -232,23 +245,68 @@ export class Replay {
     // A whole state needs no events. Its `$reverted` is for feeds and projections.
     const events = kind === 'whole' && state !== undefined ? undefined : commit.events
     const actor = this.#actor
-    const isFresh = !this.hasData
-    this.hasData ||= state !== undefined || events !== undefined
+    if (state === undefined && events === undefined) return
+    this.hasData = true
+    this.written = events === undefined && kind !== 'snapshot' ? state : undefined
+    if (this.written !== undefined) return void (this.#unrestoredSeq = this.seq)
     // A new version without an `upgrade` declares that its events rebuild the state from the new factory.
     if (state !== undefined && (events === undefined || isUsable(actor.definition, state.version))) {
-      const fresh = isFresh ? this.state : actor.fresh()
-      if (!actor.definition.keepsState)
-        this.#unconverted = state.version === actor.definition.version ? fieldsOf(state.data) : []
-      const hasNewFields = this.#restore(state, fresh)
+      const fresh = this.#takeFresh()
+      const hasNewFields = this.#restoreSaved(state, fresh, this.seq)
       if (events !== undefined) this.state = initialState(this.state, fresh)
       else this.lacksFields = hasNewFields && kind === 'snapshot'
     }
+    this.#isFresh = false
     for (const event of events ?? []) this.state = appliedTo(this.state, actor, this.seq, event)
   }
 
+  #takePatch(patch: StatePatch): void {
+    const { written } = this
+    // Later patches must not meet a state that is half changed.
+    this.written = this.#unrestoredSeq = undefined
+    try {
+      if (written === undefined) throw new TypeError('No state precedes the patch')
+      this.written = patchedState(written, patch)
+      this.#unrestoredSeq = this.seq
+    } catch (error) {
+      throw Fault.wrap(error, 'frame-malformed', `Cannot apply record ${this.seq} of "${this.#actor.id}"`)
+    }
+  }
+
+  /** Further patches may follow, so a conversion gets a copy of what it changes. */
+  #restoreWritten(): void {
+    const [written, seq] = [this.written, this.#unrestoredSeq]
+    this.#unrestoredSeq = undefined
+    if (written === undefined || seq === undefined) return
+    try {
+      const fresh = this.#takeFresh()
+      let { data } = written
+      if (written.version !== this.#actor.definition.version) data = copyData(data)
+      else if (isRecord(data) && fieldsOf(fresh).some((field) => !Object.hasOwn(data as object, field)))
+        data = { ...data }
+      this.#restoreSaved({ ...written, data }, fresh, seq)
+      this.lacksFields = false
+    } catch (error) {
+      this.#failure = { error }
+    }
+  }
+
+  #takeFresh(): unknown {
+    const fresh = this.#isFresh ? this.state : this.#actor.fresh()
+    this.#isFresh = false
+    return fresh
+  }
+
+  #restoreSaved(state: NonNullable<Commit['state']>, fresh: unknown, seq: number): boolean {
+    const { definition } = this.#actor
+    if (!definition.keepsState)
+      this.#unconverted = state.version === definition.version ? fieldsOf(state.data) : []
+    return this.#restore(state, fresh, fresh, seq)
+  }
+
   /** @param values has the values of new fields @returns whether the factory has added fields */
-  #restore(stored: NonNullable<Commit['state']>, fresh: unknown, values: unknown = fresh): boolean {
-    this.state = restoredState(this.#actor, this.seq, stored, fresh)
+  #restore(stored: NonNullable<Commit['state']>, fresh: unknown, values: unknown, seq: number): boolean {
+    this.state = restoredState(this.#actor, seq, stored, fresh)
     this.removed = stored.removed
     this.addedFields = gainsFields(fresh, stored.removed)
       ? addNewFields(this.state, values, stored.removed)
@@ -269,12 +327,14 @@ export class Replay {
     const defaults = this.#actor.fresh()
     this.hasGap = false
     this.hasData = true
+    this.#isFresh = false
     this.#failure = undefined
     // A field that is newer than the conversion has gone through the events before it.
     const hasNewFields = this.#restore(
       converted,
       defaults,
       isReplayed ? pickFields(replayed, fieldsOf(defaults)) : defaults,
+      this.seq,
     )
     this.lacksFields = hasNewFields && (this.lacksFields || !isReplayed)
     // The release that added a field may have had a bug in an event function, which a mere read must not make permanent.

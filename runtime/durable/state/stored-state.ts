@@ -26,9 +26,6 @@ const singleDeliveryBytes = 16_384
  */
 const earlySnapshot = { bytesMax: 32_768, bytesPerRecordMax: 512 }
 
-/** A state without events is copied and stored whole by each change. From this size, `dev` and `check` warn of that. */
-export const largeStateBytes = 262_144
-
 /** Null if the entity is left out of its index; undefined if the index has to find the fields by a replay. */
 export type NotedFields = IndexFields | null | undefined
 
@@ -124,7 +121,7 @@ export class StoredState {
   isWholeDue(saved: Uint8Array | undefined, staged: Staged | undefined): boolean {
     const { owner, staging, appendedSeq } = this.log
     if (owner.deliveryState.isEmpty && staged === undefined && staging.ahead.length === 0) return true
-    const records = this.#recordsSinceSnapshot(appendedSeq + 1)
+    const records = this.recordsSinceSnapshot(appendedSeq + 1)
     const replacedBytes = records * (saved?.byteLength ?? 0)
     if (records >= betweenWholes.records || replacedBytes >= betweenWholes.bytes) return true
     if (saved === undefined || this.log.willHaveData === false) return false
@@ -155,7 +152,7 @@ export class StoredState {
     const { seq, owner } = this.log
     if (!this.#isSnapshotDue(seq, recordsMin) || owner.gate?.isClosed === true) return
     const { snapshotEvery, spec } = this.#cell.definition
-    const records = this.#recordsSinceSnapshot(seq)
+    const records = this.recordsSinceSnapshot(seq)
     const isOptional = records < snapshotEvery && spec.snapshots?.deletesEvents !== true
     const bytesMax = Math.max(earlySnapshot.bytesMax, records * earlySnapshot.bytesPerRecordMax)
     this.#captureSnapshot(seq, owner.deliveryState.capture(), isOptional ? bytesMax : Infinity)?.()
@@ -194,7 +191,7 @@ export class StoredState {
     return this.#initial === undefined ? definition.spec.state?.(...args) : copyData(this.#initial.state)
   }
 
-  #recordsSinceSnapshot(seq: number): number {
+  recordsSinceSnapshot(seq: number): number {
     return this.snapshotSeq === 'forgotten' ? 0 : seq - this.snapshotSeq
   }
 
@@ -202,7 +199,7 @@ export class StoredState {
     return (
       !this.#cell.definition.keepsState &&
       seq !== this.#conversionSeq &&
-      this.#recordsSinceSnapshot(seq) >= recordsMin
+      this.recordsSinceSnapshot(seq) >= recordsMin
     )
   }
 

@@ -3,6 +3,8 @@ import { refAt } from '../../messaging/ref.ts'
 import { cancelTimer, startTimer } from '../../scheduling/actor-timer.ts'
 import { cancelTask, reportInterrupted } from '../../work/tasks.ts'
 import { currentState } from '../state/replay.ts'
+import { copyData } from '../state/copy-data.ts'
+import { patchedState } from '../state/patches/apply.ts'
 import type { VolatileEffect } from '../atomic/volatile-effect.ts'
 import type { Cell } from '../../cell.ts'
 import type { Durable } from '../durable.ts'
@@ -13,6 +15,7 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets, effect
   const { definition, path: id, args } = cell
   const {
     state,
+    patch,
     events,
     timers = [],
     sent = [],
@@ -32,6 +35,9 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets, effect
       durable.atomic.open.creates = true
     durable.stored.noteInitial()
   }
+  // Only the activation that has prepared a patch still has it in this form.
+  if (patch !== undefined)
+    cell.state = patchedState({ version: definition.version, data: copyData(cell.state) }, patch).data
   if (events !== undefined) void durable.atomic?.persist(events)
 }
 

@@ -280,6 +280,6 @@ export class CommitLog {
 
 /** Undefined if the record changes neither events nor state. */
 function hasDataAfter({ kind, commit }: NewRecord): boolean | undefined {
-  if ((commit.state ?? commit.events) !== undefined) return true
+  if ((commit.state ?? commit.events ?? commit.patch) !== undefined) return true
   return kind === 'commit' ? undefined : false
 }

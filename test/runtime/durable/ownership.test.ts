@@ -45,7 +45,6 @@ const thread = defineEntity('thread', {
   on: {
     post: (self, posts: number[]) => self.persist('posted', posts),
     oldest: ({ state }) => (state.posts as number[]).shift(),
-    assign: ({ state }) => void Object.assign(state, { title: 'x' }),
     all: ({ state }) => state.posts,
   },
 })
@@ -65,12 +64,11 @@ test('strict mode names the code that changes a state outside an event, once', a
   await using node = await startTestNode()
   const emit = vi.spyOn(node.runtime.host.events, 'emit')
   for (const key of ['one', 'two'])
-    for (const name of ['post', 'all', 'oldest', 'assign'])
-      await (node.entity(thread, key) as any).ask(name, [1])
+    for (const name of ['post', 'all', 'oldest']) await (node.entity(thread, key) as any).ask(name, [1])
   const warnings = emit.mock.calls
     .filter(([type]) => type === 'log')
     .map(([, , line]: any) => line.message.split(' changed')[0])
-  expect(warnings).toEqual(['The function "index"', 'The read-only handler "oldest"', 'The handler "assign"'])
+  expect(warnings).toEqual(['The function "index"', 'The read-only handler "oldest"'])
 })
 
 test('a refused payload does not end the check of later events', async () => {

@@ -13,6 +13,7 @@ import type { Plain } from '../../../platform/plain.ts'
 export type RecordEntry =
   | { readonly what: 'event'; readonly name: string; readonly payload?: Plain; readonly version: number }
   | { readonly what: 'state'; readonly state?: Plain; readonly version: number }
+  | { readonly what: 'patch'; readonly changes?: Plain }
   | {
       readonly what: 'timer'
       readonly key: string
@@ -54,6 +55,9 @@ export function commitEntries(commit: Commit): RecordEntry[] {
     ...(state === undefined
       ? []
       : [{ what: 'state', ...shown('state', state.data), version: state.version } as const]),
+    ...(commit.patch === undefined
+      ? []
+      : [{ what: 'patch', ...shown('changes', commit.patch.changes) } as const]),
     ...timers.map(timerEntry),
     ...(sender === undefined ? [] : [{ what: 'sender', sender } as const]),
     ...sent.map(reliableMessageEntry),

@@ -71,15 +71,18 @@ export async function* replaySteps(
     if (record.seq > to) break
     const { seq, kind, atMs } = record
     const commit = commitOf(journalAdmin.codec, record)
+    const before = past.written
     // The events are applied below, to show the state after each.
     past.take(record, commit.events === undefined ? commit : { ...commit, events: [] })
     if (past.hasGap || seq === last) continue
     past.check()
     last = seq
     // An idle entity repeats its last change in a whole record, which is no further step.
-    const change = commit.cause && [atMs, commit.cause, commit.state]
-    if (kind === 'whole' && change !== undefined && isDeepStrictEqual(change, lastChange)) continue
-    if (kind !== 'commit' || commit.state !== undefined) lastChange = kind === 'commit' ? change : undefined
+    const change = commit.cause && [atMs, commit.cause]
+    const isSaved = (commit.state ?? commit.patch) !== undefined
+    const isRepeat = kind === 'whole' && change !== undefined && isDeepStrictEqual(change, lastChange)
+    if (isRepeat && isDeepStrictEqual(commit.state?.data, before?.data)) continue
+    if (kind !== 'commit' || isSaved) lastChange = kind === 'commit' ? change : undefined
     const place = {
       seq,
       at: dateText(atMs),
@@ -95,7 +98,7 @@ export async function* replaySteps(
           ...shown(local, 'state', past.state),
         }
     }
-    if (seq >= from && commit.events === undefined && (commit.state !== undefined || kind !== 'commit'))
+    if (seq >= from && commit.events === undefined && (isSaved || kind !== 'commit'))
       yield { ...place, event: null, ...shown(local, 'state', past.state) }
   }
   if (last === 0) throw await recordUnknown(journalAdmin, actor, to === Infinity ? 1 : Math.max(1, to))

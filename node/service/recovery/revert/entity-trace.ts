@@ -35,7 +35,8 @@ export function traceOf(codec: CommitCodec, records: readonly StoredRecord[]): E
     const commit = commitOf(codec, record)
     const next = preparedAfter(record.kind === 'commit' ? prepared : undefined, commit)
     if (prepared !== undefined && next?.id !== prepared.id) {
-      const isChange = record.kind !== 'commit' || (commit.state ?? commit.events) !== undefined
+      const isChange =
+        record.kind !== 'commit' || (commit.state ?? commit.events ?? commit.patch) !== undefined
       parts.set(prepared.id, partOf(prepared, seq, isChange ? 'committed' : 'unchanged'))
     }
     prepared = next

@@ -1,0 +1,23 @@
+// Turns the patch of a prepared transaction into the whole state that it leads to, before its entity is converted.
+import { preparedTimer } from '../../transaction/protocol.ts'
+import { copyData } from '../copy-data.ts'
+import { patchedState } from './apply.ts'
+import type { Commit, CommitCodec } from '../../../contracts/commit.ts'
+import type { DeliveryState } from '../../delivery-state.ts'
+import type { Prepared } from '../../transaction/protocol.ts'
+
+/** @param written the committed state, in the version that has prepared the change */
+export function expandPreparedPatch(
+  deliveryState: DeliveryState,
+  written: Commit['state'],
+  codec: CommitCodec,
+): void {
+  const timer = deliveryState.timers.get(preparedTimer)
+  if (timer === undefined || written === undefined) return
+  const prepared = timer.payload as Prepared
+  const { patch, ...rest } = codec.decode(new Uint8Array(prepared.body))
+  if (patch === undefined) return
+  const state = patchedState({ ...written, data: copyData(written.data) }, patch)
+  const body = new Uint8Array(codec.encode({ ...rest, state }, 'read a prepared transaction'))
+  deliveryState.apply({ timers: [{ ...timer, payload: { ...prepared, body } }] })
+}
