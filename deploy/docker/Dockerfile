@@ -23,8 +23,6 @@ RUN chmod +x dist/troupe.js \
  && ln -s /opt/troupe/dist/troupe.js /usr/local/bin/troupe \
  && install -d -o 1000 -g 1000 -m 0700 /var/lib/troupe
 
-# Less memory for a little more CPU. Your own values replace these.
-ENV NODE_OPTIONS=--max-semi-space-size=8 MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=1048576
 WORKDIR /opt/app
 USER 1000:1000
 VOLUME /var/lib/troupe

@@ -31,8 +31,6 @@ RUN install -d -o 1000 -g 1000 -m 0700 /var/lib/troupe
 WORKDIR /opt/app
 COPY --from=build /opt/app .
 ENV NODE_ENV=production PATH=/opt/app/node_modules/.bin:$PATH
-# Less memory for a little more CPU. Your own values replace these.
-ENV NODE_OPTIONS=--max-semi-space-size=8 MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=1048576
 # Without PostgreSQL, mount a volume here, or the data ends with the container.
 ENV TROUPE_DATA=/var/lib/troupe
 # Another configuration, such as the Helm chart's, applies on top of the project's.

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { spawn } from 'node:child_process'
 import { Fault } from '../../../runtime/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
+import { missingMemorySettings } from '../../platform/memory-defaults.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -47,13 +48,16 @@ export class LocalProcess {
   constructor(options: LocalProcessOptions) {
     const { words, env, clock } = options
     this.#options = options
+    // A child with an IPC channel cannot restart itself with these settings.
+    const memory =
+      words[0] === 'serve' ? missingMemorySettings(env ?? process.env, process.execArgv) : undefined
     // A separate process group keeps terminal signals from reaching the child. The child exits when the IPC channel
     // closes, however this process ends.
-    this.#child = spawn(process.execPath, [...programArgs(), ...words], {
+    this.#child = spawn(process.execPath, [...(memory?.flags ?? []), ...programArgs(), ...words], {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       detached: true,
       windowsHide: true,
-      ...(env === undefined ? {} : { env }),
+      env: { ...(env ?? process.env), ...memory?.env },
     }) as Child
     this.#startTimeout = clock.alarm(clock.now() + localStartMsMax, () =>
       this.#fail(`it was not up within ${localStartMsMax / 1_000} s`),

@@ -82,7 +82,8 @@ export class RecordCache {
       let isSafe = true
       const copy = copyData(state, { kept: (value) => (isSafe &&= isRef(value)) })
       entry.replayed = isSafe ? { definition, state: copy } : 'unsafe'
-      this.#grow(cached, entry, entry.bytes)
+      // The state takes the place of its records, so nothing is kept twice.
+      if (isSafe) entry.page = undefined
     }
     return state
   }

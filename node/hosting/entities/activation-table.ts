@@ -7,6 +7,7 @@ import { passivationInputOf, sweepPeriodMs, sweepDecision, passivationBlocker } 
 import { Activation, activityCount, ActivationLru } from './activation.ts'
 import { activeEntities } from './active-entities.ts'
 import { passivatingMax, Passivator } from './passivation.ts'
+import { Newcomers } from './newcomers.ts'
 import type { Cell, Host } from '../../../runtime/cell.ts'
 import type { ActiveEntities, PassivationStatus } from './active-entities.ts'
 import type { PassivationHooks } from './passivation-hooks.ts'
@@ -30,6 +31,8 @@ export class ActivationTable implements ActiveEntities {
   readonly #byCell = new Map<Cell, Activation>()
   readonly #passivator: Passivator
   readonly #deadline: Deadline
+  readonly #newcomers = new Newcomers()
+  #isDismissing = false
   #hooks: PassivationHooks = defaultPassivationHooks
   /** Called once for each admitted entity, after it has terminated or moved away. */
   onRemoved: ((cell: Cell) => void) | undefined = undefined
@@ -74,8 +77,8 @@ export class ActivationTable implements ActiveEntities {
     return { ofKind: this.#lrus.get(name)?.falling ?? 0, ofAll: this.#passivator.count }
   }
 
-  /** Starts tracking an entity. */
-  admit(cell: Cell, idleMs: number): void {
+  /** Starts tracking an entity. @param leavesEarly whether it may passivate before `idleMs` if it is used only once */
+  admit(cell: Cell, idleMs: number, leavesEarly: boolean = false): void {
     const { name } = cell.definition
     let lru = this.#lrus.get(name)
     if (lru === undefined) this.#lrus.set(name, (lru = new ActivationLru(name, idleMs)))
@@ -86,6 +89,33 @@ export class ActivationTable implements ActiveEntities {
     lru.list.add(activation)
     this.#byCell.set(cell, activation)
     this.#arm(nowMs)
+    if (leavesEarly && cell.definition.resources.length === 0) this.#addNewcomer(activation, nowMs)
+  }
+
+  #addNewcomer(activation: Activation, nowMs: number): void {
+    this.#newcomers.settle(nowMs)
+    this.#newcomers.add(activation, nowMs)
+    if (this.#isDismissing || !this.#newcomers.areTooMany) return
+    this.#isDismissing = true
+    this.#host.clock.later(outsideOfActors(() => this.#dismissNewcomers()))
+  }
+
+  /** An entity that is not durable would lose its state, and one that is still at work gets another turn. */
+  #dismissNewcomers(): void {
+    this.#isDismissing = false
+    const nowMs = this.#host.clock.now()
+    for (const activation of this.#newcomers.takeOldest(nowMs)) {
+      if (this.#isGone(activation)) continue
+      const reason = this.#blocker(activation, false)
+      if (reason === 'busy' || reason === 'mail' || reason === 'unsaved' || reason === 'fresh')
+        this.#newcomers.add(activation, nowMs)
+      else if (reason === undefined && activation.cell.extrasIfAny?.durable !== undefined) {
+        this.#newcomers.noteLeft(activation)
+        // It has had activity since its admission, which would cancel the passivation after a last write.
+        this.#touch(activation, nowMs)
+        void this.#passivateIdle(activation)
+      }
+    }
   }
 
   /**
@@ -282,6 +312,7 @@ export class ActivationTable implements ActiveEntities {
     if (activation.isGone) return
     activation.isGone = true
     this.#byCell.delete(activation.cell)
+    this.#newcomers.delete(activation)
     activation.lru.list.delete(activation)
     this.onRemoved?.(activation.cell)
   }

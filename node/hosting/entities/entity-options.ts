@@ -19,7 +19,10 @@ export interface EntityOptions {
    * 170 MB with small states.
    */
   readonly residentMax?: number
-  /** Idle time before passivation, in milliseconds; 100 to 2,147,483,647, default 60,000. */
+  /**
+   * Idle time before passivation, in milliseconds; 100 to 2,147,483,647. Without it, that time is 60,000, and a durable
+   * entity that was used only once passivates as soon as 2,048 newer ones are active in its thread.
+   */
   readonly idleMs?: number
   /**
    * Thread placement, evaluated on each activation; default `auto`, by a hash of the path. It cannot be `dedicated`.
@@ -31,6 +34,8 @@ export interface EntityOptions {
 export interface EntityRules {
   readonly residentMax: number
   readonly idleMs: number
+  /** `idleMs` is the default, so an entity that was used only once need not stay for it. */
+  readonly leavesEarly: boolean
   readonly place: PlaceRequest
 }
 
@@ -42,7 +47,7 @@ export function readEntityOptions(name: string, options: EntityOptions): EntityR
   checkResidentMax(name, residentMax)
   checkRange(name, 'idleMs', idleMs, idleMsBounds)
   if (place === 'dedicated') refuse(name, 'place is "dedicated": each entity would have a thread of its own')
-  return { residentMax, idleMs, place: readPlace(place) }
+  return { residentMax, idleMs, leavesEarly: options.idleMs === undefined, place: readPlace(place) }
 }
 
 /** @throws {Fault} `entity-invalid` */

@@ -109,7 +109,7 @@ export class LocalActivator implements Activator<Cell> {
       this.#ended(kind, path, lastExit(cell))
       return 'actor-failed'
     }
-    activations.admit(cell, rules.idleMs)
+    activations.admit(cell, rules.idleMs, rules.leavesEarly)
     // Deliver queued offers before any new ones.
     this.#deps.waiting.serve(path)
     return cell

@@ -52,13 +52,13 @@ export class MainThreadHandler {
   async #prepare(entry: HomeEntry): Promise<EntityStart | undefined> {
     const { directory, journal, isDurable } = this.#deps
     const { order, thread, top: id } = entry
-    const { version, epoch, idleMs } = order
+    const { version, epoch, idleMs, leavesEarly } = order
     if (journal === undefined || !isDurable(order.definition))
-      return { version, epoch, idleMs, recovery: null }
+      return { version, epoch, idleMs, leavesEarly, recovery: null }
     const { promise, resolve } = Promise.withResolvers<EntityStart | undefined>()
     const finish = (recovery: JournalRecovery | Fault): void => {
       entry.abandonRecovery = undefined
-      if (directory.homes.get(id) === entry) resolve({ version, epoch, idleMs, recovery })
+      if (directory.homes.get(id) === entry) resolve({ version, epoch, idleMs, leavesEarly, recovery })
       else if (!Fault.is(recovery)) journal.release({ id, epoch: recovery.epoch })
     }
     entry.abandonRecovery = () => resolve(undefined)

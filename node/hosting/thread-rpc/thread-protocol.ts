@@ -34,6 +34,8 @@ export interface ThreadMoveRequest {
   readonly isPassing?: boolean | undefined
   /** Entities only: idle time before passivation. */
   readonly idleMs?: number | undefined
+  /** Entities only: it may passivate before `idleMs` if it is used only once. */
+  readonly leavesEarly?: boolean | undefined
 }
 
 /** The result of a move, measured at the source. */
@@ -54,7 +56,7 @@ export interface JournalRecovery extends Claim {
 }
 
 /** Lets the calling worker start an entity, and has what a durable one would request first. */
-export interface EntityStart extends Pick<RootSpawnRequest, 'version' | 'epoch' | 'idleMs'> {
+export interface EntityStart extends Pick<RootSpawnRequest, 'version' | 'epoch' | 'idleMs' | 'leavesEarly'> {
   readonly recovery: JournalRecovery | Fault | null
 }
 

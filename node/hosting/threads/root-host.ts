@@ -132,7 +132,7 @@ export class RootHost {
       this.#directory.gone(home, lastExit(cell))
       return
     }
-    this.adopt(cell, home, idleMs)
+    this.adopt(cell, home, idleMs, order.leavesEarly)
     this.#directory.placed(path)
   }
 
@@ -196,9 +196,9 @@ export class RootHost {
    * Registers a root as local and reports its eventual exit.
    * @param idleMs entities only: idle time before passivation
    */
-  adopt(root: Cell, home: Home, idleMs?: number): void {
+  adopt(root: Cell, home: Home, idleMs?: number, leavesEarly?: boolean): void {
     const { router } = this.endpoint
-    if (idleMs !== undefined) this.activations.admit(root, idleMs)
+    if (idleMs !== undefined) this.activations.admit(root, idleMs, leavesEarly)
     whenEnded(root, (exit) => {
       if (router.local.epochOf(home.top) === home.epoch) router.local.delete(home.top)
       this.#directory.gone(home, exit)

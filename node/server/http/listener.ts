@@ -180,7 +180,8 @@ export class Listener extends RequestGate {
     })
     let turn: Promise<void> | undefined
     try {
-      if (!unqueuedPaths.has(request.url)) turn = this.queue?.admit(false)
+      if (!unqueuedPaths.has(request.url))
+        turn = this.queue?.admit(false, request.socket, request.method !== 'GET')
     } catch (error) {
       return respond(response, 503, { error })
     }

@@ -308,14 +308,15 @@ export class Atomic implements AtomicContext, WriteMode {
         envelope.origin.keepsKeys !== true
       )
         refuseIfDiskFull(this.#log.owner.durability, this.#cell.host.clock)
-      if (receipt !== undefined && (receipt.isOptional !== true || saved !== undefined || open.hasEffects)) {
+      const isDeferred = this.#cell.extrasIfAny?.work?.isDeferred(envelope) === true
+      // Assigning a default again does no harm, so it does not keep a retried ask from being passed on.
+      const isRepeatable =
+        isDeferred && closing?.change === undefined && this.#cell.definition.creates === undefined
+      const hasEffects = (saved !== undefined && !isRepeatable) || open.hasEffects
+      if (receipt !== undefined && (receipt.isOptional !== true || hasEffects)) {
         checkNotDeferred(this.#cell, envelope)
         receipt.stageReply?.(reply)
-      } else if (
-        receipt !== undefined &&
-        !this.#cell.isStashing &&
-        this.#cell.extrasIfAny?.work?.isDeferred(envelope) !== true
-      )
+      } else if (receipt !== undefined && !this.#cell.isStashing && !isDeferred)
         receipt.hadNoEffect?.(reply, this.#log.willHaveData === true)
       if (events !== undefined) this.#lent?.follow(this.#log.appendedSeq + 1, events)
       const isChecked =

@@ -246,20 +246,20 @@ describe.each([false, true])('a message that makes index throw, with events: %s'
   })
 })
 
-test('strict mode and check warn of an unknown option and of a large state', async () => {
+test('strict mode and check warn of an unknown option', async () => {
   await using node = await startTestNode()
   const warnings = warningsOf(node)
   const note = defineEntity('note', {
     create: ['write'],
     state: () => ({ text: '' }),
-    on: { write: ({ state }) => void (state.text = 'x'.repeat(300_000)) },
+    on: { write: ({ state }) => void (state.text = 'x') },
   })
   await node.entity(note, 'a').ask('write')
   const definitions = new Definitions()
   await definitions.addApp(defineApp({ name: 'notes', entities: [note] }))
   const findings = await checkRelease(definitions, [node.runtime.host.durability], node.runtime.host)
   for (const text of [warnings.join(), findings.map((finding) => finding.text).join()])
-    expect([text.includes('Did you mean "creates"?'), text.includes('256 KiB')]).toEqual([true, true])
+    expect(text).toContain('Did you mean "creates"?')
 })
 
 test('asks that start together share one more sync, and each later round takes another', async () => {

@@ -38,6 +38,8 @@ function partText(entry: RecordEntry, style: Style): string {
       return `${safe(entry.name)}${valueOf(entry.payload, style)}${entry.version === 1 ? '' : style.paint('faint', `  version ${entry.version}`)}`
     case 'state':
       return `${valueLine(entry.state, style, valueMax)}${style.paint('faint', `  version ${entry.version}`)}`
+    case 'patch':
+      return valueLine(entry.changes, style, valueMax)
     case 'timer': {
       const period = entry.periodMs === null ? '' : ` and every ${timeText(entry.periodMs)}, ${entry.catchUp}`
       return `${safe(entry.key)} ${arrow} ${safe(entry.name)}${valueOf(entry.payload, style)} at ${entry.due}${period}`

@@ -137,7 +137,7 @@ export class SqliteFile {
     const database = (this.#database = new DatabaseSync(this.#path, { timeout: busyTimeoutMs }))
     // A crash may lose the last transactions, which the journal restores. Erased values must not stay in free space.
     database.exec(`pragma journal_mode = wal; pragma synchronous = normal;
-      pragma secure_delete = on; pragma cache_size = -16000; pragma wal_autocheckpoint = 8000`)
+      pragma secure_delete = on; pragma cache_size = -4000; pragma wal_autocheckpoint = 8000`)
     return database
   }
 

@@ -141,6 +141,7 @@ function orderOf(
     options: {},
     epoch: deps.epochFor(path),
     idleMs: rules.idleMs,
+    leavesEarly: rules.leavesEarly,
   })
 }
 

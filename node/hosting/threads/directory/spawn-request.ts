@@ -16,6 +16,7 @@ export interface RootSpawnRequest {
   readonly epoch: number
   /** Entities only: idle time before passivation. */
   readonly idleMs?: number | undefined
+  readonly leavesEarly?: boolean | undefined
   /** Cluster only: the policy for the loss of its node. */
   readonly onLoss?: OnLoss
   /** Cluster only: spawning an existing root returns that root. */
@@ -33,11 +34,13 @@ export function spawnRequestOf(root: {
   readonly options: ChildOptions
   readonly epoch: number
   readonly idleMs?: number | undefined
+  readonly leavesEarly?: boolean | undefined
   readonly onLoss?: OnLoss | undefined
   readonly isSingleton?: boolean | undefined
   readonly owner?: string | undefined
 }): RootSpawnRequest {
-  const { path, number, definition, args, options, epoch, idleMs, onLoss, isSingleton, owner } = root
+  const { path, number, definition, args, options, epoch, idleMs, leavesEarly, onLoss, isSingleton, owner } =
+    root
   return {
     path,
     ...(number === undefined ? {} : { number }),
@@ -46,7 +49,7 @@ export function spawnRequestOf(root: {
     args,
     options,
     epoch,
-    ...(idleMs === undefined ? {} : { idleMs }),
+    ...(idleMs === undefined ? {} : { idleMs, leavesEarly }),
     ...(onLoss === undefined ? {} : { onLoss }),
     ...(isSingleton === true ? { isSingleton } : {}),
     ...(owner === undefined ? {} : { owner }),

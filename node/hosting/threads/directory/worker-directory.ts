@@ -111,9 +111,18 @@ export class WorkerDirectory implements DirectoryClient {
     return found !== null && 'recovery' in found ? this.#start(path, found) : found
   }
 
-  #start(path: string, { version, epoch, idleMs, recovery }: EntityStart): Home {
+  #start(path: string, { version, epoch, idleMs, leavesEarly, recovery }: EntityStart): Home {
     const rootHost = this.#rootHost()
-    const order = { path, definition: typeOf(path), version, args: [keyOf(path)], options: {}, epoch, idleMs }
+    const order = {
+      path,
+      definition: typeOf(path),
+      version,
+      args: [keyOf(path)],
+      options: {},
+      epoch,
+      idleMs,
+      leavesEarly,
+    }
     const home = { top: path, thread: rootHost.endpoint.thread, epoch }
     const start = (): void => rootHost.activate(order)
     try {

@@ -9,10 +9,12 @@ export const requestWaitMsMax = 3_000
 export const queuedRequestsMax = 100_000
 /**
  * A write needs about seven turns of the event loop, and waits for one slice of other requests in each. But actors on the
- * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests. Below 2 ms, the
- * slowest requests still get faster, but the rate falls.
+ * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests. With this length
+ * and `passingWritesMost`, a write takes about as long as a read.
  */
-const sliceMs = 2
+const sliceMs = 0.75
+/** Writes that may pass the queue between two slices, since they wait for further turns after their start. */
+const passingWritesMost = 2
 /** A queue whose oldest request is younger is a burst. */
 const standingMs = 1_000
 /** A command runs in later microtasks, so its time shows only after all frames of the same packet were admitted. */
@@ -21,12 +23,16 @@ const newSliceWeight = 0.1
 
 interface Waiting {
   readonly sinceMs: number
+  readonly connection: object
   readonly start: () => void
 }
 
 export class RequestQueue {
   /** In order of arrival. */
   readonly #waiting = new Set<Waiting>()
+  /** The last waiting request of each connection that has one. */
+  readonly #lastOf = new Map<object, Waiting>()
+  #passedWrites = 0
   #oldestSinceMs = 0
   /** When this turn of the event loop started its first request. */
   #sliceSinceMs: number | undefined
@@ -37,19 +43,30 @@ export class RequestQueue {
 
   /**
    * @param isCommand whether it runs an app's code on this thread, and may have arrived together with many others
+   * @param connection the requests of one connection start in order
+   * @param mayWrite a guess, which lets it pass other connections' requests unless the node is overloaded
    * @returns undefined if the request may start at once
    * @throws {Fault} `service-unavailable`
    */
-  admit(isCommand: boolean): Promise<void> | undefined {
+  admit(isCommand: boolean, connection: object = this, mayWrite: boolean = false): Promise<void> | undefined {
     const nowMs = performance.now()
     if (!this.#isDraining && this.#fitsInSlice(nowMs, isCommand)) return undefined
     const { size } = this.#waiting
     if (size === 0) this.#oldestSinceMs = nowMs
     const isStanding = nowMs - this.#oldestSinceMs > standingMs
+    if (mayWrite && !isStanding && this.#passedWrites < passingWritesMost && !this.#lastOf.has(connection)) {
+      if (!this.#isDraining) void this.#drain()
+      this.#passedWrites++
+      return undefined
+    }
     const isLongWait = isStanding && size * this.#paceMs > requestWaitMsMax
     if (size >= queuedRequestsMax || isLongWait) throw overloaded(size)
     if (!this.#isDraining) void this.#drain()
-    return new Promise((start) => this.#waiting.add({ sinceMs: nowMs, start }))
+    return new Promise((start) => {
+      const waiting = { sinceMs: nowMs, connection, start }
+      this.#waiting.add(waiting)
+      this.#lastOf.set(connection, waiting)
+    })
   }
 
   #fitsInSlice(nowMs: number, isCommand: boolean): boolean {
@@ -72,13 +89,16 @@ export class RequestQueue {
       slice.started++
       // A tick that is queued from a microtask runs once the request has nothing left to do at once.
       await new Promise<void>((resolve) => process.nextTick(resolve))
+      if (this.#lastOf.get(waiting.connection) === waiting) this.#lastOf.delete(waiting.connection)
       if (performance.now() - slice.sinceMs < sliceMs) continue
+      this.#passedWrites = 0
       await nextLoopTurn()
       const nowMs = performance.now()
       this.#paceMs += newSliceWeight * ((nowMs - slice.sinceMs) / slice.started - this.#paceMs)
       slice = { sinceMs: nowMs, started: 0 }
     }
     this.#isDraining = false
+    this.#passedWrites = 0
   }
 }
 

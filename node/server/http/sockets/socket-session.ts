@@ -180,7 +180,11 @@ export class SocketSession implements MovableSession, Session {
       operation.begin?.()
       if (this.operations.size > socketOperationsMax) throw operationsFull()
       if (!memory.resize(bytes, values, this.login.seemsAnonymous)) throw requestsFull()
-      const turn = context.listener.queue?.admit(type === 'call')
+      const turn = context.listener.queue?.admit(
+        type === 'call',
+        this,
+        type === 'call' || type === 'ask' || type === 'tell',
+      )
       if (turn !== undefined) await turn
       // A tell must not be lost because its client has closed the socket right after sending it.
       if (turn !== undefined && operation.awaited !== 'request') operation.controller.signal.throwIfAborted()

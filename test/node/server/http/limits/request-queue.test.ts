@@ -43,3 +43,18 @@ test('requests that keep arriving too fast are refused, until the queue is short
   })
   await command(queue, 1)
 })
+
+test('a write passes the reads of other connections, but no request of its own', async () => {
+  const queue = new RequestQueue()
+  const [reader, writer, order] = [{}, {}, [] as string[]]
+  const request = async (name: string, connection: object, mayWrite: boolean) => {
+    await queue.admit(true, connection, mayWrite)
+    nowMs += 1
+    order.push(name)
+  }
+  const reads = Array.from({ length: 50 }, () => request('read', reader, false))
+  await nextLoopTurn()
+  await Promise.all([...reads, request('own', reader, true), request('other', writer, true)])
+  expect(order.indexOf('other')).toBeLessThan(10)
+  expect(order.at(-1)).toBe('own')
+})
