@@ -15,7 +15,6 @@ export const valueGetters: WeakSet<object> = new WeakSet()
 /** Like `Object.getOwnPropertyDescriptor`, except that a property with one of the `valueGetters` has its value. */
 export function ownProperty(object: object, key: PropertyKey): PropertyDescriptor | undefined {
   const property = Object.getOwnPropertyDescriptor(object, key)
-  // oxlint-disable-next-line typescript/unbound-method
   const get = property?.get
-  return get !== undefined && valueGetters.has(get) ? { value: get(), enumerable: true } : property
+  return get !== undefined && valueGetters.has(get) ? { value: get() as unknown, enumerable: true } : property
 }

@@ -35,7 +35,7 @@ async function run(seed: number, names: string[], options: object = {}): Promise
       const name = names[(round / 2) % names.length]!
       await countPatches()
       if (round % 4 === 0) cluster.kill(name)
-      else await cluster.stop(name)
+      else await cluster.through(cluster.stop(name))
       await cluster.advance(5_000)
       await cluster.start(name, { load, ...options })
       return await nodes()

@@ -15,7 +15,8 @@ const stored = (patch: StatePatch): Uint8Array => new Uint8Array(codec.encode({ 
 function compare(seed: number, spoil = (patch: StatePatch): StatePatch => patch): number {
   const r = dice(seed)
   let model = initial()
-  let [tree, replayed, patches] = [StateTree.of(model) as StateTree, copyData<unknown>(model), 0]
+  const tree = StateTree.of(model) as StateTree
+  let [replayed, patches] = [copyData<unknown>(model), 0]
   for (let message = 0; message < 150; message++) {
     const [next, handlers] = [copyData(model), 1 + r(2)]
     let difference

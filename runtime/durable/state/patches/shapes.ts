@@ -35,7 +35,6 @@ interface Shape<T = never> {
 // oxlint-disable-next-line typescript/no-extraneous-class
 class Existing {
   constructor(value: object) {
-    // oxlint-disable-next-line no-constructor-return
     return value
   }
 }
@@ -236,7 +235,7 @@ function generate(keys: readonly string[]): Shape<Fields> | undefined {
     },
   }`
   try {
-    // oxlint-disable-next-line no-new-func, typescript/no-implied-eval
+    // oxlint-disable-next-line typescript/no-implied-eval, typescript/no-unsafe-call
     return new Function('keys', 'copyOf', 'isIntact', source)(keys, copyOf, isIntact) as Shape<Fields>
   } catch (error) {
     if (error instanceof EvalError) return undefined

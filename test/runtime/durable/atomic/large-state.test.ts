@@ -56,10 +56,10 @@ test('nothing is stored as a patch before the cluster is finalized', async () =>
 
 test('the limits of size and depth apply to the resulting state', async () => {
   const [opened, ref] = await started({ strict: false })
-  await using _node = opened
+  await using node = opened
   for (let count = 0; count < 15; count++) await ref.ask('add', 'x'.repeat(2 ** 20))
   await expect(ref.ask('add', 'x'.repeat(2 ** 20))).rejects.toMatchObject({ code: 'payload-too-large' })
-  const deep: any = opened.entity(book, 'deep')
+  const deep: any = node.entity(book, 'deep')
   for (let level = 4; level <= 64; level++) await deep.ask('nest')
   await expect(deep.ask('nest')).rejects.toMatchObject({ code: 'payload-unencodable' })
   await expect(deep.ask('add', '\uD800')).rejects.toMatchObject({ code: 'payload-unencodable' })
@@ -68,10 +68,10 @@ test('the limits of size and depth apply to the resulting state', async () => {
 test('strict mode says why a large state is stored whole', async () => {
   const lines: string[] = []
   const [opened, ref] = await started({ log: { sink: ({ message }) => void lines.push(message) } })
-  await using _node = opened
+  await using node = opened
   for (const line of ['x'.repeat(200_000), 1, 2]) await ref.ask('add', line)
   expect(lines).toEqual([])
-  await ref.ask('share')
+  await (node.entity(book, 'one') as any).ask('share')
   expect(lines).toEqual([expect.stringContaining('one object or date in two places')])
 })
 
