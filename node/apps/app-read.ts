@@ -9,6 +9,7 @@ import { throughOwnerChanges } from '../features/queries/owner-changes.ts'
 import { planQuery, queryInvalid, queryTimeoutMsDefault } from '../features/queries/query-plan.ts'
 import { defineCommand } from './app-command.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
+import { ReadMemory } from './read-memory.ts'
 import type { Loans } from '../features/live-views/replica-pool.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 import type { Definition, Indexed } from '../../runtime/actor.ts'
@@ -82,12 +83,15 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
           hint: 'Use its query and get, or defineCommand.',
         })
       const loans: Loans = []
+      const memory = new ReadMemory(spec.name, context.node.runtime.host.clock)
       try {
-        const result = await run(given as Input, readContext(spec.name, context, loans))
+        const result = await run(given as Input, readContext(spec.name, context, loans, memory))
+        memory.throwIfRefused()
         // The result may contain parts of a lazy copy.
         return loans.length === 0 ? result : copyData(result)
       } finally {
         for (const end of loans) end()
+        memory.release()
         errand.refuse = undefined
       }
     },
@@ -99,6 +103,7 @@ function readContext(
   name: string,
   { node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
   loans: Loans,
+  memory: ReadMemory,
 ): ReadContext {
   const used = { calls: 0, rows: 0 }
   const count = (calls: number, rows: number): void => {
@@ -126,6 +131,7 @@ function readContext(
         node.queries.query(type, query, { dependsOn }),
       ) ?? node.queries.query(type, query))
       count(0, result.rows.length + (result.groups?.length ?? 0))
+      memory.hold(result)
       return result as never
     },
     async get(definition, key) {
@@ -135,7 +141,9 @@ function readContext(
       watched?.dependencies.entity(path)
       const read = (): Promise<unknown> =>
         liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)
-      return (await throughOwnerChanges(node.runtime.host.clock, queryTimeoutMsDefault, read)) as never
+      return (await memory.load(path, () =>
+        throughOwnerChanges(node.runtime.host.clock, queryTimeoutMsDefault, read),
+      )) as never
     },
   }
 }

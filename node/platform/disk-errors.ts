@@ -1,6 +1,6 @@
 // Maps system error codes to disk faults.
 import { constants } from 'node:os'
-import { diskFault } from '../../runtime/contracts/disk-fault.ts'
+import { descriptorShortage, diskFault, lacksDescriptors } from '../../runtime/contracts/disk-fault.ts'
 import type { DiskErrorKind } from '../../runtime/contracts/disk.ts'
 import type { Fault, FaultOutcome } from '../../runtime/fault.ts'
 
@@ -13,6 +13,9 @@ const errorKinds: ReadonlyMap<string, DiskErrorKind> = new Map([
   ['ENOSPC', 'full'],
   ['EDQUOT', 'full'],
   ['EFBIG', 'full'],
+  // Like a full disk, a lack of descriptors damages nothing and ends by itself.
+  ['EMFILE', 'full'],
+  ['ENFILE', 'full'],
   ['EROFS', 'read-only'],
   ['EISDIR', 'not-a-file'],
   // A symbolic link that is not followed, and a socket, which cannot be opened.
@@ -31,6 +34,7 @@ export function systemDiskFault(
   const trouble = errorKinds.get(code) ?? 'other'
   return diskFault(attempted, path, trouble, {
     ...(trouble === 'other' ? { reason: `system error ${code}` } : {}),
+    ...(lacksDescriptors(code) && descriptorShortage),
     details: { code },
     cause: error,
     outcome,

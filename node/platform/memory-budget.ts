@@ -5,6 +5,7 @@
 //
 // Replies to requests that have already run cannot be refused. They may exceed the budget by half, and beyond that a
 // client is dropped however recently it has read.
+import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { clientMemoryBytes } from './worker-limits.ts'
 
@@ -148,3 +149,15 @@ export class MemoryBudget {
 
 /** The nodes and servers of one process share its heap. */
 export const memoryBudget: MemoryBudget = new MemoryBudget(clientMemoryBytes())
+
+/** The refusal of a request for which the budget has no room. Clients retry it like an overload. */
+export function memoryRefusal(attempt: string = 'read the request'): Fault {
+  return new Fault(
+    'requests-full',
+    `Cannot ${attempt}: other requests and unsent replies use the memory for clients`,
+    {
+      hint: 'It had no effect. Retry in a second, or send fewer large requests at once.',
+      details: { status: 429, isTransient: true, isOverload: true, retryAfterMs: 250 },
+    },
+  )
+}

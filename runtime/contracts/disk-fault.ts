@@ -7,6 +7,7 @@ import type { FaultOutcome } from '../fault.ts'
 export interface DiskFaultOptions {
   /** Overrides the default text for the error kind. */
   readonly reason?: string
+  readonly hint?: string
   /** More values behind the message. */
   readonly details?: Readonly<Record<string, unknown>>
   readonly cause?: unknown
@@ -34,6 +35,17 @@ const hints: Readonly<Record<DiskErrorKind, string>> = {
   other: 'Check the error code in the details, and the system log for disk errors.',
 }
 
+/** Replaces the texts of the kind `full`. */
+export const descriptorShortage = {
+  reason: 'too many files are open',
+  hint: 'Try again. If it lasts, raise the limit of open files (ulimit -n), or look for code that leaves files or sockets open.',
+} as const
+
+/** @param code of a system error */
+export function lacksDescriptors(code: unknown): boolean {
+  return code === 'EMFILE' || code === 'ENFILE'
+}
+
 /** @param attempted the verb of the message: `write` */
 export function diskFault(
   attempted: string,
@@ -41,9 +53,9 @@ export function diskFault(
   trouble: DiskErrorKind,
   options: DiskFaultOptions = {},
 ): Fault {
-  const { reason = reasons[trouble], details, outcome } = options
+  const { reason = reasons[trouble], hint = hints[trouble], details, outcome } = options
   return new Fault('disk-failed', `Cannot ${attempted} "${escapeText(path, 300)}": ${reason}`, {
-    hint: hints[trouble],
+    hint,
     details: { ...details, trouble, path },
     outcome,
     ...('cause' in options ? { cause: options.cause } : {}),

@@ -10,6 +10,8 @@ const eagerMembers = 256
 /** Counting the keys of a large object takes as long as copying it, so the answer is remembered. */
 const knownLarge = new WeakSet<object>()
 
+const originals = new WeakMap<object, unknown>()
+
 type Fields = Record<string, unknown>
 
 /** Like `copyData`, but valid only while `root` does not change. */
@@ -34,7 +36,14 @@ export function lazyCopy<T>(root: T, { isFrozen }: { readonly isFrozen: boolean 
       else defer(made, name, () => copy(field, true))
     }
   }
-  return copy(root, true) as T
+  const made = copy(root, true)
+  if (typeof made === 'object' && made !== null) originals.set(made, root)
+  return made as T
+}
+
+/** What a lazy copy keeps in memory, and its getters hide. Any other value is its own original. */
+export function originalOf(value: unknown): unknown {
+  return originals.get(value as object) ?? value
 }
 
 /** In a frozen object the getter stays, and an assignment throws a TypeError. */

@@ -1,6 +1,7 @@
 // Faults for opening and writing the log.
 import { Fault } from '../../../runtime/fault.ts'
 import { journalWaitingBytesMax } from './layout.ts'
+import { descriptorShortage, lacksDescriptors } from '../../../runtime/contracts/disk-fault.ts'
 import type { DiskErrorKind } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
@@ -49,8 +50,12 @@ export function busy(attempt: string, waitingBytes: number): Fault {
 }
 
 export function full(file: string, cause: unknown): Fault {
-  return new Fault('journal-full', `Cannot append to "${file}": the disk is full, nothing was stored`, {
-    hint: 'Make room on the disk, or compact the journal, and try again.',
+  const { reason, hint } =
+    Fault.is(cause) && lacksDescriptors(cause.details?.['code'])
+      ? descriptorShortage
+      : { reason: 'the disk is full', hint: 'Make room on the disk, or compact the journal, and try again.' }
+  return new Fault('journal-full', `Cannot append to "${file}": ${reason}, nothing was stored`, {
+    hint,
     details: { file },
     cause,
   })

@@ -3,7 +3,7 @@ import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { followLog, logLevels } from './log-record.ts'
 import { outsideOfActors } from '../../../runtime/context.ts'
-import { stderrSink } from './stderr-sink.ts'
+import { stderrLogger, stderrSink } from './stderr-sink.ts'
 import type { LogLevel, LogRecord } from './log-record.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 
@@ -27,6 +27,7 @@ export class NodeLog {
     this.level = level ?? 'info'
     this.#sink = sink
     this.#runtime = runtime
+    if (this.level !== 'silent') stderrLogger()
     followLog(runtime, { node, level: this.level }, (record) => this.write(record))
   }
 

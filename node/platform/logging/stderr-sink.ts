@@ -8,11 +8,15 @@ import type { prettyFactory } from 'pino-pretty'
 let logger: Logger | undefined
 
 export function stderrSink({ level, message, ...fields }: LogRecord): void {
-  logger ??= createLogger()
-  logger[level](fields, message)
+  stderrLogger()[level](fields, message)
 }
 
-/** Loads synchronously on first use, so that an entry written just before the process exits is not lost. */
+/** Loading needs file descriptors, which may have run out by the first entry. So a node calls this at its start. */
+export function stderrLogger(): Logger {
+  return (logger ??= createLogger())
+}
+
+/** Loads synchronously, so that an entry written just before the process exits is not lost. */
 function createLogger(): Logger {
   const require = createRequire(import.meta.url)
   const create = require('pino') as typeof pino

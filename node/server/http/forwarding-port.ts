@@ -2,6 +2,7 @@
 import { createServer as createHttpServer } from 'node:http'
 import { createServer } from 'node:net'
 import { bindAddress } from './listener.ts'
+import { processConnectionCap } from './limits/connection-cap.ts'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { HttpOptions } from './http-options.ts'
@@ -9,6 +10,7 @@ import type { HttpOptions } from './http-options.ts'
 export class ForwardingPort {
   readonly #server = createServer({ pauseOnConnect: true }, (socket) => this.accept(socket))
   readonly #waiting: Socket[] = []
+  readonly #waitingMax = processConnectionCap().max
   #handler: ((socket: Socket) => void) | undefined
 
   /** @throws {Fault} `address-invalid` `address-unusable` `tls-required` */
@@ -46,7 +48,8 @@ export class ForwardingPort {
 
   accept(socket: Socket): void {
     socket.on('error', () => socket.destroy())
-    if (this.#handler === undefined) this.#waiting.push(socket)
-    else this.#handler(socket)
+    if (this.#handler !== undefined) this.#handler(socket)
+    else if (this.#waiting.length < this.#waitingMax) this.#waiting.push(socket)
+    else socket.destroy()
   }
 }

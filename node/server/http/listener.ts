@@ -1,20 +1,24 @@
 // Owns the listening socket. It is bound before the node starts and until it has drained, so that probes are answered.
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
+import { STATUS_CODES, createServer } from 'node:http'
 import { isIP, Server as NetServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../../runtime/fault.ts'
 import { tunnelPath } from '../../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import { RequestGate } from '../../cluster/shutdown/request-gate.ts'
-import { serviceUnavailable } from './fault-status.ts'
+import { serviceUnavailable, statusOf } from './fault-status.ts'
 import { headersMsMax, keepAliveMs, listenAddress, proxyHopsOf, urlOf } from './http-options.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
 import { backlogEmptied } from './accept-backlog.ts'
 import { RequestQueue } from './limits/request-queue.ts'
 import { addressOf } from './limits/request-guard.ts'
+import { memoryRefusal } from '../../platform/memory-budget.ts'
+import { processConnectionCap } from './limits/connection-cap.ts'
+import { Reservation } from './limits/request-memory.ts'
+import { countOutput } from './limits/unsent-output.ts'
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TunnelUpgrade } from '../../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import type { HttpOptions } from './http-options.ts'
@@ -26,6 +30,8 @@ export const startWaitingMax = 4_096
 
 /** Time for the request on a connection that was accepted just before the port closed. */
 const lastRequestsMs = 100
+/** What a request is counted as before its body is read. */
+const headBytesUsual = 512
 const readinessPaths: ReadonlySet<string | undefined> = new Set(['/readyz', '/health'])
 const unqueuedPaths: ReadonlySet<string | undefined> = new Set([...readinessPaths, '/livez', '/metrics'])
 
@@ -46,6 +52,9 @@ type UpgradeListener = (request: IncomingMessage, connection: Duplex, head: Buff
 export class Listener extends RequestGate {
   readonly server: Server
   readonly queue: RequestQueue | undefined = new RequestQueue()
+  /** Called for each client that the memory budget disconnects. */
+  onSlowClient: (unsentBytes: number) => void = () => {}
+  readonly #connections = processConnectionCap()
   readonly #options: HttpOptions
   readonly #forwardedFrom: AddressInfo | undefined
   /** It outlasts the port. */
@@ -61,6 +70,7 @@ export class Listener extends RequestGate {
     this.server = server
     this.#options = options
     this.#forwardedFrom = forwardedFrom
+    server.on('connection', (socket: Socket) => this.#connections.accepted(socket))
     server.on('request', (request, response) => this.handle(request, response))
     server.on('upgrade', (request, connection, head) => this.upgrade(request, connection, head))
   }
@@ -136,8 +146,10 @@ export class Listener extends RequestGate {
     connection.on('error', () => connection.destroy())
     if (request.url === tunnelPath && this.#tunnels !== undefined && !mountedRequests.has(request)) {
       const address = addressOf(request, this.#options) ?? ''
+      this.#connections.exempt(request.socket)
       this.#tunnels({ request, connection, head, from: isIP(address) === 0 ? '0.0.0.0' : address })
-    } else if (this.#upgrades !== undefined) this.#upgrades(request, connection, head)
+    } else if (!this.#admit(request)) refuseUpgrade(connection, this.#connections.refusal())
+    else if (this.#upgrades !== undefined) this.#upgrades(request, connection, head)
     else
       connection.end('HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\n\r\n', () => connection.destroy())
   }
@@ -147,6 +159,10 @@ export class Listener extends RequestGate {
     if (response.socket === null) {
       response.once('socket', () => queueMicrotask(() => this.handle(request, response)))
       return
+    }
+    if (!this.#admit(request)) {
+      response.setHeader('connection', 'close')
+      if (!unqueuedPaths.has(request.url)) return refuse(response, this.#connections.refusal())
     }
     const waiting = unqueuedPaths.has(request.url) ? undefined : this.#waiting
     if (waiting === undefined || waiting.size >= startWaitingMax) return this.#answer(request, response)
@@ -159,6 +175,14 @@ export class Listener extends RequestGate {
     waiting.add(proceed)
   }
 
+  /** Returns false if there are too many connections. */
+  #admit({ socket }: IncomingMessage): boolean {
+    countOutput(socket, this.#slowClientDropped)
+    return this.#connections.admit(socket)
+  }
+
+  readonly #slowClientDropped = (unsentBytes: number): void => this.onSlowClient(unsentBytes)
+
   #answer(request: IncomingMessage, response: ServerResponse): void {
     const handler = this.stopping.aborted ? undefined : this.#handler
     const isLeaving = this.phase !== 'serving'
@@ -170,14 +194,18 @@ export class Listener extends RequestGate {
       return
     }
     const { counts } = this
+    const memory = new Reservation()
     counts.active++
     response.on('close', () => {
+      memory.release()
       const digit = Math.floor(response.statusCode / 100)
       counts.active--
       counts.completed[digit] = (counts.completed[digit] ?? 0) + 1
       // A request from before the stop has left its connection open.
       if (this.stopping.aborted && !this.server.listening) this.server.closeIdleConnections()
     })
+    if (!unqueuedPaths.has(request.url) && !response.closed && !memory.reserveSmall(headBytesUsual, true))
+      return refuse(response, memoryRefusal())
     let turn: Promise<void> | undefined
     try {
       if (!unqueuedPaths.has(request.url))
@@ -188,6 +216,16 @@ export class Listener extends RequestGate {
     if (turn === undefined) handler(request, response)
     else void turn.then(() => response.destroyed || handler(request, response))
   }
+}
+
+export function refuseUpgrade(connection: Duplex, error: Fault): void {
+  const status = statusOf(error)
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\nconnection: close`
+  connection.end(`${head}\r\n\r\n${JSON.stringify({ error })}`, () => connection.destroy())
+}
+
+function refuse(response: ServerResponse, error: Fault): void {
+  respond(response, statusOf(error), { error })
 }
 
 function respond(response: ServerResponse, status: number, content: object): void {

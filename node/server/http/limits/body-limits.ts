@@ -1,7 +1,8 @@
 // Bounds the memory that request bodies can take.
 import { Readable } from 'node:stream'
 import { Fault } from '../../../../runtime/fault.ts'
-import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from './request-memory.ts'
+import { Reservation, ValueCounter, smallRequestBytes } from './request-memory.ts'
+import { memoryRefusal } from '../../../platform/memory-budget.ts'
 import type { FastifyInstance } from 'fastify'
 
 /** Bytes of a body without a token, unless the route sets its own `bodyLimit`. */
@@ -30,7 +31,7 @@ export function addBodyLimits(http: FastifyInstance): void {
         bytes += chunk.length
         if (isAnonymous && bytes > anonymousBodyBytesMax) throw tokenRequired()
         if (isJson) values.add(chunk)
-        if (!reply.raw.closed && !memory.resize(bytes, values.count, isAnonymous)) throw requestsFull()
+        if (!reply.raw.closed && !memory.resize(bytes, values.count, isAnonymous)) throw memoryRefusal()
         yield chunk
       }
     }

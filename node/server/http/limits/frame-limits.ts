@@ -1,6 +1,7 @@
 // Bounds the memory of the WebSocket messages that are still arriving, and of those that apps parse.
 import { Fault } from '../../../../runtime/fault.ts'
-import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from './request-memory.ts'
+import { Reservation, ValueCounter, smallRequestBytes } from './request-memory.ts'
+import { memoryRefusal } from '../../../platform/memory-budget.ts'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 
@@ -35,7 +36,7 @@ export function limitFrames(
     else if (sender === 'anonymous' && bytes > anonymousFrameBytesMax)
       refuse(1009, `auth-required: a frame of more than ${anonymousFrameBytesMax} bytes needs a token`)
     else if (!memory.resize(bytes, 0, sender === 'anonymous'))
-      refuse(1013, `requests-full: ${requestsFull().message}`)
+      refuse(1013, `requests-full: ${memoryRefusal().message}`)
   }
   const reset = (): void => {
     bytes = 0

@@ -1,21 +1,24 @@
-// The share of the heap that the bodies and WebSocket messages in progress may take together.
+// Counts the bodies and WebSocket messages in progress in the memory budget.
 import { getHeapStatistics } from 'node:v8'
 import { Fault } from '../../../../runtime/fault.ts'
+import { memoryBudget } from '../../../platform/memory-budget.ts'
 
-/** Requests up to this size are always admitted, so that large ones cannot block logins. */
+/** A quiet client's requests up to this size use the budget's reserve, so that large ones cannot block logins. */
 export const smallRequestBytes = 16_384
-const heapBytes = getHeapStatistics().heap_size_limit
+/** The objects that track a request while it runs. */
+const requestOverheadBytes = 1_024
 /** A parsed value takes up to about 64 bytes, so one request can fill a quarter of the heap. */
-const valuesPerRequest = Math.floor(heapBytes / 256)
+const valuesPerRequest = Math.floor(getHeapStatistics().heap_size_limit / 256)
 const [quote = 0, backslash, comma, bracket, brace] = Buffer.from('"\\,[{')
 
-/** The servers of one process share its heap. */
-const anonymous = { bytes: 0, capacity: heapBytes / 8 }
-const authenticated = { bytes: 0, capacity: heapBytes / 4 }
+/** The large requests in progress, and the most of the budget that they may take. */
+const anonymous = { bytes: 0, capacity: memoryBudget.capacityBytes / 3 }
+const authenticated = { bytes: 0, capacity: memoryBudget.capacityBytes }
 
 /** The memory of one request. */
 export class Reservation {
-  #pool = anonymous
+  /** Undefined for a small request. */
+  #pool: typeof anonymous | undefined
   #bytes = 0
 
   /** Reserves what the densest JSON of that size would need, if memory is plentiful. That saves counting its values. */
@@ -25,13 +28,23 @@ export class Reservation {
     return isPlentiful && this.resize(bytes, bytes, isAnonymous)
   }
 
-  /** Returns false, and holds nothing, if other requests leave no room. A request that is alone always fits. */
-  resize(bytes: number, values: number, isAnonymous: boolean): boolean {
+  /** For a small request, whose values are not counted. @param isQuiet its client has little else in progress */
+  reserveSmall(bytes: number, isQuiet: boolean): boolean {
     this.release()
-    if (bytes <= smallRequestBytes) return true
+    const neededBytes = neededBytesOf(bytes, Math.ceil(bytes / 8))
+    if (!memoryBudget.reserve(neededBytes, isQuiet ? 'quiet' : 'normal')) return false
+    this.#bytes = neededBytes
+    return true
+  }
+
+  /** Returns false, and holds nothing, if there is no room. A large request that is alone always fits. */
+  resize(bytes: number, values: number, isAnonymous: boolean): boolean {
+    if (bytes <= smallRequestBytes) return this.reserveSmall(bytes, true)
+    this.release()
     const neededBytes = neededBytesOf(bytes, values)
     const pool = isAnonymous ? anonymous : authenticated
     if (pool.bytes > 0 && pool.bytes + neededBytes > pool.capacity) return false
+    if (!memoryBudget.reserve(neededBytes, pool.bytes === 0 ? 'always' : 'normal')) return false
     pool.bytes += neededBytes
     this.#pool = pool
     this.#bytes = neededBytes
@@ -39,14 +52,16 @@ export class Reservation {
   }
 
   release(): void {
-    this.#pool.bytes -= this.#bytes
+    if (this.#pool !== undefined) this.#pool.bytes -= this.#bytes
+    memoryBudget.release(this.#bytes)
+    this.#pool = undefined
     this.#bytes = 0
   }
 }
 
 /** The text and its parsed form are both in memory. */
 function neededBytesOf(bytes: number, values: number): number {
-  return 2 * bytes + 64 * values
+  return requestOverheadBytes + 2 * bytes + 64 * values
 }
 
 /** Counts the values of a JSON text before it is parsed. */
@@ -84,14 +99,4 @@ export class ValueCounter {
       hint: 'Split the request, or give the node a larger heap.',
     })
   }
-}
-
-export function requestsFull(): Fault {
-  return new Fault(
-    'requests-full',
-    'Cannot read the request: other large requests use the memory for bodies',
-    {
-      hint: 'Retry in a second, or send fewer large requests at once.',
-    },
-  )
 }

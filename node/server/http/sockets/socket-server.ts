@@ -1,18 +1,17 @@
 // Accepts WebSocket upgrades for the API and for apps' own endpoints, and drops dead and slow clients.
-import { STATUS_CODES } from 'node:http'
 import { WebSocketServer } from 'ws'
 import { Fault } from '../../../../runtime/fault.ts'
 import { logOf } from '../../../apps/apps.ts'
 import { heartbeatMs, movingQuery, partsQuery, socketPath } from '../../../client/protocol.ts'
-import { requestInvalid, serviceUnavailable, statusOf } from '../fault-status.ts'
+import { requestInvalid, serviceUnavailable } from '../fault-status.ts'
 import { limitFrames, limitValues } from '../limits/frame-limits.ts'
 import { bodyBytesMaxDefault } from '../http-options.ts'
 import { socketBufferBytesMax } from './socket-output.ts'
 import { SocketSession } from './socket-session.ts'
 import { acceptSocket } from './socket-endpoints.ts'
 import { PeriodicCalls } from './periodic-calls.ts'
+import { refuseUpgrade } from '../listener.ts'
 import type { IncomingMessage } from 'node:http'
-import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 import type { HttpContext } from '../http-context.ts'
 
@@ -40,13 +39,14 @@ export class SocketServer {
       handleProtocols: ([first], request) => this.#protocols.get(request) ?? first ?? false,
       maxPayload: options.bodyBytesMax ?? bodyBytesMaxDefault,
     })
+    listener.onSlowClient = (unsentBytes) => this.#reportSlow(unsentBytes)
     listener.serveUpgrades((request, connection, head) => {
       this.#route(request)
         .then((open) => {
           this.#checkCount()
           return this.#server.handleUpgrade(request, connection, head, open)
         })
-        .catch((error: unknown) => refuse(connection, context.report(error)))
+        .catch((error: unknown) => refuseUpgrade(connection, context.report(error)))
     })
   }
 
@@ -136,14 +136,12 @@ export class SocketServer {
   }
 
   #dropSlow(socket: WebSocket): void {
-    this.dropped++
-    logOf(this.#context.node, 'http').warn(`Dropped a slow client with ${socket.bufferedAmount} unsent bytes`)
+    this.#reportSlow(socket.bufferedAmount)
     socket.terminate()
   }
-}
 
-function refuse(connection: Duplex, error: Fault): void {
-  const status = statusOf(error)
-  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\nconnection: close`
-  connection.end(`${head}\r\n\r\n${JSON.stringify({ error })}`, () => connection.destroy())
+  #reportSlow(unsentBytes: number): void {
+    this.dropped++
+    logOf(this.#context.node, 'http').warn(`Dropped a slow client with ${unsentBytes} unsent bytes`)
+  }
 }

@@ -3,11 +3,12 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
 import { requestInvalid, serviceUnavailable } from '../fault-status.ts'
 import { checkNumbers, parseObject } from '../json.ts'
-import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from '../limits/request-memory.ts'
+import { Reservation, ValueCounter, smallRequestBytes } from '../limits/request-memory.ts'
 import { MessageIntake } from './message-intake.ts'
 import { operationFor } from './operations/operation-for.ts'
 import { SocketLogin } from './socket-login.ts'
 import { SocketOutput } from './socket-output.ts'
+import { memoryRefusal } from '../../../platform/memory-budget.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
 import type { ServerFrame } from '../../../client/protocol.ts'
@@ -20,6 +21,9 @@ import type { Operation, Session } from './operations/operation.ts'
 
 /** Requests, streams and subscriptions that one WebSocket may have open. */
 export const socketOperationsMax = 1_024
+
+/** A client with more open operations, or with unread output, is the first to be refused when memory runs out. */
+const quietOperationsMost = 64
 
 interface FrameSize {
   readonly bytes: number
@@ -54,7 +58,7 @@ export class SocketSession implements MovableSession, Session {
       if (this.#phase === 'disconnected') return
       try {
         const values = new ValueCounter()
-        // The memory of a small request is not counted.
+        // The values of a small request are estimated.
         if (data.length > smallRequestBytes) values.add(data)
         const text = data.toString()
         if (text.startsWith('[')) return this.#receiveSend(text, data.length)
@@ -167,7 +171,13 @@ export class SocketSession implements MovableSession, Session {
     for (const seat of this.seats.values()) void seat.flush()
   }
 
-  async #serve(id: number, frame: JsonObject, { bytes, values }: FrameSize): Promise<void> {
+  #reserve(memory: Reservation, { bytes, values }: FrameSize): boolean {
+    if (bytes > smallRequestBytes) return memory.resize(bytes, values, this.login.seemsAnonymous)
+    const isQuiet = this.operations.size <= quietOperationsMost && this.output.socket.bufferedAmount === 0
+    return memory.reserveSmall(bytes, isQuiet)
+  }
+
+  async #serve(id: number, frame: JsonObject, size: FrameSize): Promise<void> {
     const { context } = this
     const { type } = frame
     const operation = operationFor(id, frame, this)
@@ -179,7 +189,7 @@ export class SocketSession implements MovableSession, Session {
     try {
       operation.begin?.()
       if (this.operations.size > socketOperationsMax) throw operationsFull()
-      if (!memory.resize(bytes, values, this.login.seemsAnonymous)) throw requestsFull()
+      if (!this.#reserve(memory, size)) throw memoryRefusal()
       const turn = context.listener.queue?.admit(
         type === 'call',
         this,

@@ -1,9 +1,11 @@
 // Estimates the memory that an actor's state holds, by sampling large collections. It calls no getters.
-import { isRef } from '../../../../runtime/messaging/ref.ts'
+import { isRef } from '../../runtime/messaging/ref.ts'
 
 /** Values visited for one estimate of an actor's state. */
 const stateValuesMax = 4_096
 const samplesPerCollection = 32
+/** The fields of a record differ in size, so a sample would miss the one that holds a document. */
+const fieldsReadWhole = 128
 const deepestLevel = 12
 const slotBytes = 8
 const headerBytes = 24
@@ -40,7 +42,8 @@ function sample(value: object): { count: number; samples: unknown[] } {
     return { count: value.size, samples: value.values().take(samplesPerCollection).toArray() }
   const keys = Array.isArray(value) ? undefined : Object.keys(value)
   const count = (keys ?? (value as unknown[])).length
-  const length = Math.min(count, samplesPerCollection)
+  const length =
+    keys !== undefined && count <= fieldsReadWhole ? count : Math.min(count, samplesPerCollection)
   const samples = Array.from({ length }, (_, step): unknown => {
     const index = Math.floor((step * count) / length)
     return Object.getOwnPropertyDescriptor(value, keys?.[index] ?? index)?.value

@@ -1,0 +1,159 @@
+// Counts the states and rows that a read holds in the memory budget.
+//
+// The size of a state is known only once it has been loaded. So a node loads only a few states of unknown size at a
+// time, and the reads that wait take turns.
+import { Fault } from '../../runtime/fault.ts'
+import { memoryBudget, memoryRefusal } from '../platform/memory-budget.ts'
+import { estimateBytes } from '../platform/state-size.ts'
+import { originalOf } from '../features/live-views/lazy-copy.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+
+/** A state that was smaller at its last read does not wait for a turn. */
+const smallStateBytes = 32_768
+const smallPathsKept = 20_000
+/** A read that holds less counts as a quiet client's. */
+const smallReadBytes = 65_536
+/** The largest state, and its record. */
+const loadBytes = 2 * 16_777_216
+const concurrentLoads = Math.min(64, Math.max(4, Math.floor(memoryBudget.capacityBytes / loadBytes)))
+/** A load that takes longer probably waits for another node, and must not hold up the others. */
+const turnMs = 500
+
+const loadsByClock = new WeakMap<Clock, StateLoads>()
+
+/** The memory of one run of a read. */
+export class ReadMemory {
+  readonly #name: string
+  readonly #loads: StateLoads
+  #bytes = 0
+  /** Set once the read is refused or has ended. It then counts nothing more. */
+  #end: { readonly refusal: Fault | undefined } | undefined
+
+  /** @param clock the node's */
+  constructor(name: string, clock: Clock) {
+    this.#name = name
+    this.#loads = loadsByClock.get(clock) ?? new StateLoads(clock)
+    loadsByClock.set(clock, this.#loads)
+  }
+
+  /** @throws {Fault} `query-too-large` `requests-full` */
+  async load(path: string, read: () => Promise<unknown>): Promise<unknown> {
+    const loads = this.#loads
+    const endTurn = loads.isSmall(path) ? undefined : await loads.turnFor(this)
+    try {
+      this.throwIfRefused()
+      const state = await read()
+      const bytes = loads.bytesOf(originalOf(state))
+      loads.noteSize(path, bytes)
+      this.#add(bytes)
+      return state
+    } finally {
+      endTurn?.()
+    }
+  }
+
+  /** @throws {Fault} `query-too-large` `requests-full` */
+  hold(result: unknown): void {
+    this.#add(estimateBytes(result))
+  }
+
+  /** Also for a read that has caught the refusal, because its result would lack data. */
+  throwIfRefused(): void {
+    if (this.#end?.refusal !== undefined) throw this.#end.refusal
+  }
+
+  release(): void {
+    this.#end ??= { refusal: undefined }
+    memoryBudget.release(this.#bytes)
+    this.#bytes = 0
+  }
+
+  #add(bytes: number): void {
+    const totalBytes = this.#bytes + bytes
+    if (this.#end === undefined) {
+      if (totalBytes > memoryBudget.capacityBytes) this.#end = { refusal: this.#tooLarge() }
+      else if (memoryBudget.reserve(bytes, priorityOf(totalBytes))) this.#bytes = totalBytes
+      else this.#end = { refusal: memoryRefusal(`run "${this.#name}"`) }
+    }
+    this.throwIfRefused()
+  }
+
+  #tooLarge(): Fault {
+    const mib = Math.floor(memoryBudget.capacityBytes / 2 ** 20)
+    return new Fault('query-too-large', `Cannot run "${this.#name}": it reads more than ${mib} MiB`, {
+      hint: 'Read fewer entities at a time, query their indexed fields instead, or give the node a larger heap.',
+    })
+  }
+}
+
+function priorityOf(totalBytes: number): 'quiet' | 'normal' {
+  return totalBytes <= smallReadBytes ? 'quiet' : 'normal'
+}
+
+type Start = (endTurn: () => void) => void
+
+class StateLoads {
+  readonly #clock: Clock
+  readonly #smallPaths = new Set<string>()
+  readonly #sizes = new WeakMap<object, { readonly bytes: number; readonly atMs: number }>()
+  readonly #running = new Set<{ readonly sinceMs: number }>()
+  /** The read whose turn is next comes first. */
+  readonly #waiting = new Map<ReadMemory, Start[]>()
+  #alarm: Alarm | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  isSmall(path: string): boolean {
+    return this.#smallPaths.has(path)
+  }
+
+  /** Measuring a large dictionary lists its keys, so a kept state that reads share is measured once a second. */
+  bytesOf(state: unknown): number {
+    const nowMs = this.#clock.now()
+    const known = this.#sizes.get(state as object)
+    if (known !== undefined && nowMs - known.atMs < 1_000) return known.bytes
+    const bytes = estimateBytes(state)
+    if (bytes >= smallStateBytes && typeof state === 'object' && state !== null)
+      this.#sizes.set(state, { bytes, atMs: nowMs })
+    return bytes
+  }
+
+  noteSize(path: string, bytes: number): void {
+    if (bytes >= smallStateBytes) return void this.#smallPaths.delete(path)
+    if (this.#smallPaths.size >= smallPathsKept) this.#smallPaths.clear()
+    this.#smallPaths.add(path)
+  }
+
+  turnFor(read: ReadMemory): Promise<() => void> {
+    return new Promise((start) => {
+      this.#waiting.set(read, [...(this.#waiting.get(read) ?? []), start])
+      this.#startNext()
+    })
+  }
+
+  #startNext(): void {
+    const nowMs = this.#clock.now()
+    for (const turn of this.#running) if (nowMs - turn.sinceMs >= turnMs) this.#running.delete(turn)
+    for (const [read, starts] of this.#waiting) {
+      if (this.#running.size >= concurrentLoads) break
+      const turn = { sinceMs: nowMs }
+      this.#running.add(turn)
+      starts.shift()?.(() => {
+        this.#running.delete(turn)
+        this.#startNext()
+      })
+      this.#waiting.delete(read)
+      if (starts.length > 0) this.#waiting.set(read, starts)
+    }
+    if (this.#waiting.size === 0) {
+      this.#alarm?.cancel()
+      this.#alarm = undefined
+    } else
+      this.#alarm ??= this.#clock.alarm(nowMs + turnMs, () => {
+        this.#alarm = undefined
+        this.#startNext()
+      })
+  }
+}
