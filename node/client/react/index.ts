@@ -1,11 +1,13 @@
 // `troupe/react`: hooks that keep a component in step with an entity, a query or a list of present clients.
 import { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react'
-import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { subjectOf } from '../initial-value.ts'
 import { loading } from '../live.ts'
 import { noPages } from '../live-pages.ts'
 import { useRenderInterruption } from './render-interruption.ts'
 import { shareWatch } from './shared-watch.ts'
+import { dependencyText, textOf } from './compared-values.ts'
+import { useLoopGuard } from './render-loop.ts'
+import type { HookArguments } from './render-loop.ts'
 import type { Source } from './shared-watch.ts'
 import type { PageWatch, PageBounds, PagesState } from '../live-pages.ts'
 import type { IndexFields, Query, QueryResult } from '../../../runtime/contracts/query.ts'
@@ -107,7 +109,7 @@ export function useEntity(
   // Without `skip`, the server refuses a missing key.
   return useShared(
     client,
-    { subject: subjectOf(type, key ?? '') },
+    { subject: subjectOf(type, key ?? ''), hook: 'useEntity', values: { type, key } },
     () => client.entity(type, key as string).watch(),
     options,
   )
@@ -132,7 +134,12 @@ export function useQuery(
   query: Query = {},
   options: HookOptions<unknown> = {},
 ): Watched<unknown> {
-  return useShared(client, { subject: subjectOf(type, query) }, () => client.watchQuery(type, query), options)
+  return useShared(
+    client,
+    { subject: subjectOf(type, query), hook: 'useQuery', values: query },
+    () => client.watchQuery(type, query),
+    options,
+  )
 }
 
 /** Watches the result of a read. The input is compared by value, so it can be written inline. */
@@ -155,20 +162,33 @@ export function useRead(
   return useShared(
     client,
     // A read can see the order of its input's keys.
-    { subject: subjectOf(`read ${name}`, input as object), identity: textOf([`read ${name}`, input]) },
+    {
+      subject: subjectOf(`read ${name}`, input as object),
+      identity: textOf([`read ${name}`, input]),
+      hook: 'useRead',
+      values: input,
+    },
     () => client.watchRead(name, input as object),
     options as HookOptions<unknown>,
   )
 }
 
-/** Watches a list that grows page by page. It starts again when one of the `dependencies` of `watch` changes. */
+/**
+ * Watches a list that grows page by page. It starts again when one of the `dependencies` of `watch` changes.
+ * Data is compared by value, and anything else, such as a function, by identity.
+ */
 export function usePages<Row extends { readonly key: string }>(
   { untyped: client }: AnyClient,
   watch: (page: PageBounds) => PageWatch<Row>,
   dependencies: readonly unknown[],
 ): PagesState<Row> & Watched<readonly Row[]> & { readonly loadMore: () => void } {
-  const open = useCallback(() => client.watchPages(watch), [client, textOf(dependencies)])
-  const [state, pages] = useSource<PagesState<Row>, ReturnType<typeof open>>(open, noPages)
+  const identity = JSON.stringify(dependencies.map(dependencyText))
+  const open = useCallback(() => client.watchPages(watch), [client, identity])
+  const [state, pages] = useSource<PagesState<Row>, ReturnType<typeof open>>(open, noPages, {
+    hook: 'usePages',
+    identity,
+    values: { dependencies },
+  })
   return { ...state, loadMore: useCallback(() => pages.current?.loadMore(), [pages]) }
 }
 
@@ -254,7 +274,9 @@ export function useRoom(
     (name: string, payload?: unknown) => presence.current?.send(name, payload) === true,
     [],
   )
-  return { ...useLive(options.skip === true ? undefined : join), id: presence.current?.id, send }
+  const values = { type, key, secret: options.secret }
+  const given = { hook: 'useRoom', identity: JSON.stringify(values), values }
+  return { ...useLive(options.skip === true ? undefined : join, given), id: presence.current?.id, send }
 }
 
 /** A secret belongs to the user of its first join. The login may change while the hook is skipped or hidden. */
@@ -272,29 +294,41 @@ function useJoinCode(client: Client, secret: string | undefined): () => JoinCode
 
 function useShared(
   client: Client,
-  { subject, identity = subject }: { readonly subject: string; readonly identity?: string },
+  {
+    subject,
+    identity = subject,
+    hook,
+    values,
+  }: Omit<HookArguments, 'identity'> & { readonly subject: string; readonly identity?: string },
   watch: () => Source<LiveState<unknown>>,
   { initial, skip }: HookOptions<unknown>,
 ): Watched<unknown> {
   const open = useCallback(() => shareWatch(client, identity, watch), [client, identity])
   return useInitial(
     client,
-    useLive(skip === true ? undefined : open),
+    useLive(skip === true ? undefined : open, { hook, identity, values }),
     initial?.subject === subject ? initial : undefined,
   )
 }
 
-function useLive<T>(open: (() => Source<LiveState<T>>) | undefined): Watched<T> {
-  return useSource<LiveState<T>, Source<LiveState<T>>>(open, loading)[0]
+function useLive<T>(open: (() => Source<LiveState<T>>) | undefined, given: HookArguments): Watched<T> {
+  return useSource<LiveState<T>, Source<LiveState<T>>>(open, loading, given)[0]
 }
 
 /** A new `open` never shows the value of the previous one. */
 function useSource<State extends LiveState<unknown>, S extends Source<State>>(
-  open: (() => S) | undefined,
+  wanted: (() => S) | undefined,
   empty: State,
+  given: HookArguments,
 ): readonly [State & Pick<Watched<unknown>, 'caughtUp'>, { readonly current: S | undefined }] {
   const [last, setLast] = useState<{ open: unknown; state: State }>()
   const source = useRef<S>(undefined)
+  const { isHalted, error: loopError } = useLoopGuard(given, last)
+  const open = isHalted ? undefined : wanted
+  const idle = useMemo(
+    () => (loopError === undefined ? empty : { ...empty, status: 'failed', error: loopError }),
+    [empty, loopError],
+  )
   useEffect(() => {
     if (open === undefined) return undefined
     let live: S
@@ -313,7 +347,7 @@ function useSource<State extends LiveState<unknown>, S extends Source<State>>(
       setLast(undefined)
     }
   }, [open])
-  const state = last !== undefined && last.open === open ? last.state : empty
+  const state = last !== undefined && last.open === open ? last.state : wanted === undefined ? empty : idle
   const interruptRender = useRenderInterruption()
   const caughtUp = useCallback(async () => {
     await source.current?.caughtUp()
@@ -335,8 +369,4 @@ function useInitial<T>(client: Client, state: Watched<T>, initial: InitialValue<
     const isShown = state.status === 'loading' && use.loginCount === loginCount && !use.wasRefused
     return isShown ? { ...state, status: 'stale', value: initial.value } : state
   }, [state, initial, loginCount, isForeign])
-}
-
-function textOf(value: unknown): string {
-  return JSON.stringify(toExactJson(value))
 }
