@@ -93,6 +93,13 @@ export class Mailbox {
     return envelope
   }
 
+  /** The message at that position, counted from the oldest. */
+  at(position: number): Envelope | undefined {
+    const index = this.#slot === undefined ? position : position - 1
+    if (position < 0 || index >= this.#ringCount) return undefined
+    return index < 0 ? this.#slot : this.#ring[(this.#head + index) & (this.#ring.length - 1)]
+  }
+
   /** Returns up to `max` messages without removing them. */
   peek(max: number): Envelope[] {
     const seen: Envelope[] = this.#slot === undefined ? [] : [this.#slot]

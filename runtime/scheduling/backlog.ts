@@ -12,6 +12,7 @@ const headroomMsMost = 4_000
 const overloadLastsMs = 2_000
 /** A queue with this wait is searched for light callers. A transaction may have to pass it once for each entity. */
 const longWaitMs = 500
+const asksPerReview = 1_000
 const samplesKept = 32
 const namesKept = 64
 const retryAfterMs = 250
@@ -32,6 +33,7 @@ export class Backlog {
   #last: { readonly kind: string; readonly atMs: number } | undefined = undefined
   #refused: { readonly caller: Waiting['caller']; readonly atMs: number }[] = []
   #reviewedMs = -Infinity
+  #reviewedCount = 0
   #overloadedUntilMs = -Infinity
   #favouredMs = -Infinity
   #takenSinceFavoured = 0
@@ -61,14 +63,30 @@ export class Backlog {
     // An expired ask takes no time.
     this.#last = nowMs < dueMs ? { kind, atMs: nowMs } : undefined
     const isLate = nowMs - sinceMs >= lateShare * (dueMs - sinceMs)
-    return (isLate || nowMs < this.#overloadedUntilMs) && nowMs - this.#reviewedMs >= reviewMs
+    if (nowMs < this.#overloadedUntilMs) return nowMs - this.#reviewedMs >= reviewMs
+    // A review reads the whole queue, so a long one that was found in order is reviewed less often.
+    const pauseMs = Math.min(
+      (reviewMs * this.#reviewedCount) / asksPerReview,
+      ((1 - lateShare) / 4) * (dueMs - sinceMs),
+    )
+    return isLate && nowMs - this.#reviewedMs >= Math.max(reviewMs, pauseMs)
   }
 
-  /** The asks that the measured pace would reach too late, of a queue in its order of service. */
-  expiring(queue: readonly Waiting[], nowMs: number): Set<Waiting> {
+  /** Whether the measured pace would reach one of these asks too late, in a queue in its order of service. */
+  isAnyExpiring(asks: readonly Waiting[], queue: Iterable<Waiting>, nowMs: number): boolean {
     const paces = this.#paces()
+    const unreached = new Set(asks)
+    const firstDueMs = (): number =>
+      unreached.values().reduce((ms, { dueMs }) => Math.min(ms, dueMs), Infinity)
+    let dueMs = firstDueMs()
     let answeredMs = nowMs + (paces.get(this.#last?.kind ?? '') ?? 0)
-    return new Set(queue.filter(({ kind, dueMs }) => (answeredMs += paces.get(kind) ?? 0) >= dueMs))
+    for (const waiting of queue) {
+      if (unreached.size === 0) break
+      answeredMs += paces.get(waiting.kind) ?? 0
+      if (answeredMs >= dueMs) return true
+      if (unreached.delete(waiting) && waiting.dueMs === dueMs) dueMs = firstDueMs()
+    }
+    return false
   }
 
   #paces(): Map<string, number> {
@@ -78,6 +96,7 @@ export class Backlog {
   /** The asks to refuse, of a queue in its order of service. */
   excess(queue: readonly Waiting[], nowMs: number): Envelope[] {
     this.#reviewedMs = nowMs
+    this.#reviewedCount = queue.length
     const paces = this.#paces()
     const runningMs = paces.get(this.#last?.kind ?? '') ?? 0
     const select = (isExcess: (waiting: Waiting, answeredInMs: number) => boolean): Waiting[] => {
@@ -132,7 +151,14 @@ function heavyCallers(asks: readonly Pick<Waiting, 'caller'>[]): Set<Waiting['ca
     ({ caller }) => caller,
   )
   const most = byCaller.values().reduce((count, { length }) => Math.max(count, length), 0)
-  return new Set(byCaller.entries().flatMap(([caller, { length }]) => (4 * length >= most ? [caller] : [])))
+  return new Set(
+    byCaller.entries().flatMap(([caller, { length }]) => (isHeavy(length, most) ? [caller] : [])),
+  )
+}
+
+/** @param most the asks of the heaviest caller */
+export function isHeavy(asks: number, most: number): boolean {
+  return 4 * asks >= most
 }
 
 /** Asks without a caller are the program's own, which may have sent the others too. */

@@ -6,22 +6,31 @@
 // kept short at the expense of its heaviest callers, until nothing has had to be refused for a while.
 //
 // Until then, and behind a batch with long timeouts, other callers would miss their deadlines. So they may go first.
-import { onceName, reliableName, reminderName } from '../durable/system-messages.ts'
-import { lockName, stepName } from '../durable/transaction/protocol.ts'
+import { onceName } from '../durable/system-messages.ts'
+import { lockName } from '../durable/transaction/protocol.ts'
 import { unwrapped } from '../messaging/call-message.ts'
 import { drop } from '../messaging/router.ts'
 import { reservationOf } from '../durable/transaction/reservation.ts'
 import { Backlog, ofLightCallers, overloadFault, reviewMs, timeoutOf } from './backlog.ts'
 import { StepQueue } from './step-queue.ts'
+import { PassableAsks } from './passable-asks.ts'
 import type { Waiting } from './backlog.ts'
 import type { Cell } from '../cell.ts'
 import type { LockRequest } from '../durable/transaction/protocol.ts'
 import type { CallMessage, Message } from '../messaging/call-message.ts'
 import type { Envelope } from '../messaging/envelope.ts'
 
+/** An ask further back in its mailbox gains nothing when its actor gets the thread's next turn. */
+const favouredDepth = 1_024
+
+interface MailboxQueue {
+  readonly backlog: Backlog
+  readonly asks: PassableAsks
+}
+
 export class LoadShedder {
   readonly steps: StepQueue = new StepQueue()
-  readonly #mailboxes = new WeakMap<Cell, Backlog>()
+  readonly #mailboxes = new WeakMap<Cell, MailboxQueue>()
   readonly #thread = new Backlog()
 
   /** Call when a message with an origin leaves its mailbox. */
@@ -29,6 +38,7 @@ export class LoadShedder {
     const sinceMs = envelope.origin?.sinceMs
     const { mailbox, host } = cell
     const { scheduler } = host
+    if (mailbox.isEmpty) this.#mailboxes.get(cell)?.asks.clear()
     // Only time that the thread has spent without a pause shows its pace.
     if (!scheduler.hasReady) this.#thread.interrupt()
     if (sinceMs === undefined || (mailbox.isEmpty && !scheduler.hasReady)) return
@@ -38,10 +48,14 @@ export class LoadShedder {
     // A reserved entity only sets such a request aside, which says nothing about its pace.
     if (taken.isLock && reservationOf(cell) !== undefined) return
     if (!mailbox.isEmpty) {
-      const backlog = this.#mailboxes.get(cell) ?? new Backlog()
-      this.#mailboxes.set(cell, backlog)
+      const queue = this.#mailboxes.get(cell) ?? {
+        backlog: new Backlog(),
+        asks: new PassableAsks(mailbox, describe),
+      }
+      const { backlog } = queue
+      this.#mailboxes.set(cell, queue)
       if (backlog.needsReview(taken, nowMs)) refuse(backlog.excess(waitingIn(cell), nowMs), 'the actor')
-      overtakeInMailbox(cell, backlog, backlog.turnsToGive(taken, nowMs), nowMs)
+      overtakeInMailbox(queue, backlog.turnsToGive(taken, nowMs), nowMs)
     }
     // With many busy actors, the asks wait for the thread.
     if (!scheduler.hasReady) return
@@ -49,7 +63,7 @@ export class LoadShedder {
       refuse(this.#thread.excess(waitingForThread(cell), nowMs), 'its thread')
     const turns = this.#thread.turnsToGive(taken, nowMs)
     if (turns === 0) return
-    const favoured = ofLightCallers(waitingForThread(cell)).slice(0, turns)
+    const favoured = ofLightCallers(waitingForThread(cell, favouredDepth)).slice(0, turns)
     scheduler.moveToFront(new Set(favoured.map((ask) => ask.envelope.to as Cell)))
   }
 }
@@ -58,38 +72,29 @@ export class LoadShedder {
  * Lets the asks of light callers pass those that can wait longer, once they would otherwise expire. They pass only other
  * callers' unanswered asks and stored work, because nobody can know that those have arrived.
  */
-function overtakeInMailbox({ mailbox }: Cell, backlog: Backlog, turns: number, nowMs: number): void {
-  if (turns === 0) return
-  const all = mailbox
-    .peek(mailbox.count)
-    .filter(({ name }) => name !== reliableName && name !== reminderName && name !== stepName)
-    .map(describe)
-  const barrier = all.findIndex(
-    ({ envelope, caller }) =>
-      envelope.origin?.isAsk !== true || envelope.from !== undefined || typeof caller !== 'string',
-  )
-  const asks = barrier < 0 ? all : all.slice(0, barrier)
-  const firstTimeoutMs = asks[0] === undefined ? 0 : timeoutOf(asks[0])
-  const light = ofLightCallers(asks).slice(0, turns)
-  const expiring = backlog.expiring(asks, nowMs)
+function overtakeInMailbox({ backlog, asks }: MailboxQueue, turns: number, nowMs: number): void {
+  if (turns === 0 || !asks.update()) return
+  const light = asks.ofLightCallers(turns)
+  const [first] = asks.inOrder()
+  if (first === undefined) return
+  const hurried = light.filter((ask) => timeoutOf(ask) < timeoutOf(first))
   // Transactions have no order, and need time after they have got their lock.
-  if (!light.some((ask) => ask.isLock || (timeoutOf(ask) < firstTimeoutMs && expiring.has(ask)))) return
-  const favoured = new Set(light.map(({ envelope }) => envelope))
-  for (const envelope of mailbox.extract(mailbox.count, (one) => favoured.has(one)).toReversed())
-    mailbox.unshift(envelope)
+  if (light.some(({ isLock }) => isLock) || backlog.isAnyExpiring(hurried, asks.inOrder(), nowMs))
+    asks.moveAhead(light)
 }
 
-function waitingForThread({ host }: Cell): Waiting[] {
+/** @param depth how many messages of each mailbox to read */
+function waitingForThread({ host }: Cell, depth: number = Infinity): Waiting[] {
   return host.scheduler
     .queued()
     .filter(({ isBusy }) => !isBusy)
-    .flatMap(waitingIn)
+    .flatMap((cell) => waitingIn(cell, depth))
     .toSorted((a, b) => a.sinceMs - b.sinceMs)
 }
 
-function waitingIn({ mailbox }: Cell): Waiting[] {
+function waitingIn({ mailbox }: Cell, depth: number = Infinity): Waiting[] {
   return mailbox
-    .peek(mailbox.count)
+    .peek(depth)
     .filter(({ origin }) => origin?.sinceMs !== undefined && origin.wanted)
     .map(describe)
 }
