@@ -25,6 +25,8 @@ interface Batch {
   readonly words: Int32Array
   readonly payloads: unknown[]
   readonly count: number
+  /** The estimated size of its payloads. */
+  readonly bytes: number
   /** The dictionary generation that the records use. */
   readonly numbers: ReadonlyMap<string, number>
 }
@@ -78,6 +80,7 @@ export class LaneWriter {
   #blocked: { readonly frame: Frame; readonly batch: Batch } | undefined = undefined
   #batches: Batch[] = []
   #waiting = 0
+  #waitingBytes = 0
   readonly #flushSoon: () => void = () => {
     this.#isFlushDue = false
     this.flush()
@@ -90,6 +93,11 @@ export class LaneWriter {
   /** Records waiting for capacity. */
   get waiting(): number {
     return this.#waiting
+  }
+
+  /** The size of the payloads that wait behind the frame that the wire has rejected. */
+  get waitingBytes(): number {
+    return this.#waitingBytes
   }
 
   /** Adds a tell: the hot path. Its payload has been admitted by an encoder. */
@@ -158,6 +166,7 @@ export class LaneWriter {
     this.#words = new Int32Array(frameRecordsMax * recordWords)
     this.#payloads = []
     this.#batches.push(batch)
+    this.#waitingBytes += batch.bytes
     this.#waiting += batch.count
   }
 
@@ -174,6 +183,7 @@ export class LaneWriter {
       const batch = this.#batches[done]
       if (batch !== undefined) {
         this.#waiting -= batch.count
+        this.#waitingBytes -= batch.bytes
         this.#write(batch)
       }
       done++
@@ -187,7 +197,7 @@ export class LaneWriter {
     const batches = [...blocked, ...this.#batches, this.#currentBatch()]
     this.#blocked = undefined
     this.#batches = []
-    this.#waiting = 0
+    this.#waiting = this.#waitingBytes = 0
     this.#count = 0
     this.#payloads = []
     const generations = new Map<object, Map<number, string>>()
@@ -200,7 +210,7 @@ export class LaneWriter {
 
   #currentBatch(): Batch {
     const { numbers } = this.dictionary
-    return { words: this.#words, payloads: this.#payloads, count: this.#count, numbers }
+    return { words: this.#words, payloads: this.#payloads, count: this.#count, bytes: this.#bytes, numbers }
   }
 
   #numberOf(party: Addressable | undefined): number {

@@ -3,9 +3,9 @@ import { BodyWriter } from '../codec/body-writer.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { copyPlain } from '../codec/plain.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/fault.ts'
 import { LinkReader } from './link-reader.ts'
-import { LaneWriter } from './lane-writer.ts'
+import { LaneWriter, frameBytesMax } from './lane-writer.ts'
 import * as record from './record.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Envelope, Addressable } from '../../runtime/messaging/envelope.ts'
@@ -44,6 +44,8 @@ export interface LinkDeps {
   readonly ids?: IdTranslator | undefined
   /** A separate wire for large messages, to avoid head-of-line blocking. Closed together with `wire`. */
   readonly bulk?: Wire | undefined
+  /** Queued bytes at which further messages, and further large replies, are refused. Default: no limit. */
+  readonly waitingBytesMax?: number | undefined
   /** Creates the ref for a path in a payload. */
   refAt(path: string): unknown
 }
@@ -79,6 +81,7 @@ export class Link {
   readonly #encoder = new Encoder()
   readonly #clock: Clock
   readonly #ids: IdTranslator | undefined
+  readonly #waitingBytesMax: number
   #isClosed = false
   #frameMs: number | undefined = undefined
   /** Message counts. The difference to the peer's counts is the number in flight. */
@@ -92,6 +95,7 @@ export class Link {
     this.bulk = deps.bulk
     this.#clock = clock
     this.#ids = deps.ids
+    this.#waitingBytesMax = deps.waitingBytesMax ?? Infinity
     this.#messages = new LaneWriter({
       lane: 'messages',
       wire,
@@ -150,15 +154,23 @@ export class Link {
 
   /** Whether the link is closed or its send queue is at the limit. */
   get isFull(): boolean {
-    return this.#isClosed || this.#waiting >= linkMessagesWaitingMax
+    return (
+      this.#isClosed || this.#waiting >= linkMessagesWaitingMax || this.#waitingBytes >= this.#waitingBytesMax
+    )
   }
 
   get isOverloaded(): boolean {
-    return this.#isClosed || this.#waiting >= linkBacklogMax
+    return (
+      this.#isClosed || this.#waiting >= linkBacklogMax || this.#waitingBytes >= 2 * this.#waitingBytesMax
+    )
   }
 
   get #waiting(): number {
     return this.#messages.waiting + (this.#large?.waiting ?? 0)
+  }
+
+  get #waitingBytes(): number {
+    return this.#messages.waitingBytes + (this.#large?.waitingBytes ?? 0)
   }
 
   /** Sends a tell, the most frequent record. Its payload has been admitted by an encoder. */
@@ -172,7 +184,7 @@ export class Link {
     if (to instanceof RemoteAddress && (from === undefined || from instanceof RemoteAddress))
       this.#messages.tell(to, name, payload, from)
     else this.#messages.add(record.tell, { to, name, from }, payload)
-    this.#messages.addBytes(bytes)
+    this.#messages.addBytes(bytes + attached)
   }
 
   message(
@@ -189,7 +201,7 @@ export class Link {
     else if (parcel !== undefined) writer.addExtension({ parcel })
     this.messagesSent++
     writer.add(kind, { to, name, from, id, timeoutMs, flags }, body.payload)
-    writer.addBytes(body.bytes)
+    writer.addBytes(body.bytes + body.attached)
     if (kind === record.ask) this.#messages.flushEarly()
   }
 
@@ -221,7 +233,7 @@ export class Link {
 
   /** Like `reply`, for a payload from another link. */
   relayReply(id: number, payload: PackedPayload): void {
-    if (!this.#acceptsSignal()) return
+    if (!this.#acceptsSignal() || this.#refusesReply(id, payload.bytes)) return
     this.#signals.add(record.reply, { id }, payload)
     this.#signals.addBytes(payload.bytes)
   }
@@ -285,11 +297,21 @@ export class Link {
       payload,
       kind === record.reply ? 'send a reply' : `answer thread ${this.thread}`,
     )
+    if (kind === record.reply && this.#refusesReply(route.id ?? 0, this.#encoder.admittedBytes)) return
     // A reply may be a part of an actor's state, which its next message changes before the frame is encoded.
     const isShared = kind === record.reply && admitted === payload
     this.#signals.add(kind, route, isShared ? copyPlain(admitted) : admitted)
     this.#signals.addBytes(this.#encoder.admittedBytes)
     this.#signals.flushEarly()
+  }
+
+  /** Sends a fault instead of a large reply to a peer that reads too slowly, and returns whether it has. */
+  #refusesReply(id: number, bytes: number): boolean {
+    if (bytes < frameBytesMax || this.#signals.waitingBytes < this.#waitingBytesMax) return false
+    const message = `Cannot send a reply of ${bytes} bytes: too many others wait for the caller's node to read them`
+    const hint = 'The request was handled. Pass retry: true, and check the network between the nodes.'
+    this.refuse(id, new Fault('wire-full', message, { hint, outcome: 'unknown' }))
+    return true
   }
 
   /** Cuts a link whose peer has stopped reading. */

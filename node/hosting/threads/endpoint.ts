@@ -12,6 +12,7 @@ import { drainAll } from '../../../transports/routing/sender-fence.ts'
 import { failUnencodable, takeBackUnsent } from '../../../transports/routing/record-decoder.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
+import { memoryBudget } from '../../platform/memory-budget.ts'
 import type { InboundHandlerDeps, SenderCheck } from '../../../transports/routing/inbound.ts'
 import type { IdTranslator } from '../../../transports/link/id-translation.ts'
 import type { LinkRpcHandler } from '../../../transports/rpc/link-rpc.ts'
@@ -72,8 +73,10 @@ export class Endpoint {
   link(thread: number, wire: Wire, bulk?: Wire): Link {
     const { host } = this.runtime
     const refOf = (path: string): unknown => refAt(host, path)
+    // A thread that stops reading is soon replaced, whereas a slow node can stay a member.
+    const waitingBytesMax = thread < 0 ? memoryBudget.capacityBytes / 2 : undefined
     return new Link(
-      { thread, wire, bulk, clock: host.clock, ids: this.ids, refAt: refOf },
+      { thread, wire, bulk, waitingBytesMax, clock: host.clock, ids: this.ids, refAt: refOf },
       {
         opening: (link) => this.router.linked(link),
         arrived: (link, received) => this.inbound.take(link, received),
