@@ -1,5 +1,6 @@
 // A node's exact and semantic response cache, with a TTL and least-recently-used eviction.
 import { hash } from 'node:crypto'
+import { getHeapStatistics } from 'node:v8'
 import { createEmbedder, similarity } from 'troupe/search'
 import { cacheSimilarityDefault, hasSameWordOrder, literalsOf } from './literals.ts'
 import type { Embedder } from 'troupe/search'
@@ -13,6 +14,8 @@ export const cachedResponseLengthMax: number = 256 * 1024
 const semanticPromptLengthMax = 500
 /** Cached prompts that one semantic lookup compares. */
 const semanticCandidatesMax = 1_000
+/** It shares the main thread's heap with the requests. */
+const cacheBytesDefault = Math.min(64 * 1024 * 1024, getHeapStatistics().heap_size_limit / 16)
 
 export interface SemanticKey {
   readonly group: string
@@ -102,7 +105,7 @@ export class ResponseCache {
 
   put(key: string, response: CachedResponse): void {
     const { text, semantic } = response
-    const { ttlMs = 300_000, bytesMax = 64 * 1024 * 1024 } = this.#config
+    const { ttlMs = 300_000, bytesMax = cacheBytesDefault } = this.#config
     if (text.length > cachedResponseLengthMax || ttlMs === 0) return
     this.#remove(key)
     const bytes =

@@ -20,6 +20,9 @@ const exportMsMax = 600_000
 /** Rows of a result that a page shows. */
 const shownRowsMax = 1_000
 
+/** Uploads and downloads in progress on one node. Each holds an open file besides its connection. */
+const fileTransfersMax = 64
+
 type Route<Query> = { Params: { project: string }; Querystring: Query }
 type UploadQuery = { path: string; upload?: string; offset?: number; size?: number }
 type ResultQuery = {
@@ -50,6 +53,18 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
     role: ProjectRole = 'pipeline-editor',
   ) => enterProject(app.node, caller, { action, role, project: params.project })
 
+  let transfers = 0
+  function beginTransfer({ raw }: FastifyReply): void {
+    if (transfers >= fileTransfersMax)
+      throw new Fault('requests-full', `Cannot transfer more than ${fileTransfersMax} files at once`, {
+        hint: 'Retry when other uploads and downloads have ended.',
+        details: { isTransient: true },
+      })
+    if (raw.closed) return
+    transfers++
+    raw.once('close', () => transfers--)
+  }
+
   // The handler reads the body itself, after it has checked the caller's role.
   http.removeAllContentTypeParsers()
   http.addContentTypeParser('*', (_request, _body, done) => done(null))
@@ -72,6 +87,7 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
     ),
     async (request, reply) => {
       const { project, environment } = await enter(request, 'pipeline upload')
+      beginTransfer(reply)
       const { caller, headers, query } = request
       if (headers['content-length'] === undefined)
         throw new Fault('upload-failed', 'An upload needs the header Content-Length', {
@@ -90,6 +106,7 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
 
   http.get<Route<{ path: string }>>(url, withQuery(['path'], { path: text }), async (request, reply) => {
     const { project, environment } = await enter(request, 'connector preview')
+    beginTransfer(reply)
     const { path } = request.query
     const file = await requireFile(environment, path)
     app.audit({ action: 'pipeline download', caller: request.caller, resource: project, details: { path } })
@@ -117,6 +134,7 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
           ? pipeline(name).targetTable(workspace, task, run, format === 'json' ? shownRowsMax + 1 : undefined)
           : pipeline(name).taskTable(workspace, task, { run, rejected: rows === 'rejected' })
       }
+      beginTransfer(reply)
       const closed = new AbortController()
       reply.raw.once('close', () => closed.abort())
       await inWorkspace({ environment, signal: closed.signal, timeoutMs: exportMsMax }, async (workspace) => {
