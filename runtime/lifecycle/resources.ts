@@ -4,8 +4,18 @@ import { isThenable } from '../thenable.ts'
 import { runHook } from './hook.ts'
 import { ResourceOwner } from './resource-owner.ts'
 import { disposeStream, hasNodeDisposer, isOpeningFile } from './stream-disposal.ts'
+import { disposeProgram, followProgram, isProgram } from './program-disposal.ts'
+import {
+  acceptedDuring,
+  disposeServer,
+  disposeWebSocketServer,
+  followServer,
+  isServer,
+  isWebSocketServer,
+} from './server-disposal.ts'
 import type { Cell } from '../cell.ts'
-import type { Flush } from './stream-disposal.ts'
+import type { Socket } from 'node:net'
+import type { Flush, Guard } from './stream-disposal.ts'
 
 /** The first of these methods that a resource has disposes it. */
 const disposers = [Symbol.asyncDispose, Symbol.dispose, 'close', 'end'] as const
@@ -41,10 +51,16 @@ export async function openResources(cell: Cell): Promise<void> {
 
 function openResource(cell: Cell, owner: ResourceOwner, open: () => unknown): unknown {
   const result = runAs(cell, owner, open)
-  return isThenable(result) ? result.then(onceOpen) : onceOpen(result)
+  if (!isThenable(result)) return onceOpen(result, [])
+  const opening = Promise.resolve(result)
+  const accepted = acceptedDuring(opening)
+  return opening.then((resource) => onceOpen(resource, accepted))
 }
 
-function onceOpen(resource: unknown): unknown {
+/** @param accepted the connections that servers have accepted while the resource was opening */
+function onceOpen(resource: unknown, accepted: readonly Socket[]): unknown {
+  if (isServer(resource)) followServer(resource, accepted)
+  if (isProgram(resource)) followProgram(resource)
   if (!isOpeningFile(resource)) return resource
   return new Promise((resolve, reject) => {
     const done = (): void => {
@@ -114,11 +130,8 @@ async function dispose(cell: Cell, opened: readonly Opened[], dueMs: number | un
       if (method === undefined) continue
       owner.beginClosing()
       const flush = limitMs === undefined ? undefined : flushOf(cell, owner, limitMs, killed.promise)
-      const result = runAs(cell, owner, () =>
-        hasNodeDisposer(resource)
-          ? disposeStream(resource, flush, (emit) => guarded(owner, emit))
-          : methods[method]?.(),
-      )
+      const guard: Guard = (emit) => guarded(owner, emit)
+      const result = runAs(cell, owner, () => disposeKnown(resource, flush, guard) ?? methods[method]?.())
       if (isThenable(result)) await result
     } catch (error) {
       owner.report(error)
@@ -128,15 +141,25 @@ async function dispose(cell: Cell, opened: readonly Opened[], dueMs: number | un
   if (extras.endFlush === endFlush) extras.endFlush = undefined
 }
 
+/** Undefined unless the resource is of a kind whose own disposer would lose data or leave something running. */
+function disposeKnown(resource: unknown, flush: Flush | undefined, guard: Guard): Promise<void> | undefined {
+  if (hasNodeDisposer(resource)) return disposeStream(resource, flush, guard)
+  if (isServer(resource)) return disposeServer(resource, flush, guard)
+  if (isWebSocketServer(resource)) return disposeWebSocketServer(resource, flush, guard)
+  return isProgram(resource) ? disposeProgram(resource, flush) : undefined
+}
+
 function flushOf(cell: Cell, { name }: ResourceOwner, limitMs: number, killed: Promise<void>): Flush {
   const { clock, timers, events } = cell.host
   for (let above: Cell | undefined = cell; above !== undefined; above = above.parent)
     limitMs = Math.min(limitMs, above.extrasIfAny?.killDueMs ?? Infinity)
-  const lost = (bytes: number, reason: string): void => {
-    const message = `The resource "${name}" was closed with up to ${bytes} bytes unwritten: ${reason}`
-    events.emit('log', cell, { level: 'warn', message, details: { resource: name, bytes } })
+  const warn = (predicate: string, details?: object): void => {
+    const message = `The resource "${name}" ${predicate}`
+    events.emit('log', cell, { level: 'warn', message, details: { resource: name, ...details } })
   }
-  return { timers, dueMs: clock.now() + flushShare * (limitMs - clock.now()), killed, lost }
+  const lost = (bytes: number, reason: string): void =>
+    warn(`was closed with up to ${bytes} bytes unwritten: ${reason}`, { bytes })
+  return { timers, dueMs: clock.now() + flushShare * (limitMs - clock.now()), killed, lost, warn }
 }
 
 function runAs<T>(cell: Cell, owner: ResourceOwner, run: () => T): T {

@@ -16,10 +16,15 @@ export interface Flush {
   /** Resolves if the actor is killed meanwhile. */
   readonly killed: Promise<void>
   lost(bytes: number, reason: string): void
+  /** Logs a sentence whose subject is the resource. */
+  warn(predicate: string): void
 }
 
+/** Runs a listener of a resource that is being closed. It must not throw. */
+export type Guard = (emit: () => boolean) => boolean
+
 /** How long a flushed socket stays open for a peer that does not close its side. */
-const lingerMs = 5_000
+export const lingerMs = 5_000
 
 /** For a socket whose flush has no deadline, because its peer may never read. It is what the default `shutdownMs` leaves. */
 const openEndedFlushMs = 4_500
@@ -35,12 +40,12 @@ export function hasNodeDisposer(resource: unknown): resource is Readable | Writa
 
 /**
  * @param flush undefined in a kill
- * @param guard runs the stream's listeners from now on, and must not throw
+ * @param guard runs the stream's listeners from now on
  */
 export async function disposeStream(
   stream: Readable | Writable,
   flush: Flush | undefined,
-  guard: (emit: () => boolean) => boolean,
+  guard: Guard,
 ): Promise<void> {
   if (stream === process.stdout || stream === process.stderr) return
   const kind = kindOf(stream)
@@ -74,7 +79,7 @@ export function isOpeningFile(resource: unknown): resource is Writable {
 function kindOf(stream: Readable | Writable): 'socket' | 'file' | 'other' {
   if (!(stream instanceof Writable && 'bytesWritten' in stream && 'pending' in stream)) return 'other'
   if ('connecting' in stream) return 'socket'
-  return 'fd' in stream && 'flags' in stream ? 'file' : 'other'
+  return 'fd' in stream ? 'file' : 'other'
 }
 
 async function endFile(file: Sink, flush: Flush): Promise<void> {
@@ -89,13 +94,16 @@ async function endFile(file: Sink, flush: Flush): Promise<void> {
 async function endSocket(socket: Sink, flush: Flush): Promise<void> {
   socket.unpipe().removeAllListeners('readable').resume()
   const { timers } = flush
-  const dueMs = flush.dueMs === Infinity ? timers.now() + openEndedFlushMs : flush.dueMs
-  const isFlushed = await end(socket, { ...flush, dueMs })
+  const isFlushed = await end(socket, { ...flush, dueMs: socketDueMs(flush) })
   if (!isFlushed || socket.readableEnded || socket.destroyed) return void socket.destroy()
   const alarm = timers.alarm(timers.now() + lingerMs, () => void socket.destroy())
   socket.once('close', () => alarm.cancel()).unref?.()
   // The alarm ends with the runtime.
   socket.setTimeout?.(lingerMs)
+}
+
+export function socketDueMs({ dueMs, timers }: Flush): number {
+  return dueMs === Infinity ? timers.now() + openEndedFlushMs : dueMs
 }
 
 /** Resolves with whether everything has been handed to the operating system. */

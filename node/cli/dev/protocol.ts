@@ -34,4 +34,5 @@ export type Request =
 export type Report =
   | { readonly type: 'done'; readonly started?: Started | undefined }
   | { readonly type: 'failed'; readonly fault: FaultRecord }
+  | { readonly type: 'program'; readonly pid: number; readonly isRunning: boolean }
   | { readonly type: 'file'; readonly path: string; readonly stamp: string }

@@ -17,6 +17,7 @@ import { stampOf } from './file-watcher.ts'
 import { findingLines } from '../../apps/release-check/findings.ts'
 import { preventExitDeadlock } from '../../platform/system/garbage-collector.ts'
 import { hideSqliteWarning } from '../../platform/sqlite-warning.ts'
+import { programObservers } from '../../../runtime/lifecycle/program-disposal.ts'
 import type { Socket } from 'node:net'
 import type { Service, ServiceOptions } from '../../service/service-options.ts'
 import type { DevSession, Report, Request, Started } from './protocol.ts'
@@ -28,6 +29,7 @@ let closeDebugPort: (() => void) | undefined
 enableCompileCache()
 hideSqliteWarning()
 registerModuleHooks()
+programObservers.add((pid, isRunning) => report({ type: 'program', pid, isRunning }))
 const preloaded = Promise.all([
   import('../../service/service.ts'),
   import('../../service/settings-schema.ts'),

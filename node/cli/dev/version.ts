@@ -2,6 +2,7 @@
 import { fork } from 'node:child_process'
 import { Fault } from '../../../runtime/fault.ts'
 import { withoutInspect } from './debug-address.ts'
+import { Programs } from '../../platform/orphaned-programs.ts'
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import type { FileWatcher } from './file-watcher.ts'
@@ -26,7 +27,10 @@ export class Version {
     const execArgv = process.execArgv.filter((option) => !option.startsWith('--inspect'))
     const env = { ...process.env, NODE_OPTIONS: withoutInspect(process.env['NODE_OPTIONS'] ?? '') }
     this.#child = fork(entry, { execArgv, env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+    const programs = new Programs()
+    this.#child.on('exit', () => programs.killAll())
     this.#child.on('message', (report: Report) => {
+      if (report.type === 'program') programs.note(report.pid, report.isRunning)
       if (report.type === 'file') watcher.add(report.path, report.stamp)
       if (report.type === 'done') this.#pending?.resolve(report.started)
       if (report.type === 'failed') this.#pending?.reject(Fault.from(report.fault))

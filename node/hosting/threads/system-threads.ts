@@ -23,6 +23,8 @@ import {
 import { setTimeout } from 'node:timers/promises'
 import { shareLateImports } from '../../platform/modules/pinned-code.ts'
 import { workerUrl } from '../../platform/sqlite-warning.ts'
+import { reportProgram } from '../../../runtime/lifecycle/program-disposal.ts'
+import { Programs } from '../../platform/orphaned-programs.ts'
 import type { Interrupt } from '../../platform/interrupts.ts'
 import { nodesOnMachine } from '../../platform/system/machine-share.ts'
 import type { MessagePort } from 'node:worker_threads'
@@ -44,6 +46,7 @@ import type {
   ThreadCollectionRequest,
   ThreadConnection,
   ThreadCulprit,
+  ThreadProgram,
   ThreadStart,
 } from './thread-start.ts'
 
@@ -121,6 +124,7 @@ class SystemThread implements Thread, MonitoredHeap {
   #why: Fault | undefined = undefined
   #culprit: Culprit | undefined = undefined
   #isGone = false
+  readonly #programs = new Programs()
 
   constructor(deps: ThreadDeps, lost: (why: Fault) => void) {
     const { request, clock, watch, spinMs, body } = deps
@@ -133,8 +137,9 @@ class SystemThread implements Thread, MonitoredHeap {
     const start = { request, end: theirs, spinMs, originMs, turns: this.#turns, body }
     const channel = startWithChannel(
       (port) => withOwnHeapLimit(() => startWorker({ ...start, port })),
-      (posted: ThreadCollection | ThreadCulprit) => {
+      (posted: ThreadCollection | ThreadCulprit | ThreadProgram) => {
         if ('culprit' in posted) this.#culprit = posted.culprit
+        else if ('pid' in posted) this.#noteProgram(posted)
         else watch.collected(this, posted.leftMiB, posted.hasEntities)
       },
     )
@@ -148,6 +153,7 @@ class SystemThread implements Thread, MonitoredHeap {
     // Report the loss only on exit, because its code may run until then.
     this.#worker.on('exit', (exitCode) => {
       this.#isGone = true
+      for (const pid of this.#programs.killAll()) reportProgram(pid, false)
       watch.remove(this)
       this.wire.cut()
       lost(blamedOn(this.#why ?? exitedFault(this.id, exitCode), this.#culprit))
@@ -217,6 +223,11 @@ class SystemThread implements Thread, MonitoredHeap {
   async #findLeak(isBlocked: boolean): Promise<void> {
     this.#culprit =
       (isBlocked ? await this.#examine('runningActor') : undefined) ?? (await this.#examine('waitingWork'))
+  }
+
+  #noteProgram({ pid, isRunning }: ThreadProgram): void {
+    this.#programs.note(pid, isRunning)
+    reportProgram(pid, isRunning)
   }
 
   #give(id: number, end: ThreadWireEnd): void {

@@ -35,6 +35,12 @@ export interface ThreadCulprit {
   readonly culprit: Culprit
 }
 
+/** Posted by a worker: a child process that is a resource has started or exited. */
+export interface ThreadProgram {
+  readonly pid: number
+  readonly isRunning: boolean
+}
+
 /** Posted to the worker: a wire to another thread. */
 export interface ThreadConnection {
   readonly id: number

@@ -15,13 +15,20 @@ import { lineInStack } from '../../../runtime/diagnostics/stack-head.ts'
 import { hangMonitorOf } from '../entities/hang-monitor.ts'
 import { restorePinnedCode } from '../../platform/modules/pinned-code.ts'
 import { runningCulprit, storedWorkOf } from './recovery/culprit.ts'
+import { programObservers } from '../../../runtime/lifecycle/program-disposal.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { ThreadInside, ThreadRequest } from '../../../runtime/contracts/threads.ts'
 import type { Wire } from '../../../runtime/contracts/wire.ts'
-import type { ThreadCollectionRequest, ThreadConnection, ThreadCulprit, ThreadStart } from './thread-start.ts'
+import type {
+  ThreadCollectionRequest,
+  ThreadConnection,
+  ThreadCulprit,
+  ThreadProgram,
+  ThreadStart,
+} from './thread-start.ts'
 
 /** A module that a thread can run. */
 export interface ThreadBody {
@@ -74,6 +81,7 @@ class WorkerContext implements ThreadInside {
     this.#start = start
     this.#clock = clock
     const { port } = start
+    programObservers.add((pid, isRunning) => port.postMessage({ pid, isRunning } satisfies ThreadProgram))
     // Listening keeps the worker alive: it lives until the node ends it.
     port.on('message', (posted: ThreadConnection | ThreadCollectionRequest) => {
       if ('end' in posted) this.#connected(posted)
