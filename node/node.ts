@@ -39,6 +39,7 @@ import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
 import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
 import { hostCodec } from './journal/host-codec.ts'
+import type { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -111,6 +112,8 @@ export class Node implements AsyncDisposable {
   stopTimeoutMs: number | undefined
   /** Only a service with lasting storage has it. @internal */
   listedTypes: ListedTypes | undefined
+  /** Undefined in a test node, which has no heap monitor. @internal */
+  leaks: LeakRecovery | undefined
   #shutdown: Shutdown | undefined
   readonly #options: NodeOptions
   /** @internal */

@@ -12,6 +12,8 @@ import { compiled } from '../runtime/definition.ts'
 import { ListedTypes } from './hosting/entities/listed-types.ts'
 import { loadedApps } from './apps/app.ts'
 import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
+import { leakRecoveryOf } from './hosting/threads/recovery/node-leaks.ts'
+import { killProgramsAtExit } from './platform/orphaned-programs.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
@@ -44,6 +46,7 @@ export async function openNode(
   checkCompatibility(options.compatibility)
   if (options.cluster !== undefined)
     (await import('./enter-cluster.ts')).requireClusterFolder(options.cluster)
+  killProgramsAtExit()
   const clock = new SystemClock()
   const monitor = systemHeapMonitor()
   const threads =
@@ -58,6 +61,8 @@ export async function openNode(
   const journal = store?.contracts ?? (await openJournal(options, { name, clock }))
   const onStopping = (): void => {
     stopMonitoring()
+    monitor.onFull = (isFull) => node.entityManager.setMemoryFull(isFull, name)
+    leaks.setFull(false)
     journal.onStopping?.()
   }
   const random = new SystemRandom()
@@ -71,7 +76,11 @@ export async function openNode(
     )
   const stopMonitoring = monitorMainHeap(monitor, node.runtime.host)
   node.entityManager.register.onActivation = outsideOfActors(() => monitor.expectGrowth())
-  monitor.onFull = (isFull) => node.entityManager.setMemoryFull(isFull, name)
+  const leaks = (node.leaks = leakRecoveryOf(node, monitor, clock))
+  monitor.onFull = (isFull) => {
+    node.entityManager.setMemoryFull(isFull, name)
+    leaks.setFull(isFull)
+  }
   if (options.historyKeepMs !== undefined)
     journal.journal?.keepPastStates?.({
       keepMs: options.historyKeepMs,

@@ -6,6 +6,9 @@ import { leasesOf, settingsOf } from './consensus/coordination.ts'
 import { groupPlacementOf } from './roots/group-placement.ts'
 import { hasRejoinedDrained } from '../../runtime/cluster/state/kept-drain.ts'
 import { perNodeMatcher } from './roots/per-node.ts'
+import { entityPathAbove, followNestedRoots } from './roots/nested-roots.ts'
+import { writerOf } from '../../runtime/cluster/state/replica-set.ts'
+import { withTimeout } from '../../runtime/scheduling/timeout.ts'
 import type { Leases, Settings } from './consensus/coordination.ts'
 import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
@@ -55,6 +58,9 @@ import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { Mirrors } from './mirrors/mirrors.ts'
 import type { PeerConnection } from './peers/peer-connection.ts'
 import type { MonitorDriver } from './membership/monitor-driver.ts'
+
+/** How long a spawn waits for the node of the entity above its root. */
+const informMsMost = 1_000
 
 export class Cluster {
   /** @internal */
@@ -135,7 +141,11 @@ export class Cluster {
       isServed: (path) => this.#entityTypes.isServed(path),
       catchUp,
       takeOver: (rootPath, run) => this.#claims.takeovers.startOnDemand(rootPath, run),
-      claim: (order) => claimAndFetch(order, this, { ...deps, claims: this.#claims }),
+      claim: async (order) => {
+        const epoch = await claimAndFetch(order, this, { ...deps, claims: this.#claims })
+        await this.#informEntityAbove(order.path, deps)
+        return epoch
+      },
       release: (rootPath, epoch) => this.#claims.release(rootPath, epoch),
       isLeaving,
       tellEnd: (node, input) => coordinator.rootHost.endpoint.control(node, 'tell-end', input),
@@ -179,8 +189,26 @@ export class Cluster {
     })
   }
 
+  /** Makes the node of an entity above a new root read the council's log, so that it routes to the root at once. */
+  async #informEntityAbove(rootPath: string, { runtime }: ClusterDeps): Promise<void> {
+    const above = entityPathAbove(rootPath)
+    const shard = above !== undefined && this.isEntity(above) ? this.facts.shardOf(above) : undefined
+    const writer = shard === undefined ? 0 : writerOf(shard)
+    if (writer === 0 || writer === this.member) return
+    // A node that does not answer learns of the root when it applies the claim.
+    await Promise.allSettled([
+      withTimeout(runtime.host, informMsMost, this.call(writer, 'format-level', null)),
+    ])
+  }
+
   #watchChanges({ book, transport, clock, coordinator, runtime }: ClusterDeps): void {
     runtime.host.scheduler.guard(() => this.mayAct)
+    followNestedRoots({
+      clock,
+      coordinator,
+      directory: this.councilClient.directory,
+      isEntity: (path) => this.isEntity(path),
+    })
     const handlers = new ChangeHandlers({
       clock,
       directory: this.councilClient.directory,

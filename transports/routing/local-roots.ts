@@ -11,6 +11,9 @@ export class LocalRoots {
   readonly #epochs = new Map<string, number>()
   readonly #settling = new Set<string>()
 
+  /** The cluster's roots below an entity's path. They can live apart from that entity. */
+  readonly nested: Set<string> = new Set()
+
   constructor(host: Host) {
     this.#host = host
   }
@@ -22,8 +25,12 @@ export class LocalRoots {
 
   /** Whether the path names a local actor or lies below a local root, so that no other runtime can host it. */
   has(path: string): boolean {
-    const epoch = findInAncestors(path, (rootPath) => this.#epochs.get(rootPath))
-    return epoch !== undefined || hostedCell(this.#host, path) !== undefined
+    const rootPath = findInAncestors(path, (above) =>
+      this.#epochs.has(above) || this.nested.has(above) ? above : undefined,
+    )
+    return (
+      (rootPath !== undefined && this.#epochs.has(rootPath)) || hostedCell(this.#host, path) !== undefined
+    )
   }
 
   add(home: Home): void {

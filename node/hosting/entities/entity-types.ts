@@ -51,6 +51,8 @@ export class EntityTypeRegistry {
   #resident = 0
   /** Set while the node has no memory for more entities. */
   isMemoryFull = false
+  /** How often an activation has found the memory full. */
+  memoryRefusals = 0
   onActivation: () => void = () => {}
 
   /** @throws {Fault} `entity-invalid` */
@@ -110,7 +112,10 @@ export class EntityTypeRegistry {
     kind: EntityType,
     falling: { readonly ofKind: number; readonly ofAll: number } = { ofKind: 0, ofAll: 0 },
   ): ReturnType<typeof checkCapacity> | 'memory-full' {
-    if (this.isMemoryFull) return 'memory-full'
+    if (this.isMemoryFull) {
+      this.memoryRefusals++
+      return 'memory-full'
+    }
     return checkCapacity({
       resident: kind.resident - falling.ofKind,
       residentMax: kind.rules.residentMax,

@@ -10,6 +10,7 @@ import { explainFrom } from './unavailable.ts'
 import { unfinishedWork } from '../threads/unfinished-work.ts'
 import { settingsTable } from '../threads/app-settings.ts'
 import { RootStopper } from '../threads/stop-order.ts'
+import { actorBytesOf } from '../threads/actor-memory.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../../transports/rpc/link-rpc.ts'
 import type { CommandRequest } from './command-protocol.ts'
@@ -96,6 +97,7 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     'handoff-mail': (message) => rootHost.handoffMail.receive(message),
     'activation-stats': () => [...rootHost.activations.lrus()].map(activationStats),
     books: () => countersOf(endpoint.thread, endpoint.runtime),
+    'actor-bytes': () => actorBytesOf(endpoint.runtime),
     shares: () => threadLoadOf(endpoint.runtime),
     ...(verb === undefined ? {} : { verb }),
   })

@@ -133,6 +133,8 @@ export interface ThreadCalls extends JournalCalls {
   verb: { readonly input: CommandRequest; readonly answer: string }
   /** Returns the message counters. */
   books: { readonly input: null; readonly answer: ThreadCounters }
+  /** Estimates the memory that the thread's actors hold. */
+  'actor-bytes': { readonly input: null; readonly answer: number }
   /** Returns the load per root. */
   shares: { readonly input: null; readonly answer: ThreadLoad }
 }
@@ -188,6 +190,8 @@ interface JournalCalls {
 export interface ThreadNotifications {
   /** The worker's startup result. */
   ready: { readonly fault: FaultRecord | null }
+  /** Roots below an entity's path have got or lost a home in the cluster. */
+  'nested-roots': { readonly paths: readonly string[]; readonly exist: boolean }
   /** A root can receive messages. */
   placed: string
   /** A moving root no longer accepts messages. */

@@ -29,6 +29,8 @@ export function usedMiB(statistics: {
 
 /** The heap of one thread. */
 export interface MonitoredHeap {
+  /** The worker's id; absent for the main thread. */
+  readonly id?: number
   readonly mibMax: number
   /** See `usedMiB`; undefined if the thread is gone. */
   usedMiB(): Promise<number | undefined>
@@ -100,6 +102,11 @@ export class HeapMonitor {
     if (this.#heaps.size > 0) return
     this.#alarm?.cancel()
     this.#alarm = undefined
+  }
+
+  /** The least usage since the last collection, by thread. The main thread is 0. */
+  liveMiBByThread(): Map<number, number> {
+    return new Map(Array.from(this.#heaps, ([{ id = 0 }, { liveMiB }]) => [id, liveMiB]))
   }
 
   /** Called for each activation, because a burst of them can fill a small heap between two polls. */

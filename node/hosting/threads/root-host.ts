@@ -239,6 +239,15 @@ export class RootHost {
         if (cell !== undefined) this.#handOff(cell)
         return true
       }
+      case 'nested-roots': {
+        const { paths, exist } = input as ThreadNotifications['nested-roots']
+        const { router } = this.endpoint
+        for (const path of paths) {
+          router.local.nested[exist ? 'add' : 'delete'](path)
+          router.invalidate(path)
+        }
+        return true
+      }
       case 'lost':
         this.endpoint.threadLost(input as ThreadNotifications['lost'])
         return true

@@ -72,6 +72,7 @@ export class ThreadCoordinator {
     this.#journal = this.#createJournalServer()
     this.directory = new NodeDirectory(() => this.rootHost)
     this.directory.homes.isRunning = (thread) => thread === 0 || this.workerPool.member(thread) !== undefined
+    this.directory.homes.isNested = (path) => this.nestedRoots.has(path)
     this.directory.homes.emptied = (thread) => this.#emptied(thread)
     this.directory.activator = this.#createActivator(deps.entities)
     const { directory, ids } = this
@@ -141,6 +142,19 @@ export class ThreadCoordinator {
     for (const { id } of this.workerPool.members) this.rootHost.endpoint.control(id, method, input)
   }
 
+  /** The cluster's roots below an entity's path. */
+  get nestedRoots(): ReadonlySet<string> {
+    return this.rootHost.endpoint.router.local.nested
+  }
+
+  /** Tells every thread, so that the one with the entity does not take such a root for a missing child. */
+  setNestedRoots(paths: readonly string[], exist: boolean): void {
+    if (paths.length === 0) return
+    this.rootHost.handleNotification('nested-roots', { paths, exist })
+    for (const { id } of this.workerPool.members)
+      this.rootHost.endpoint.control(id, 'nested-roots', { paths, exist })
+  }
+
   /** Resolves once the workers have read the earlier responses. Does not wait long for a busy one. */
   async #pingWorkers(): Promise<void> {
     const pings = this.workerPool.serving.map(({ id }) => this.call(id, 'ping', null))
@@ -165,6 +179,11 @@ export class ThreadCoordinator {
       started: (thread) => {
         this.rootHost.endpoint.link(thread.id, thread.wire)
         this.trials.threadStarted(thread.id)
+        if (this.nestedRoots.size > 0)
+          this.rootHost.endpoint.control(thread.id, 'nested-roots', {
+            paths: [...this.nestedRoots],
+            exist: true,
+          })
         for (const [method, input] of this.#notifications)
           this.rootHost.endpoint.control(thread.id, method, input)
       },

@@ -63,6 +63,8 @@ export class PoolWorker {
   isLost = false
   /** A dedicated thread that `WorkTrials` owns. It is kept while it is empty, and not replaced. */
   isForTrials = false
+  /** Its slot has gone to a successor, to which its roots are moving. */
+  isSuperseded = false
   /** Applies if it is below the pool's limit. */
   stallMs: number | undefined = undefined
   pongs = 0
@@ -121,7 +123,9 @@ export class WorkerPool {
 
   /** The worker threads that have a slot, in its order. */
   get serving(): PoolWorker[] {
-    return this.members.filter(({ slot }) => slot > 0).toSorted((a, b) => a.slot - b.slot)
+    return this.members
+      .filter(({ slot, isSuperseded }) => slot > 0 && !isSuperseded)
+      .toSorted((a, b) => a.slot - b.slot)
   }
 
   member(id: number): PoolWorker | undefined {
@@ -134,7 +138,7 @@ export class WorkerPool {
   }
 
   inSlot(slot: number): PoolWorker | undefined {
-    return this.members.find((member) => member.slot === slot)
+    return this.members.find((member) => member.slot === slot && !member.isSuperseded)
   }
 
   /**
@@ -204,7 +208,7 @@ export class WorkerPool {
 
   /** Gives a lost thread's slot to the spare and starts a new spare. */
   replace(lost: PoolWorker): void {
-    if (lost.isForTrials) return
+    if (lost.isForTrials || lost.isSuperseded) return
     this.replaced++
     // Do not restart a spare that never became ready: it would fail again.
     if (lost.slot === 0) {
@@ -218,6 +222,13 @@ export class WorkerPool {
     this.replacedIn.set(lost.slot, (this.replacedIn.get(lost.slot) ?? 0) + 1)
     successor.kind = lost.kind
     if (spare !== undefined) this.start(0)
+  }
+
+  /** Gives the slot of a running worker to a successor, and returns that. @throws {Fault} `threads-full` */
+  supersede(member: PoolWorker): PoolWorker | undefined {
+    this.replace(member)
+    member.isSuperseded = true
+    return this.inSlot(member.slot)
   }
 
   /** Frees an empty thread's slot and terminates the thread after a grace period for in-flight messages. */

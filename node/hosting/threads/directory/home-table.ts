@@ -104,6 +104,8 @@ export class HomeTable {
   #lastEpoch = 0
   /** Whether a thread has not been lost. */
   isRunning: (thread: number) => boolean = () => true
+  /** Whether the cluster has a root at this path, below an entity's. */
+  isNested: (path: string) => boolean = () => false
   /** Called when the last root of a thread has ended or gone. */
   emptied: (thread: number) => void = () => undefined
   /** Called when an entity has no home any more, with how it ended if that is known. */
@@ -165,9 +167,14 @@ export class HomeTable {
     entry.settle()
   }
 
-  /** The root with the longest path that is a prefix of `path`. */
+  /** The root with the longest path that is a prefix of `path`; undefined if that root is on another node. */
   under(path: string): HomeEntry | undefined {
-    return findInAncestors(path, (rootPath) => this.#entries.get(rootPath))
+    return (
+      findInAncestors(
+        path,
+        (above) => this.#entries.get(above) ?? (this.isNested(above) ? null : undefined),
+      ) ?? undefined
+    )
   }
 
   /** Resolves a path, waiting until its root has a home. */

@@ -24,7 +24,8 @@ export function healthOf(node: Node): Health {
 export function addHealthRoutes(http: FastifyInstance, { node, version }: HttpContext): void {
   const probe = { config: { role: 'public', rateLimit: false } } as const
   http.get('/livez', probe, (_, reply) => {
-    const { status, fault } = healthReport(node)
+    const leak = node.leaks?.fault
+    const { status, fault } = leak === undefined ? healthReport(node) : { status: 'failed', fault: leak }
     return status === 'failed' ? reply.code(503).send({ status, reason: fault?.code }) : { status: 'ok' }
   })
   for (const path of ['/readyz', '/health']) {
