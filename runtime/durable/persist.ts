@@ -8,7 +8,7 @@ import type { Cell } from '../cell.ts'
 import type { DurableContext } from './durable-context.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
 
-/** Events that one commit may hold. */
+/** Events in one call of `persistAll`. A handler that makes several calls can store more. */
 export const eventsAtOnceMax = 10_000
 
 /** Writes one event. @throws {Fault} those of `Self.persist` */

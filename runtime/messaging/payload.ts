@@ -4,9 +4,9 @@ import { describeUnsupported, payloadKind } from './payload-kind.ts'
 import { inspectCustom, ownProperty, valueGetters } from '../own-property.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 
-/** Maximum nesting depth; the codec and most consumers recurse. */
+/** Nesting depth of a message, reply or stored record, because the codec recurses. A deeper one is refused. */
 export const payloadDepthMax = 64
-/** Maximum values per payload, including containers and map keys. */
+/** Values in one message, reply or stored record, including containers and map keys. More are refused. */
 export const payloadNodesMax = 1_000_000
 /** Characters shown of one property's name. */
 const keyShownMax = 40

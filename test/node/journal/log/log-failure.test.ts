@@ -1,5 +1,6 @@
 // Tests the log with short writes, a full disk, failed syncs and failed rotation.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { systemDiskFault } from '../../../../node/platform/disk-errors.ts'
 import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { folder, keep, keepEach, named, openLog, outcome, readAll, record } from './log-rig.ts'
 import type { InjectedDiskFault, DiskOperation } from '../../../../scenarios/testing/disk/fault-injector.ts'
@@ -173,3 +174,17 @@ function once(
     return mishap
   }
 }
+
+test('a lack of descriptors for the next segment is an outage that ends by itself', async () => {
+  const disk = new CrashDisk()
+  const { log } = await openLog(disk, { segmentBytes: 4_096 })
+  const large = { bytes: 3_000 }
+  await keep(log, record('a', 1, large))
+  const open = vi.spyOn(disk, 'open').mockRejectedValue(systemDiskFault('open', 'next', { code: 'EMFILE' }))
+  expect(await outcome(log, record('a', 2, large))).toMatchObject({
+    code: 'journal-full',
+    message: expect.stringContaining('too many files are open'),
+  })
+  open.mockRestore()
+  expect(await keep(log, record('a', 2, large))).toBe(2)
+})

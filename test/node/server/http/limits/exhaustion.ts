@@ -1,0 +1,69 @@
+// Nodes with a small heap and few descriptors, and the clients that use them up.
+import { join } from 'node:path'
+import { WebSocket } from 'ws'
+import { socketPath } from '../../../../../node/client/protocol.ts'
+import { findProgram, sourceNodeOptions } from '../../../../support/programs.ts'
+import { adminToken, serveProcesses } from '../../../../support/serve.ts'
+
+export const canLimitDescriptors = findProgram('prlimit') !== undefined
+
+export function smallNodes(count: number, threads: number) {
+  const limits = `--max-old-space-size=192 --import=${new URL('few-descriptors.ts', import.meta.url)}`
+  return serveProcesses({
+    count,
+    apps: [join(import.meta.dirname, 'exhausted-app.ts')],
+    env: { NODE_OPTIONS: `${sourceNodeOptions} ${limits}`, TROUPE_THREADS: `${threads}`, TROUPE_LOG: 'warn' },
+  })
+}
+
+export const codeOf = (request: Promise<unknown>) =>
+  request.then(
+    () => 'ok',
+    ({ code }) => code,
+  )
+
+/** Returns the sockets that the node has accepted. Disposing them closes all. */
+export async function openSockets(url: string, count: number) {
+  const all = Array.from(
+    { length: count },
+    () =>
+      new WebSocket(url.replace('http', 'ws') + socketPath, {
+        headers: { authorization: `Bearer ${adminToken}` },
+      }),
+  )
+  await Promise.all(
+    all.map((socket) => new Promise((resolve) => socket.on('open', resolve).on('error', resolve))),
+  )
+  return Object.assign(
+    all.filter(({ readyState }) => readyState === WebSocket.OPEN),
+    { [Symbol.dispose]: () => all.forEach((socket) => socket.terminate()) },
+  )
+}
+
+/** Each socket asks for a note, and reads nothing. */
+export function askWithoutReading(sockets: readonly WebSocket[], key: string, id: number) {
+  for (const socket of sockets) {
+    socket.pause()
+    socket.send(
+      JSON.stringify({ type: 'ask', id, input: { path: `note/${key}`, message: 'text' } }),
+      () => {},
+    )
+  }
+}
+
+export async function storeNotes(client, count: number, bytes: number) {
+  const keys = Array.from({ length: count }, (_, index) => `${bytes}-${index}`)
+  for (const key of keys)
+    await client.entity('note', key).ask('save', bytes, { retry: true, timeoutMs: 30_000 })
+  return keys
+}
+
+/** Leaks until an activation is refused. */
+export async function leakUntilRefused(client) {
+  for (let number = 0; number < 400; number++) {
+    const code = await codeOf(client.entity('page', crypto.randomUUID()).ask('render', 4))
+    if (code === 'entities-full') return
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  }
+  throw new Error('No activation was refused')
+}
