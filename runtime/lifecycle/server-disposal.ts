@@ -25,11 +25,11 @@ export function isWebSocketServer(resource: unknown): resource is WebSocketServe
 
 /** The list receives the connections that any server of this thread accepts until `opening` has settled. */
 export function acceptedDuring(opening: Promise<unknown>): readonly Socket[] {
-  const channel = process.getBuiltinModule('node:diagnostics_channel').channel('net.server.socket')
+  const channels = process.getBuiltinModule('node:diagnostics_channel')
   const accepted: Socket[] = []
   const note = (message: unknown): void => void accepted.push((message as { socket: Socket }).socket)
-  const stop = (): void => void channel.unsubscribe(note)
-  channel.subscribe(note)
+  const stop = (): void => void channels.unsubscribe('net.server.socket', note)
+  channels.subscribe('net.server.socket', note)
   opening.then(stop, stop)
   return accepted
 }

@@ -59,7 +59,7 @@ test.for([0, 3, 30])('follows a slider that moves every %d ms', async (pauseMs) 
 })
 
 test('usePages compares data by value, and other dependencies by identity', async () => {
-  const watch = vi.fn((page) => client.watchQuery('card', { limit: 5, ...page }))
+  const watch = vi.fn<(page: object) => any>((page) => client.watchQuery('card', { limit: 5, ...page }))
   const others = [Symbol('filter'), new URLSearchParams()]
   const seen = mount(({ filter }) => usePages(client, watch, [{ inline: true }, filter, ...others]), {
     filter: Math.abs,
