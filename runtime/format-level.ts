@@ -17,6 +17,8 @@ export const formatLevels = {
   markedCreations: 10,
   storedDeadLetters: 10,
   staleResultMails: 10,
+  lateCancellations: 10,
+  withdrawnTypes: 10,
 } as const
 
 /**

@@ -1,5 +1,6 @@
 // Announces entity types to the cluster. Every node that has loaded an announced definition hosts its entities.
 import { entityKey } from '../../../runtime/cluster/state/entity-setting.ts'
+import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
@@ -95,12 +96,23 @@ export class ClusterEntityTypes {
     return this.isEntity(path) && this.#deps.entityManager.register.find(path) !== undefined
   }
 
+  /** A type that a rollout adds gets a group of its own now, because its first use may come after the older nodes have left. */
+  #isNewToRunningRelease(name: string): boolean {
+    const facts = this.#deps.facts()
+    if (facts.shardGroups.has(name) || !isTrusted(this.#deps)) return false
+    const used = [...facts.shardGroups.keys()]
+    return [...facts.members()].some(
+      ({ hosts }) => versionIn(hosts, name) === 0 && used.some((type) => versionIn(hosts, type) > 0),
+    )
+  }
+
   async #announce(name: string): Promise<void> {
     const { facts, propose, announceFailed: gaveUp } = this.#deps
     const key = entityKey(name)
-    if (key === undefined || facts().setting(key) !== undefined) return
+    if (key === undefined) return
     try {
-      await propose({ type: 'set', key, value: 'yes' })
+      if (facts().setting(key) === undefined) await propose({ type: 'set', key, value: 'yes' })
+      if (this.#isNewToRunningRelease(name)) this.#place(name)
     } catch {
       // Every node that uses the type announces it at startup. Until one succeeds, shards are spread over all nodes.
       this.#unannounced.add(name)

@@ -8,6 +8,7 @@ import { assignHome, releaseHome } from './home-handlers.ts'
 import { planFailover, planAssignments } from '../state/failover-plan.ts'
 import { shardOwners } from '../state/entity-setting.ts'
 import { placeShards } from '../placement/shard-placement.ts'
+import { hasRollbackEnded, requiredTypes, withdrawnKey } from '../placement/withdrawn-types.ts'
 import { releaseOf, shardHosts, typesIn } from '../placement/shard-hosts.ts'
 import { groupOf, shardCount } from '../placement/shard-of.ts'
 import { beginHold, endHold } from './placement-hold.ts'
@@ -117,6 +118,7 @@ export function rebalanceShards(tables: StateTables): void {
   const recordsWriters = tables.formatLevel >= councilLevels.keptHandoffMail
   while (placed.length < previous.length) {
     const group = previous.slice(placed.length, placed.length + shardCount)
+    endRollback(tables, groupOf(placed.length))
     const hosts = groupHosts(tables, groupOf(placed.length))
     placed.push(
       ...placeShards(group, { ...hosts, replicas, heldPlacement, isLiving, keepsRecipients, recordsWriters }),
@@ -130,6 +132,14 @@ export function rebalanceShards(tables: StateTables): void {
   }
 }
 
+function endRollback(tables: StateTables, group: number): void {
+  const key = withdrawnKey(group)
+  const withdrawn = tables.settings.get(key)
+  if (withdrawn === undefined || !hasRollbackEnded([...tables.members.all()], withdrawn)) return
+  tables.settings.delete(key)
+  tables.emit({ type: 'setting-changed', key, value: undefined })
+}
+
 /** Until a type is in use, and before groups existed, all announced types count and versions do not. */
 function groupHosts(
   { members, shards, settings }: StateTables,
@@ -140,7 +150,9 @@ function groupHosts(
     return { eligible: shardOwners(members.all(), settings.keys()), releaseOf: () => [] }
   const releases = new Map(Array.from(members.all(), (member) => [member.number, releaseOf(member, types)]))
   return {
-    eligible: shardHosts(members.all(), types).map(({ number }) => number),
+    eligible: shardHosts(members.all(), requiredTypes(types, settings.get(withdrawnKey(group)))).map(
+      ({ number }) => number,
+    ),
     releaseOf: (member) => releases.get(member) ?? [],
   }
 }

@@ -1,6 +1,8 @@
 // Plans which shards change their version in a canary upgrade or a rollback.
 import { definitionName, hosting, versionIn } from './hosting.ts'
 import { releaseOf, shardHosts, typesIn } from './shard-hosts.ts'
+import { requiredTypes, withdrawnKey } from './withdrawn-types.ts'
+import { isOpen, keepsJournal } from '../state/member.ts'
 import { groupOf, shardCount } from './shard-of.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
@@ -17,8 +19,58 @@ export interface ShardShift {
 }
 
 /** Plans shifts until `share` of each group is reached. Shards are always picked in the same order. */
-export function planShardShifts(facts: ClusterFacts, request: UpgradeRequest): ShardShift[] {
-  return [...new Set(facts.shardGroups.values())].flatMap((group) => planGroup(facts, group, request))
+export function planShardShifts(
+  facts: ClusterFacts,
+  request: UpgradeRequest,
+  withdrawals: ReadonlyMap<number, readonly string[]> = new Map(),
+): ShardShift[] {
+  return [...new Set(facts.shardGroups.values())].flatMap((group) =>
+    planGroup(facts, group, request, withdrawals.get(group)?.join(' ') ?? facts.setting(withdrawnKey(group))),
+  )
+}
+
+/** By group, the types that keep its shards from returning, because the members with the older code lack them. */
+export function typesToWithdraw(facts: ClusterFacts, request: UpgradeRequest): Map<number, string[]> {
+  const withdrawals = new Map<number, string[]>()
+  for (const group of new Set(facts.shardGroups.values())) {
+    const types = typesIn(facts.shardGroups, group)
+    const hosts = shardHosts(facts.members(), requiredTypes(types, facts.setting(withdrawnKey(group))))
+    const older = rollbackTargets(facts, request).find((member) =>
+      types.some((type) => isJudged(request, type) && hosts.every((host) => isOlder(member, host, type))),
+    )
+    if (older !== undefined)
+      withdrawals.set(
+        group,
+        types.filter((type) => versionIn(older.hosts, type) === 0),
+      )
+  }
+  return new Map([...withdrawals].filter(([, types]) => types.length > 0))
+}
+
+/** By `name@version`, how many shards have records that a member to which a rollback goes cannot read. */
+export function unconvertedShards(facts: ClusterFacts, request: UpgradeRequest): Map<string, number> {
+  const targets = rollbackTargets(facts, request)
+  const isTooNew = (need: string): boolean =>
+    isJudged(request, definitionName(need)) &&
+    targets.some(({ hosts }) => versionIn(hosts, definitionName(need)) > 0 && hosting(hosts, need) === 'none')
+  const needs = facts.shards().flatMap((shard) => shard.needs?.filter(isTooNew) ?? [])
+  return new Map(Array.from(Map.groupBy(needs, String), ([need, { length }]) => [need, length]))
+}
+
+function rollbackTargets(facts: ClusterFacts, { label }: UpgradeRequest): Member[] {
+  return [...facts.members()].filter(
+    (member) =>
+      isOpen(member) && keepsJournal(member) && (label === undefined || member.labels.includes(label)),
+  )
+}
+
+function isJudged({ definition }: UpgradeRequest, type: string): boolean {
+  return definition === undefined || type === definition
+}
+
+function isOlder(member: Member, than: Member, type: string): boolean {
+  const version = versionIn(member.hosts, type)
+  return version > 0 && version < versionIn(than.hosts, type)
 }
 
 /** By `name@version`, the shards that this version has owned, where all members now have an older one. */
@@ -40,11 +92,13 @@ function planGroup(
   facts: ClusterFacts,
   group: number,
   { definition, label, towards, share }: UpgradeRequest,
+  withdrawn: string | undefined,
 ): ShardShift[] {
-  const types = typesIn(facts.shardGroups, group)
+  const all = typesIn(facts.shardGroups, group)
+  const types = requiredTypes(all, withdrawn)
   const judged = types.filter((type) => definition === undefined || type === definition)
   const hosts = shardHosts(facts.members(), types)
-  const cohorts = [...Map.groupBy(hosts, (member) => releaseOf(member, types).join()).values()]
+  const cohorts = [...Map.groupBy(hosts, (member) => releaseOf(member, all).join()).values()]
   const rankOf = (cohort: readonly Member[]): number =>
     (towards === 'newest' ? 1 : -1) * judged.reduce((sum, type) => sum + versionOf(cohort, type), 0)
   const [to] = cohorts

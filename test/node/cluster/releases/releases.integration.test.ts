@@ -246,3 +246,37 @@ test('a rollback fails while the canary is down, and succeeds when it is back', 
   await bank.check()
   expect(await a.run('cluster rollback')).toContain('nothing to move')
 })
+
+test.each(['rolling', 'stopped'])(
+  'a release that adds a type is rolled back after a %s rollout, although the type is first used later',
+  async (rollout) => {
+    await using bank = await openBank(
+      rollout === 'rolling' ? { a: 'v1' } : { b: 'v2-with-card', c: 'v2-with-card' },
+    )
+    await bank.deposit(1)
+    if (rollout === 'rolling') {
+      for (const name of ['b', 'c']) await bank.start(name, 'v2-with-card')
+      await bank.cluster.through(bank.cluster.stop('a'))
+      await bank.settle()
+    }
+    await bank.deposit(2)
+    await bank.askAll(pathsOf('card'), 'deposit', 5)
+    const { facts } = bank.cluster.node('b').cluster
+    expect(facts.shardGroups.get('card') === facts.shardGroups.get('account')).toBe(rollout === 'stopped')
+
+    for (const name of ['d', 'e']) await bank.start(name, 'v1')
+    const desk = bank.desks.desk('b')
+    expect(await desk.run('cluster rollback --dry-run')).toContain('would move 256 shards of account')
+    expect(await bank.cluster.through(desk.begin('cluster rollback'))).toEqual({ code: 0 })
+    expect(desk.out.at(-1).includes('The older code lacks card')).toBe(rollout === 'stopped')
+    await bank.settle()
+    expect(new Set(await bank.askAll(accounts, 'where'))).toEqual(new Set(['d', 'e']))
+    for (const name of ['b', 'c']) await bank.cluster.through(bank.cluster.stop(name))
+    await bank.settle()
+    await bank.check()
+
+    await bank.start('f', 'v2-with-card')
+    expect(new Set(await bank.askAll(pathsOf('card'), 'sum'))).toEqual(new Set([5]))
+    await bank.check()
+  },
+)

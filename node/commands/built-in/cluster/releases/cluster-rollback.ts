@@ -11,7 +11,12 @@ import {
   isOnlyOlderHosted,
   planShardShifts,
   strandedShards,
+  typesToWithdraw,
+  unconvertedShards,
 } from '../../../../../runtime/cluster/placement/shard-rollout.ts'
+import { withdrawnKey } from '../../../../../runtime/cluster/placement/withdrawn-types.ts'
+import { formatLevels, requireFormatLevel } from '../../../../../runtime/format-level.ts'
+import type { UpgradeRequest } from '../../../../../runtime/cluster/placement/upgrade-plan.ts'
 import { readOutcomes } from './reversible-types.ts'
 import { executeShifts } from './shard-shifts.ts'
 import { defineCommand } from '../../../framework/define.ts'
@@ -30,6 +35,8 @@ export interface RollbackInput {
 export interface RolledBack {
   readonly moves: readonly NodeMoveResult[]
   readonly shards: readonly ShiftResult[]
+  /** Entity types that the older code lacks. Their records stay, and they cannot be used until it is replaced again. */
+  readonly withdrawn?: readonly string[]
 }
 
 export const clusterRollback: Command<RollbackInput, RolledBack> = defineCommand({
@@ -51,11 +58,25 @@ export const clusterRollback: Command<RollbackInput, RolledBack> = defineCommand
     const cluster = requireCluster(node, 'cluster rollback')
     const nameless = await unlessAborted(context.signal, cluster.moves.allNameless())
     const request = { definition: name, label, towards: 'oldest', share: 1, nameless } as const
+    const withdrawals = typesToWithdraw(cluster.facts, request)
+    const withdrawn = [...withdrawals.values()].flat()
+    if (withdrawn.length > 0)
+      requireFormatLevel(
+        cluster.facts,
+        formatLevels.withdrawnTypes,
+        `roll back a release that adds "${withdrawn.join('", "')}"`,
+      )
     const plan = planUpgrade(cluster.facts, request, perNodeMatcher(node.definitions))
     const { moves } = dryRun
       ? await dryRunMoves(cluster, plan, context)
       : { moves: await executeMoves(cluster, plan, context) }
-    const shifts = planShardShifts(cluster.facts, request)
+    for (const [group, types] of dryRun ? [] : withdrawals)
+      await cluster.councilClient.proposals.order({
+        type: 'set',
+        key: withdrawnKey(group),
+        value: types.join(' '),
+      })
+    const shifts = planShardShifts(cluster.facts, request, withdrawals)
     const shards = await executeShifts(shifts, {
       node,
       cluster,
@@ -67,9 +88,22 @@ export const clusterRollback: Command<RollbackInput, RolledBack> = defineCommand
     })
     // Checked last, because a node may fail during the rollback.
     requireNewerCode(cluster.facts, name)
-    return { moves, shards }
+    if (!dryRun && shards.every(({ problem }) => problem === null)) requireConverted(cluster.facts, request)
+    return { moves, shards, ...(withdrawn.length > 0 && { withdrawn }) }
   },
 })
+
+/** @throws {Fault} `downgrade-failed` */
+function requireConverted(facts: ClusterFacts, request: UpgradeRequest): void {
+  const left = Array.from(
+    unconvertedShards(facts, request),
+    ([need, count]) => `${count} shards still need ${need}`,
+  )
+  if (left.length === 0) return
+  throw new Fault('downgrade-failed', `Cannot complete the rollback: ${left.join(', ')}`, {
+    hint: 'Keep the nodes with the newer code running, and run the command again.',
+  })
+}
 
 /** Only the code that wrote the records can downgrade them. @throws {Fault} `definition-unhosted` */
 export function requireNewerCode(facts: ClusterFacts, name: string | undefined): void {

@@ -44,10 +44,15 @@ export const clusterUpgrade: ViewOf<typeof command> = {
 export const clusterRollback: ViewOf<typeof rollbackCommand> = {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves, shards }) => hasRefused(moves) || shards.some(isIncomplete),
-  print: ({ moves, shards }, style) =>
+  print: ({ moves, shards, withdrawn = [] }, style) =>
     moves.length + shards.length === 0
-      ? 'nothing to move: all roots already run the oldest code'
-      : movedLines(moves, shards, style).join('\n'),
+      ? 'nothing to move: all roots already run the oldest code of the running nodes. To go back further, start a node with the earlier release'
+      : [
+          ...movedLines(moves, shards, style),
+          ...withdrawn.map(
+            (type) => `The older code lacks ${type}. Its records stay, and messages to it wait.`,
+          ),
+        ].join('\n'),
 }
 
 function isIncomplete({ problem }: ShiftResult): boolean {
