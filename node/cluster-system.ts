@@ -215,7 +215,17 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
 }
 
 async function openTransport(
-  { listen, announce, tunnels, relays, labels, mesh, isDiscovered, sharesAuthority = true }: ClusterOptions,
+  {
+    listen,
+    announce,
+    tunnels,
+    relays,
+    labels,
+    mesh,
+    isDiscovered,
+    isApart,
+    sharesAuthority = true,
+  }: ClusterOptions,
   trust: Trust,
   {
     clock,
@@ -235,6 +245,7 @@ async function openTransport(
     announce,
     tunnels,
     relays,
+    isApart,
     isRelay: trust.kind === 'proxy' || (isTrusted(trust) && labels?.includes('proxy') === true),
     relayBytesPerSecond: mesh?.relayBytesPerSecond,
     takesGuests: trust.joinServer !== undefined || (sharesAuthority && isTrusted(trust)),

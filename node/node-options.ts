@@ -33,6 +33,11 @@ export interface NodeOptions {
    * false. Consoles and test nodes turn it on.
    */
   readonly strict?: boolean
+  /**
+   * Starts no stored timer, schedule, step or reliable message, and refuses users' changes. Reads and operators' messages
+   * are answered. The node connects only to nodes that hold their work too. Default false.
+   */
+  readonly holdWork?: boolean
   /** Has no effect. */
   readonly compatibility?: '0.7' | '0.8'
   /** How long the replaced states of entities without events are kept, for `revert` and their history. Default: not kept. */

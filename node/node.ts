@@ -38,6 +38,7 @@ import { nodeAccessOf } from '../runtime/work/node-access.ts'
 import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
 import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
+import { WorkHold } from './features/work-hold.ts'
 import { hostCodec } from './journal/host-codec.ts'
 import type { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
@@ -114,6 +115,8 @@ export class Node implements AsyncDisposable {
   listedTypes: ListedTypes | undefined
   /** Undefined in a test node, which has no heap monitor. @internal */
   leaks: LeakRecovery | undefined
+  /** Set by the option `holdWork`. @internal */
+  readonly workHold: WorkHold | undefined
   #shutdown: Shutdown | undefined
   readonly #options: NodeOptions
   /** @internal */
@@ -155,6 +158,8 @@ export class Node implements AsyncDisposable {
     this.entityManager = new EntityManager(this.runtime, options.residentMax, (definition) =>
       this.queries.add(definition),
     )
+    if (options.holdWork === true)
+      this.workHold = new WorkHold(this.runtime.host, (path) => this.entityManager.stuck.isElsewhere(path))
     this.reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
       clock: contracts.clock,
@@ -176,11 +181,15 @@ export class Node implements AsyncDisposable {
     // The cluster's check also registers an entity type that another node announced.
     const isEntity = (path: string): boolean =>
       this.#cluster?.isEntity(path) !== false && this.entityManager.register.find(path) !== undefined
-    const wake = (path: string): boolean => {
-      if (!isEntity(path)) return false
+    const activate = (path: string): void => {
       if (this.#coordinator === undefined) host.activator?.activate(path)
       else this.#coordinator.directory.awaken(path, 0, () => undefined)
-      return true
+    }
+    const wake = (path: string): boolean => {
+      if (!isEntity(path)) return false
+      if (this.isHoldingWork) void this.workHold?.wakeIfNeeded(path, () => activate(path))
+      else activate(path)
+      return !this.isHoldingWork
     }
     // This release may be the fix that a paused run waits for.
     const early = {
@@ -310,6 +319,11 @@ export class Node implements AsyncDisposable {
   /** Which stored formats the node may write. It is the previous release's level until `cluster finalize`. */
   get formatLevel(): number {
     return this.runtime.host.formatLevel()
+  }
+
+  /** Whether the node holds its stored work, as a staging copy does. An app should then start no work of its own. */
+  get isHoldingWork(): boolean {
+    return this.workHold?.isHolding === true
   }
 
   /** Call it once the apps have loaded, and before any actor runs. @internal */

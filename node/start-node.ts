@@ -14,6 +14,9 @@ import { loadedApps } from './apps/app.ts'
 import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
 import { leakRecoveryOf } from './hosting/threads/recovery/node-leaks.ts'
 import { killProgramsAtExit } from './platform/orphaned-programs.ts'
+import { holdingLabel } from './features/work-hold.ts'
+import type { ClusterOptions } from './cluster/cluster-options.ts'
+import type { StoreOptions } from './store-options.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
@@ -33,16 +36,27 @@ export const historyKeepMsMax = 315_360_000_000
  * await using node = await startNode({ name: 'amsterdam' })
  */
 export function startNode(options: NodeOptions = {}): Promise<Node> {
-  return openNode(options, { requiresListing: options.data !== undefined && (options.apps?.length ?? 0) > 0 })
+  return openNode(options)
 }
 
-/** @param requiresListing see `ListedTypes` @internal */
+interface Purpose {
+  /** See `ListedTypes`. */
+  readonly requiresListing?: boolean
+  /** The node runs one command. It holds its work, unless it finds that the service is running. */
+  readonly isForCommand?: boolean
+}
+
+/** @internal */
 export async function openNode(
-  options: NodeOptions,
-  { requiresListing }: { readonly requiresListing: boolean },
+  given: NodeOptions,
+  {
+    requiresListing = given.data !== undefined && (given.apps?.length ?? 0) > 0,
+    isForCommand = false,
+  }: Purpose = {},
 ): Promise<Node> {
   requireNodeJs()
-  checkOptions(options)
+  checkOptions(given)
+  const options = isForCommand || given.holdWork === true ? holding(given, isForCommand) : given
   checkCompatibility(options.compatibility)
   if (options.cluster !== undefined)
     (await import('./enter-cluster.ts')).requireClusterFolder(options.cluster)
@@ -56,7 +70,9 @@ export async function openNode(
   const store =
     options.store === undefined
       ? undefined
-      : await (await import('./stores/postgres/store.ts')).openStore(options.store, options)
+      : await (
+          await import('./stores/postgres/store.ts')
+        ).openStore(options.store, options, { mustBeStopped: given.holdWork === true && !isForCommand })
   const name = options.name ?? store?.defaultName ?? 'local'
   const journal = store?.contracts ?? (await openJournal(options, { name, clock }))
   const onStopping = (): void => {
@@ -104,13 +120,43 @@ export async function openNode(
       await attachCluster(node, clock, store.openCluster)
     }
     if (node.cluster === undefined) await node.queries.resume(types)
+    if (isForCommand && (await hasRunningService(node))) node.workHold?.lift()
     await node.apps.start()
+    node.workHold?.appsStarted()
     node.listedTypes?.enforce(node.entityManager.register.names)
   } catch (fault) {
     await node.stop()
     throw fault
   }
   return node
+}
+
+function holding(options: NodeOptions, isForCommand: boolean): NodeOptions {
+  const { cluster, store } = options
+  const labelled = <T extends Pick<ClusterOptions, 'labels'>>(given: T): T => ({
+    ...given,
+    labels: [...(given.labels ?? []), holdingLabel],
+  })
+  return {
+    ...options,
+    holdWork: true,
+    ...(cluster && { cluster: { ...labelled(cluster), isApart: !isForCommand } }),
+    ...(store !== undefined && {
+      store: labelled<StoreOptions>(typeof store === 'string' ? { url: store } : store),
+    }),
+  }
+}
+
+/** A member that has crashed is listed until its lease has expired, so only an answer counts. */
+async function hasRunningService({ cluster }: Node): Promise<boolean> {
+  if (cluster === undefined) return false
+  const others = [...cluster.facts.members()].filter(
+    ({ number, labels }) => number !== cluster.member && !labels.includes(holdingLabel),
+  )
+  return await Promise.any(others.map(({ number }) => cluster.call(number, 'format-level', null))).then(
+    () => true,
+    () => false,
+  )
 }
 
 /** Internal entities hold secrets and accounting, whose old values nobody may revert to. */
@@ -186,6 +232,7 @@ const optionNames: readonly string[] = [
   'data',
   'log',
   'strict',
+  'holdWork',
   'compatibility',
   'historyKeepMs',
   'latencies',

@@ -11,6 +11,7 @@ import { Mover } from './hosting/root-moves/thread/mover.ts'
 import { RootHost } from './hosting/threads/root-host.ts'
 import { ThreadRpcHandler } from './hosting/thread-rpc/thread-handler.ts'
 import { Operator } from './features/operator.ts'
+import { HeldWork } from '../runtime/held-work.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
 import { WorkerDirectory } from './hosting/threads/directory/worker-directory.ts'
@@ -61,6 +62,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   Object.assign(settingsTable(runtime.host), request.appSettings)
   const idSecret = new SharedText(request.idSecret)
   runtime.host.idSecret = () => idSecret.get()
+  if (request.heldWork !== undefined) runtime.host.heldWork = new HeldWork(request.heldWork)
   if (request.lease !== undefined) {
     const lease = new SharedLease(request.lease)
     enforceLease(lease, runtime.host.scheduler, contracts.clock, inside.aheadMs)

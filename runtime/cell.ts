@@ -26,6 +26,7 @@ import type { Owner } from './context.ts'
 import type { NodeServices } from './contracts/node-services.ts'
 import type { Work } from './work/work.ts'
 import type { RemoteSpawner } from './contracts/remote-spawner.ts'
+import type { HeldWork } from './held-work.ts'
 import type { Interceptor, Ref, Self } from './actor.ts'
 import type { AskCounters } from './messaging/ask.ts'
 import type { Activator } from './contracts/activator.ts'
@@ -220,6 +221,8 @@ export interface Host {
   formatLevel: () => number
   /** See `IdSecret`. A cluster has none before format level 10, and neither has a simulation. */
   idSecret: () => string | undefined
+  /** Set if the node holds its stored work. */
+  heldWork: HeldWork | undefined
   /** Finds the first unserializable value in a payload. */
   findPayloadProblem(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {

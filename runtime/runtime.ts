@@ -110,6 +110,7 @@ export class Runtime {
       isInCluster: false,
       formatLevel: () => newestFormatLevel,
       idSecret: () => undefined,
+      heldWork: undefined,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],

@@ -377,6 +377,7 @@ export class ActorSelf implements Self {
     if (place === 'journal') startDurableTimer(cell, message, time, options?.catchUp)
     else if (place === 'memory') {
       checkTimer(cell, message, time)
+      if (host.heldWork?.holdsNew(cell) === true) return
       unlessUndone(cell, () => startTimer(cell, message, time), { type: 'timer', message, time })
       cancelDurableTimer(cell, message.key)
     }

@@ -23,7 +23,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate',
     'operations/',
-    'checklist sizing service hosts deployment backup revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
+    'checklist sizing service hosts deployment backup staging revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
   ],
   [
     'Operate a cluster',

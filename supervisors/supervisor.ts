@@ -14,6 +14,7 @@ import { restarts } from './restart-type.ts'
 import { shutsDown } from './significance.ts'
 import { affected } from './strategy.ts'
 import { noteFailure } from '../runtime/diagnostics/crash-loop.ts'
+import { takeKiller } from '../runtime/lifecycle/killer.ts'
 import type { Cell } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { Halted } from '../runtime/diagnostics/event-log.ts'
@@ -88,7 +89,9 @@ export class Supervisor {
 
   /** Restarts a child that stopped or was killed, if the budget allows. */
   ended(cell: Cell, exit: Exit): void {
-    emitHalted(cell, { by: 'itself', exit })
+    const operator = takeKiller(cell)
+    const isKilled = operator !== undefined && exit.cause === 'killed'
+    emitHalted(cell, isKilled ? { by: 'order', operator, exit } : { by: 'itself', exit })
     if (this.#isExhausted(cell)) this.#exhausted({ cell, exit, by: 'itself' }, undefined)
     else this.#restart({ cell, exit, by: 'itself' })
   }

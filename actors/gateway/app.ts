@@ -43,9 +43,9 @@ export const app: App = defineApp({
     const gateway = new Gateway(context)
     runningGateways.set(context.dataDir, gateway)
     context.peers.provide('refresh', () => gateway.table.refresh().then(() => gateway.table.error ?? null))
-    context.every(settingsPollMs, 'read the gateway settings', () => gateway.table.load())
+    context.upkeep(settingsPollMs, 'read the gateway settings', () => gateway.table.load())
     void gateway.keys.flush()
-    context.every(chargeRetryMs, 'record gateway usage', () => gateway.keys.flush())
+    context.upkeep(chargeRetryMs, 'record gateway usage', () => gateway.keys.flush())
     context.every(archiveIntervalMs, 'archive gateway usage', () => archiveUsage(context))
     return gateway
   },

@@ -15,7 +15,7 @@ export async function execute(app: AppContext, id: string): Promise<void> {
   if (command === undefined) return
   const finished = new AbortController()
   const renew = (): Promise<unknown> => ref.ask('claim', claim)
-  app.every(executionLeaseMsMax / 4, `renew the lease on "${id}"`, renew, finished.signal)
+  app.upkeep(executionLeaseMsMax / 4, `renew the lease on "${id}"`, renew, finished.signal)
   const caller: Caller = { id: `proposal:${id}`, roles: ['admin'], kind: 'system' }
   let error: string | undefined
   try {

@@ -140,5 +140,5 @@ async function keepCurrent(
       if (!context.signal.aborted) context.log.warn(`${message}. ${hint}`)
     })
   if (!context.cluster.isStandalone)
-    context.every(refreshIntervalMs, 'read identity data', () => replica.latest())
+    context.upkeep(refreshIntervalMs, 'read identity data', () => replica.latest())
 }

@@ -23,9 +23,9 @@ export const app: App = defineApp({
   start(context): Ledger {
     const ledger = new Ledger(context)
     if (!ledger.isWritable) return ledger
-    context.every(context.config.checkpointMs, 'sign the ledger', () => ledger.checkpoints.createIfBehind())
-    context.every(1_000, 'append the entries of earlier commands', () => ledger.outbox.recover())
-    context.every(1_000, 'close the file of audit events', () =>
+    context.upkeep(context.config.checkpointMs, 'sign the ledger', () => ledger.checkpoints.createIfBehind())
+    context.upkeep(1_000, 'append the entries of earlier commands', () => ledger.outbox.recover())
+    context.upkeep(1_000, 'close the file of audit events', () =>
       ledger.outbox.closeEvents(context.clock.wall()),
     )
     return ledger

@@ -5,6 +5,7 @@ import { escapeText } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { asRefusal, classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import { isThenable } from '../../runtime/thenable.ts'
+import { changeRefused } from '../features/work-hold.ts'
 import { bodyOfWorkflow } from '../features/workflows/workflow.ts'
 import type { MarkRef } from './self-checks.ts'
 import type { QueryAccess } from '../features/queries/queries.ts'
@@ -67,6 +68,8 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
   const { caller, operation, path, message } = attempt
   const { access } = node.apps
   if (caller.kind === 'system') return []
+  if (node.isHoldingWork && mayChange(node, attempt) && !access.hasRole(caller, 'operate'))
+    throw changeRefused()
   const candidates = rulesFor(node, attempt)
     .filter(({ role }) => access.hasRole(caller, role))
     .toSorted(byPrecedence)
@@ -93,6 +96,15 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
     role === undefined ? refusalOf(node, attempt, candidates) : undefined,
   )
   return allowing
+}
+
+function mayChange(node: AppNode, { operation, path, message }: ClientAttempt): boolean {
+  if (message === undefined) return operation === 'presence'
+  const readOnly = isRun(node, path)
+    ? ['status', 'details', 'ended']
+    : (node.entityManager.register.find(path)?.definition ?? node.runtime.cellAt(path)?.definition)?.spec
+        .readOnly
+  return readOnly?.includes(message.name) !== true
 }
 
 /** What a rule's `allows` is asked about. */

@@ -39,9 +39,12 @@ export interface AppContext<C = unknown, S = unknown> extends AppSettings<C> {
   /**
    * Runs `work` after each pause of `intervalMs`, until the app stops or `signal` aborts. Runs never overlap. A
    * failure is logged as "Cannot WHAT", once until it changes.
+   * A node that holds its work does not run it.
    * @throws {Fault} `timeout-invalid`
    */
   every(intervalMs: number, what: string, work: () => unknown, signal?: AbortSignal): void
+  /** Like `every`, but also while the node holds its work. It is for work without outside effects, such as refreshing a cache. */
+  upkeep(intervalMs: number, what: string, work: () => unknown, signal?: AbortSignal): void
   /** The ref of a path, typed by a definition. A key of `perNode` gives this node's actor. */
   ref<D = undefined>(path: string): D extends undefined ? Ref : RefOf<D>
   /** Runs a built-in command or one of any app. */

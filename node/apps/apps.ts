@@ -23,6 +23,9 @@ import { ClusterView } from './toolkit/cluster-view.ts'
 import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
+import { isReadOnly } from '../commands/framework/signature.ts'
+import { changeRefused } from '../features/work-hold.ts'
+import type { CommandMetadata } from '../commands/framework/signature.ts'
 import { isCron } from '../features/patterns/cron.ts'
 import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { ExposureProblem } from './exposure-check.ts'
@@ -362,14 +365,21 @@ export class Apps {
     for (const command of commands)
       this.runner.add({
         ...command,
-        run: (input, call) =>
-          runAsCaller(call, command.answers === 'stream', () =>
+        run: (input, call) => {
+          if (
+            this.#node.isHoldingWork &&
+            isChange(name, command) &&
+            !this.access.hasRole(call.caller, 'operate')
+          )
+            throw changeRefused()
+          return runAsCaller(call, command.answers === 'stream', () =>
             runCounted(this.#node.runtime.host, command, input, {
               ...call,
               app: context,
               node: this.#node,
             }),
-          ),
+          )
+        },
       })
     const { cluster } = this.#node
     if (cluster !== undefined) cluster.startingApps++
@@ -404,7 +414,11 @@ export class Apps {
     if (settings === undefined) throw appNotLoaded(name)
     const log = logOf(node, name)
     const clock = new AppClock(node.runtime.host.clock)
-    const upkeep = node.journalUpkeep
+    const upkeep: AppContext['every'] = (timeoutMs, what, work, until) => {
+      const stopped = until === undefined ? signal : AbortSignal.any([signal, until])
+      repeat({ clock, log, signal: stopped }, timeoutOf({ timeoutMs }), what, work)
+    }
+    const { journalUpkeep } = node
     return {
       ...settings,
       name,
@@ -416,15 +430,14 @@ export class Apps {
       cluster: new ClusterView(node),
       peers: new Peers(node, name, signal),
       roles: this.roles,
-      journal: upkeep && {
-        eraseDeleted: async () => void (await upkeep.compact({ erases: true })),
-        filesDir: upkeep.folder === undefined ? undefined : resolve(upkeep.folder, 'files', name),
+      journal: journalUpkeep && {
+        eraseDeleted: async () => void (await journalUpkeep.compact({ erases: true })),
+        filesDir:
+          journalUpkeep.folder === undefined ? undefined : resolve(journalUpkeep.folder, 'files', name),
       },
       stateOf: (other) => this.stateOf(other),
-      every(timeoutMs, what, work, until) {
-        const stopped = until === undefined ? signal : AbortSignal.any([signal, until])
-        repeat({ clock, log, signal: stopped }, timeoutOf({ timeoutMs }), what, work)
-      },
+      every: node.isHoldingWork ? (timeoutMs) => void timeoutOf({ timeoutMs }) : upkeep,
+      upkeep,
       ref: (path) => appRef(node, perNode.has(path) ? `${path}/${node.name}` : path) as never,
       call: (command, input, options) => this.call(command, input, options),
       stream: (command, input, options) => this.stream(command, input, options),
@@ -450,6 +463,12 @@ export class Apps {
     }
     return undefined
   }
+}
+
+/** Users must be able to log in to read. The service's commands run other commands, which are checked themselves. */
+function isChange(app: string, command: CommandMetadata & { readonly name: string }): boolean {
+  const isLogin = app === 'identity' && ['login', 'logout'].includes(command.name)
+  return !isLogin && app !== 'service' && !isReadOnly(command)
 }
 
 async function deliverAudit({ spec, context }: RunningApp, event: AuditEvent): Promise<void> {

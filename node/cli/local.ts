@@ -8,7 +8,7 @@ import { Definitions } from '../platform/modules/definitions.ts'
 import { validateInput } from '../commands/framework/validate-input.ts'
 import { describeCommand, renderOutput } from '../commands/framework/description.ts'
 import { commandsOf, consoleCommand, shellCommands } from '../console/console-commands.ts'
-import { startNode } from '../start-node.ts'
+import { openNode } from '../start-node.ts'
 import { linkToBackup } from '../service/recovery/recovery.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { temporaryFolder } from '../service/temporary-folder.ts'
@@ -52,7 +52,12 @@ export async function runOnTemporaryNode(
     process.stderr.write(`Creating the new data folder ${data}.\n`)
   const threads = options.input.threads === undefined ? { threads: 0 } : {}
   const quiet = 'TROUPE_LOG' in process.env ? {} : ({ log: { level: 'warn' } } as const)
-  const node = cleanup.use(await startNode({ ...quiet, ...nodeOptions, ...appConfig, ...threads, data }))
+  const node = cleanup.use(
+    await openNode(
+      { ...quiet, ...nodeOptions, ...appConfig, ...threads, data },
+      { isForCommand: (kept ?? settings.journal ?? settings.store) !== undefined },
+    ),
+  )
   if (backup !== undefined) await linkToBackup(node, backup)
   const commands = await commandsOf(node, undefined, process.stdin)
   const [first] = options.words

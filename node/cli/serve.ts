@@ -88,7 +88,11 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     log.warn(
       `The data is in ${served.data}, not in PostgreSQL. In a container, set TROUPE_STORE or mount a volume there, or the data ends with it.`,
     )
-  if (options.backup !== undefined)
+  if (options.holdWork === true)
+    log.warn(
+      'The node holds its stored work, and uploads no backup. Start it without --hold-work to run that work.',
+    )
+  else if (options.backup !== undefined)
     for (const what of await omittedFolders(service.node))
       log.warn(`The backup leaves out these files: ${what}`)
   process.send?.('up')

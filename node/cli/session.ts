@@ -76,6 +76,8 @@ export class Session {
       // The console prints its own notifications, so the log is opt-in.
       log: deps.env['TROUPE_LOG'] !== undefined && {},
       ...(input.journal === undefined ? {} : { journal: input.journal }),
+      // A console that reads its lines from the input is an ordinary node.
+      holdWork: input.journal !== undefined && cluster === undefined && words.length + input.exec.length > 0,
       ...(name === undefined ? {} : { name }),
       ...(cluster === undefined ? {} : { cluster }),
       ...(input.threads === undefined ? {} : { threads: threadsFrom(input.threads) }),
@@ -136,6 +138,7 @@ export class Session {
     await this.#node.upgradeJournal()
     await this.#enterCluster()
     await this.#node.apps.start()
+    this.#node.workHold?.appsStarted()
     this.#deps.ready?.()
     return await this.#runLines()
   }

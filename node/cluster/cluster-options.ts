@@ -4,6 +4,8 @@ import type { TunnelEndpoint } from '../../transports/libp2p/websocket/tunnel-en
 import type { PacketFilterOptions } from './filter/packet-filter.ts'
 
 export interface ClusterOptions {
+  /** Connects only to nodes that have this too, so that a copy of a cluster never meets the original. @internal */
+  readonly isApart?: boolean
   /** Folder for the node's keys and council log; see `troupe cluster`. */
   readonly folder: string
   /** Listen addresses: `HOST:PORT`, or a multiaddr such as `/ip4/127.0.0.1/tcp/4001`. Default: a free loopback port. */

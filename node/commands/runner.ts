@@ -5,7 +5,7 @@ import { commandNamed } from './framework/names.ts'
 import { system } from './framework/access.ts'
 import { validateInput } from './framework/validate-input.ts'
 import { withSender } from './built-in/actors/sender.ts'
-import { withEncodedKey } from './built-in/actors/plain-key.ts'
+import { withEncodedKey, withStoredKey } from './built-in/actors/plain-key.ts'
 import type { CommandNode } from './framework/context.ts'
 import type { Access, AccessRequest, Caller } from './framework/access.ts'
 import type { Command } from './framework/define.ts'
@@ -133,6 +133,11 @@ export class CommandRunner {
     const { caller = system, signal = new AbortController().signal, progress = () => {} } = options
     given = this.#withPath(command, given)
     // An anonymous caller is refused whatever the path, and must not cause lookups.
+    const decoding =
+      caller.kind === 'anonymous' || this.#added.has(command.name)
+        ? undefined
+        : withStoredKey(this.#node, given)
+    if (decoding !== undefined) given = await decoding
     const resolving = caller.kind === 'anonymous' ? undefined : command.resolveName?.(given, signal)
     if (resolving !== undefined)
       given = await resolving.catch(async (fault: unknown) => {

@@ -6,13 +6,15 @@ import { kill, killPermanently, stopPermanently } from '../../runtime/lifecycle/
 import { STOPPED } from '../../runtime/lifecycle/exit.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import { describe } from '../../runtime/diagnostics/inspect.ts'
-import { addressOf, refOf } from '../../runtime/messaging/ref.ts'
+import { addressOf, refAt, refOf } from '../../runtime/messaging/ref.ts'
 import { deadLetterFault, resend } from '../../runtime/messaging/router.ts'
 import { plain } from '../platform/plain.ts'
 import { toReplyJson } from '../platform/reply-json.ts'
 import { Sampler } from './sampler.ts'
 import { supervisionSpec } from '../../supervisors/supervision-spec.ts'
 import { Supervisor } from '../../supervisors/supervisor.ts'
+import { withHeader } from '../../runtime/messaging/call-message.ts'
+import { noteKiller } from '../../runtime/lifecycle/killer.ts'
 import type { TellOptions } from '../../runtime/actor.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import type { DeadLetter } from '../../runtime/messaging/dead-letters.ts'
@@ -89,7 +91,9 @@ export class Operator {
   }
 
   /** Kills an actor. Its restart type decides whether it restarts. */
-  kill(cell: Cell): void {
+  /** @param operator is named in the event `halted` */
+  kill(cell: Cell, operator = 'an operator'): void {
+    noteKiller(cell, operator)
     kill(cell)
   }
 
@@ -125,12 +129,17 @@ export class Operator {
     resend(letter.envelope, cell)
   }
 
-  /** Redelivers a dead letter to an actor in another thread. */
+  /** Redelivers a dead letter to an actor in another thread, or to an entity that is not in memory. */
   replayRemote({ host }: Runtime, letter: DeadLetter): void {
     host.deadLetters.take(letter.id)
-    const { to, name, payload, from } = letter.envelope
+    const { to, from, call } = letter.envelope
+    // A dead letter has its payload as it came, before any schema.
+    const message = { name: letter.envelope.name, payload: letter.envelope.payload }
+    const { name, payload } = withHeader(message, { isExternal: call?.isExternal })
     const remote = new RemoteAddress(to.path)
-    host.remoting?.send(remote, new Envelope(remote, name, payload, addressOf(from), undefined))
+    if (host.remoting === undefined)
+      refAt(host, to.path).tellFrom(host.cellAt(from?.path ?? ''), name, payload)
+    else host.remoting.send(remote, new Envelope(remote, name, payload, addressOf(from), undefined))
   }
 
   /** Undefined for the guardian, which has no supervisor. */

@@ -15,7 +15,7 @@ import { LatencyMonitor } from './latency-monitor.ts'
 import { monitorCluster } from './cluster-monitor.ts'
 import { Timeline } from './timeline.ts'
 import { webRoutes } from './web-routes.ts'
-import { entityTypes } from '../commands/built-in/workflows/run-filter.ts'
+import { entityTypes, revertibleTypes } from '../commands/built-in/workflows/run-filter.ts'
 import { busiest, busiestRows } from './app-health.ts'
 import { pathsOf } from './logs/log-store.ts'
 import { ClusterLog } from './logs/cluster-log.ts'
@@ -129,6 +129,7 @@ const commands = [
       const builtIn = await builtInDefinitions(node)
       return {
         types: entityTypes(node, ({ spec }) => spec.index !== undefined),
+        revertible: revertibleTypes(node),
         durable: entityTypes(node, ({ isDurable }) => isDurable).toSorted(
           (a, b) => Number(builtIn.includes(a)) - Number(builtIn.includes(b)),
         ),
@@ -232,7 +233,7 @@ export const inspectorApp: App = defineApp({
   start(app): State {
     const timeline = new Timeline(app.node)
     const latency = new LatencyMonitor(app.node, timeline)
-    app.every(latencySampleMs, 'sample the latency histograms', latency.sample)
+    app.upkeep(latencySampleMs, 'sample the latency histograms', latency.sample)
     // The first reading is the baseline of the nodes that are already running.
     latency
       .sample()

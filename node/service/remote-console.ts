@@ -21,6 +21,8 @@ const unreadLinesMax = 10_000
 interface ConsoleRecord {
   readonly text: string
   readonly error?: FaultRecord
+  /** The key that should end the command, as it does in a terminal. */
+  readonly quitKey?: string
 }
 
 export const runLine: AppCommand = defineCommand({
@@ -37,9 +39,10 @@ export const runLine: AppCommand = defineCommand({
   },
   async *run({ line, columns, color }, context) {
     const records = new PassThrough({ objectMode: true })
+    let quitKey: string | undefined
     const write = (text: string): void => {
       if (records.writableLength >= unreadLinesMax) records.destroy(tooSlow())
-      if (records.writable) records.write({ text })
+      if (records.writable) records.write({ text, ...(quitKey && { quitKey }) })
       else shell.cancel()
     }
     // The last notice of a failed line is its fault.
@@ -53,14 +56,17 @@ export const runLine: AppCommand = defineCommand({
       output: {
         write,
         notice: (text) => (notice = text),
-        takeScreen: () => undefined,
+        takeScreen: () => void (quitKey = 'q'),
         takeLine: () => undefined,
       },
     })
     context.signal.throwIfAborted()
     const cancel = (): void => void shell.cancel()
     context.signal.addEventListener('abort', cancel)
-    const outcome = shell.execute(line).finally(() => records.end())
+    // This console ends with its line, and a background job would end with it.
+    const foreground = line.replace(/\s&\s*$/, '')
+    if (foreground !== line) write('A remote console has no background jobs, so this runs until Ctrl-C.')
+    const outcome = shell.execute(foreground).finally(() => records.end())
     try {
       yield* records as AsyncIterable<ConsoleRecord>
       const { fault } = await outcome

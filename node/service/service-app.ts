@@ -3,6 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { defineCommand } from '../apps/app-command.ts'
 import { defineApp } from '../apps/app.ts'
 import { healthOf } from '../server/http/routes/health-routes.ts'
+import { listWaitingRuns, waitingRunsCheckMs } from '../commands/admin/repair/waiting-runs.ts'
 import { completeLine, runLine } from './remote-console.ts'
 import { serviceCheck } from './doctor/cluster-checks.ts'
 import { acknowledgeLoss } from './doctor/lost-writes.ts'
@@ -58,7 +59,13 @@ export function serviceApp(deps: ServiceAppDeps, hasOwnRevert = false): App {
   return defineApp({
     name: 'service',
     summary: 'Serve the HTTP and WebSocket API.',
-    start: async (app) => ({ ...(await startRecovery(deps.node, app, deps.backup)), tlsCert: deps.tlsCert }),
+    async start(app) {
+      void listWaitingRuns(deps.node)
+      app.upkeep(waitingRunsCheckMs, 'list the runs that wait for an operator', () =>
+        listWaitingRuns(deps.node),
+      )
+      return { ...(await startRecovery(deps.node, app, deps.backup)), tlsCert: deps.tlsCert }
+    },
     commands: [
       status,
       ...(hasOwnRevert ? [] : [revert]),

@@ -102,7 +102,7 @@ export async function openService(
     serviceApp(
       {
         node,
-        backup,
+        backup: node.isHoldingWork ? undefined : backup,
         listener,
         version,
         tlsCert: http.tlsCert,
@@ -112,12 +112,12 @@ export async function openService(
       node.apps.commands.some(({ name }) => name === 'revert'),
     ),
   )
-  if (node.cluster !== undefined) context.every(1_000, 'share ended sessions', () => endedSessions.publish())
+  if (node.cluster !== undefined) context.upkeep(1_000, 'share ended sessions', () => endedSessions.publish())
   // Without this, a first probe long after the start could take another node's copies for this start's.
   if (node.cluster !== undefined)
-    context.every(1_000, 'check the copies', () => void (node.cluster && pendingCopiesOf(node.cluster)))
+    context.upkeep(1_000, 'check the copies', () => void (node.cluster && pendingCopiesOf(node.cluster)))
   if (http.tlsCert !== undefined && http.tlsKey !== undefined)
-    context.every(
+    context.upkeep(
       certificatePollMs,
       'load a renewed certificate',
       certificateLoader(listener.server, http.tlsCert, http.tlsKey, context.log),

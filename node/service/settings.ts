@@ -59,6 +59,7 @@ export const settingTable = {
   logLevel: param.option(
     param.choice('default TROUPE_LOG, or info', ['debug', 'info', 'warn', 'error', 'silent']),
   ),
+  holdWork: param.flag('start no stored timer, step or message, and refuse the changes of users'),
   compatibility: { ...param.option(param.text('has no effect')), isHidden: true },
   strict: param.flag('freeze payloads and check that they are serializable'),
   noStrict: param.flag('override --strict'),
@@ -169,6 +170,7 @@ export function serviceOptionsOf(
       requestsPerSecondMax,
       socketsMax,
     },
+    ...(settings.holdWork && { holdWork: true }),
     ...(settings.logLevel !== undefined && { log: { level: settings.logLevel } }),
     ...(settings.historyKeep !== undefined && { historyKeepMs: settings.historyKeep }),
     ...(nodeName !== undefined && { name: nodeName }),

@@ -30,6 +30,8 @@ export type NodeRequest =
   | { readonly type: 'index'; readonly updates: readonly (readonly [update: IndexUpdate, version: number])[] }
   /** Replaces what the node lists as an actor's stuck work. Without a report, returns those items. */
   | { readonly type: 'stuck'; readonly path: string; readonly report?: StuckReport }
+  /** Answers whether the path looks like an entity's, although no running node has such a type or root. */
+  | { readonly type: 'lacks-type'; readonly path: string }
   | { readonly type: 'members'; readonly group: string }
   | {
       readonly type: 'subscribe'

@@ -1,4 +1,4 @@
-// Stored work that has met a bug, as its holder reports it to the node.
+// Stored work that has met a bug or needs a decision, as its holder reports it to the node.
 
 /** The delay between retries doubles from `min` to `max`. */
 export const stuckRetryMsBounds = { min: 1_000, max: 300_000 } as const
@@ -22,6 +22,8 @@ export interface StuckItem {
   /** The entities that the step of a run asks. */
   readonly receivers?: readonly string[] | undefined
   readonly periodMs?: number | undefined
+  /** A run that no fix or retry continues. An operator must say what has happened. */
+  readonly needsDecision?: true
   readonly fault: StuckFault
 }
 
@@ -58,6 +60,8 @@ export interface HungItem {
   readonly name: string
   /** The queue in which the step or its run holds a slot. */
   readonly queue?: string | undefined
+  /** What ending a handler loses: a message that is not stored, and the state of an actor that is not durable. */
+  readonly loses?: readonly ('message' | 'state')[] | undefined
   /** Its start or its last progress, as Unix time. */
   readonly sinceMs: number
 }

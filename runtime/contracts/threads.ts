@@ -23,6 +23,8 @@ export interface ThreadRequest {
   readonly decisions: Int32Array
   /** Shared memory holding the service's `IdSecret`. */
   readonly idSecret?: Uint8Array | undefined
+  /** Shared memory holding the phase of `HeldWork`. */
+  readonly heldWork?: Int32Array | undefined
   /** Shared memory holding the lease expiry; absent if no lease applies. */
   readonly lease?: Int32Array
   /** Limit on live heap plus buffers. Exceeding it terminates the thread. */

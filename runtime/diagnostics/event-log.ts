@@ -52,6 +52,8 @@ export const eventKinds = [
 /** The reason for a halt: the actor's own stop or kill, a sibling's restart, or an operator's request. */
 export interface Halted {
   readonly by: 'itself' | 'sibling' | 'order'
+  /** Who has killed it. */
+  readonly operator?: string
   readonly exit: Exit
 }
 

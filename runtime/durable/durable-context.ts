@@ -193,7 +193,7 @@ export interface DurableContext {
   /** Appends the state as it is now, with what is staged. */
   save(): Promise<void>
   /** Appends another state, with what is staged. The events are for readers, and are not applied. @throws {Fault} nothing changed */
-  replaceState(state: unknown, events?: readonly JournalEvent[]): void
+  replaceState(state: unknown, events?: readonly JournalEvent[], cause?: Commit['cause']): void
   /** Reports a save that failed validation, so that the state is rolled back when the handler ends. */
   saveRefused(fault: Fault): void
   /** Deletes all appended records; staged changes are written afterwards. */

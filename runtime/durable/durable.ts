@@ -5,6 +5,7 @@ import { OutputGate } from './output-gate.ts'
 import { Outbox } from './reliable/outbox.ts'
 import { findSharedObjects } from './state/shared-objects.ts'
 import { StoredState } from './state/stored-state.ts'
+import { isHeldTimer, isSystemTimer } from './timers/durable-timer.ts'
 import { Reminders } from './timers/reminders.ts'
 import { ActorWrites } from './writes/actor-writes.ts'
 import { CommitLog } from './writes/commit-log.ts'
@@ -14,9 +15,9 @@ import { isConnectionTimer } from './room-context.ts'
 import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
 import type { RoomContext } from './room-context.ts'
 import type { Cell } from '../cell.ts'
-import type { JournalEvent } from '../contracts/commit.ts'
+import type { Commit, JournalEvent } from '../contracts/commit.ts'
 import type { Fault } from '../fault.ts'
-import type { DeliveryState } from './delivery-state.ts'
+import type { DeliveryState, DurableTimer } from './delivery-state.ts'
 import type { CapturedDurable, Durability, DurableContext, Staged } from './durable-context.ts'
 import type { LogOwner } from './writes/commit-log.ts'
 import type { WriteMode } from './writes/write-mode.ts'
@@ -98,7 +99,19 @@ export class Durable implements DurableContext, LogOwner {
 
   /** An entity that was activated for a timer must stay until the timer has fired. */
   get isQuiet(): boolean {
+    if (this.#cell.host.heldWork !== undefined && this.#cell.host.heldWork.phase !== 'lifted')
+      return this.#hasOnlyHeldWork
     return (this.#stuck?.wakeMs ?? this.deliveryState.wakeMsAfter([])) > this.#cell.host.clock.wall()
+  }
+
+  /** Nothing would activate the entity again for a timer that is not held, so it stays for that. */
+  get #hasOnlyHeldWork(): boolean {
+    const cell = this.#cell
+    const { heldWork, clock } = cell.host
+    const { timers, unacked } = this.deliveryState
+    const mayLeave = (timer: DurableTimer): boolean =>
+      isHeldTimer(cell, timer) || (isSystemTimer(timer) && timer.dueMs > clock.wall())
+    return timers.values().every(mayLeave) && unacked.keys().every((to) => heldWork?.holdsMessages(cell, to))
   }
 
   start(): void {
@@ -138,14 +151,14 @@ export class Durable implements DurableContext, LogOwner {
     return this.#mode.settle(hasFailed)
   }
 
-  replaceState(state: unknown, events?: readonly JournalEvent[]): void {
+  replaceState(state: unknown, events?: readonly JournalEvent[], cause?: Commit['cause']): void {
     if (this.fatalFault !== undefined) throw this.fatalFault
     const [before, staged] = [this.#cell.state, this.takeStaged()]
     this.#cell.state = state
     this.#mode.stateReplaced()
     try {
       const commit = { ...this.stored.whole(staged).commit, ...(events && { events }) }
-      this.#mode.write({ kind: 'whole', commit, staged }, (fault) => fault && this.#log.fail(fault))
+      this.#mode.write({ kind: 'whole', commit, staged, cause }, (fault) => fault && this.#log.fail(fault))
     } catch (error) {
       this.#cell.state = before
       throw error

@@ -1,5 +1,7 @@
 // The demo's app: it opens the shop, and has a tour page from which things can be broken.
 import { defineActor, defineApp, defineCommand, Fault, param } from 'troupe'
+import { counter } from '../stories/hello/counter.ts'
+import { greeter } from '../stories/hello/greeter.ts'
 import { release, startTransfer, transfer, wallet } from './bank.ts'
 import { customer, departments, inventory, payments, shop } from './shop.ts'
 
@@ -35,7 +37,8 @@ export const app = defineApp({
   name: 'demo',
   summary: 'Run a sample shop.',
   config: { tour: param.option(param.json<Tour>('what this run of the demo has')) },
-  actors: [shop, payments, inventory, ...departments],
+  // The examples of the console's help use the last two.
+  actors: [shop, payments, inventory, ...departments, counter, greeter],
   entities: [customer, wallet, transfer, release],
   start: (context) => context.every(2_000, 'start a transfer', () => startTransfer(context.node)),
   perNode: { 'demo/kill-switch': { definition: killSwitch, place: 'main' } },

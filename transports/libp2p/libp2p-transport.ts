@@ -76,6 +76,8 @@ export interface Libp2pTransportOptions {
   readonly relayBytesPerSecond?: number | undefined
   /** Whether to accept joining nodes, as `foyer` streams with peer `''`. Default false. */
   readonly takesGuests?: boolean | undefined
+  /** Makes and accepts connections only with transports that have this too. Default false. */
+  readonly isApart?: boolean | undefined
   /** Enables mDNS discovery and receives its results. */
   readonly found?: DiscoveryListener | undefined
   readonly refused?: ((refusal: Refusal) => void) | undefined
@@ -109,6 +111,7 @@ export async function openLibp2pTransport(options: Libp2pTransportOptions): Prom
   const contexts = new SecureContexts({
     source: credentials,
     clock,
+    isApart: options.isApart,
     refused: (error) => options.untrusted?.(error),
   })
   const joinEndpoint = options.takesGuests === true ? new JoinEndpoint(clock, refusals) : undefined

@@ -18,7 +18,7 @@ export function confineLaptops(app: AppContext<Config>): void {
   })
 
   let reported = new Set<string>()
-  app.every(reviewIntervalMs, 'review what untrusted nodes can reach', () => {
+  app.upkeep(reviewIntervalMs, 'review what untrusted nodes can reach', () => {
     const warnings = new Set(cluster.exposures().map(({ message, hint }) => `${message}. ${hint}`))
     for (const warning of warnings.difference(reported)) app.log.warn(warning)
     reported = warnings

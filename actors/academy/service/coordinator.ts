@@ -139,10 +139,10 @@ export class Coordinator implements DriverContext {
     await world.database.transact(() => putStarterEntities(world))
     await this.#reconcile()
     app.every(reconcileIntervalMs, 'place avatars', () => this.#reconcile(), this.signal)
-    app.every(1_000, 'check join tokens', () => this.registry.checkInvitations(), this.signal)
-    app.every(1_000, 'apply bans and removals', () => this.users.refresh(), this.signal)
+    app.upkeep(1_000, 'check join tokens', () => this.registry.checkInvitations(), this.signal)
+    app.upkeep(1_000, 'apply bans and removals', () => this.users.refresh(), this.signal)
     const closures = new NodeClosures(app.cluster, world, this.registry, (id) => this.driver(id))
-    app.every(reconcileIntervalMs, "revoke removed users' nodes", () => closures.advance(), this.signal)
+    app.upkeep(reconcileIntervalMs, "revoke removed users' nodes", () => closures.advance(), this.signal)
     app.every(this.config.billingMs, 'charge rent', () => this.bill(), this.signal)
   }
 

@@ -83,7 +83,7 @@ export class Service {
         'Set both, or neither.',
       )
     this.#savePublicKey()
-    app.every(250, 'start the coordinator', () => this.#followStore())
+    app.upkeep(250, 'start the coordinator', () => this.#followStore())
     if (!this.#isTrusted) return
     peers.provide('request', (request: Request) => this.#handle(request))
     peers.provide('joinTokens', (id?: string) => serveJoinTokens(cluster, id))
@@ -101,7 +101,7 @@ export class Service {
         ),
     )
     if (cluster.isStandalone) await this.#reloadFolder(folder)
-    app.every(500, 'load the entity folder', () => this.#reloadFolder(folder))
+    app.upkeep(500, 'load the entity folder', () => this.#reloadFolder(folder))
     if (config.upstream !== undefined)
       app.every(config.billingMs, 'send statistics', () => this.coordinator && uploadUsage(this.coordinator))
   }

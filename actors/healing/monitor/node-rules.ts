@@ -18,7 +18,7 @@ export function nodeFindings(context: ActorContext): Finding[] {
     add(
       'work-stuck',
       'stuckItems',
-      `Stored work on ${node} has met a bug and waits for a fix (items: ${stuckItems}). "stuck ls" shows the errors`,
+      `Stored work on ${node} waits for a bug fix or for an operator's decision (items: ${stuckItems}). "stuck ls" shows the errors`,
       { severity: 'critical' },
     )
   for (const [queue = '', steps] of Map.groupBy(sample.blockingSteps ?? [], (step) => step.queue))

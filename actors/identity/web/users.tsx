@@ -118,7 +118,16 @@ function EditUser({ user, roles }: { user: UserRow; roles: string[] }): ReactNod
         {user.roles
           .filter((role) => user.groupRoles?.includes(role) !== true)
           .map((role) => (
-            <Button key={role} onClick={() => run('revoke', { role })}>
+            <Button
+              key={role}
+              danger={role === 'admin'}
+              confirm={
+                role === 'admin'
+                  ? `${user.name} will no longer be an administrator. If no other is left, only the service's own token can grant that role again.`
+                  : undefined
+              }
+              onClick={() => run('revoke', { role })}
+            >
               Revoke {role}
             </Button>
           ))}

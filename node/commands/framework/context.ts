@@ -1,5 +1,6 @@
 // What a command receives besides its input, and the parts of a node that commands use.
 import { OutboundHandler } from '../../../transports/routing/outbound.ts'
+import type { WorkHold } from '../../features/work-hold.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { JournalMaintenance } from '../../journal/maintenance/maintenance.ts'
@@ -61,6 +62,7 @@ export interface CommandNode extends ThreadContext {
   readonly entityManager: EntityManager
   readonly queries: LazyQueries
   readonly projections: Projections
+  readonly workHold: WorkHold | undefined
   readonly apps: {
     readonly beforeErasure: ((path: string) => Promise<void>) | undefined
     readonly nameResolvers: readonly NameResolver[]
@@ -91,9 +93,9 @@ export interface ThreadContext {
   readonly journalUpkeep?: JournalMaintenance | undefined
 }
 
-/** Whether an actor may exist at the path. For a remote path only the root is checked. */
+/** Whether an actor may exist at the path, or would be activated by a message. For a remote path only the root is checked. */
 export async function mayExist({ runtime }: ThreadContext, path: string): Promise<boolean> {
-  if (runtime.cellAt(path) !== undefined) return true
+  if ((runtime.cellAt(path) ?? runtime.host.services?.findEntityType(path)) !== undefined) return true
   const { remoting: elsewhere } = runtime.host
   if (!(elsewhere instanceof OutboundHandler)) return false
   return await new Promise((resolve) => elsewhere.router.resolve(path, (home) => resolve(home !== undefined)))

@@ -12,7 +12,7 @@ import { tokensOf } from '../parser/tokens.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { resolvesName, withResolvedName } from '../../commands/built-in/actors/resolve-name.ts'
 import { runOnNode } from '../../commands/framework/dispatch/execute.ts'
-import { withEncodedKey } from '../../commands/built-in/actors/plain-key.ts'
+import { withEncodedKey, withStoredKey } from '../../commands/built-in/actors/plain-key.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Completion } from '../parser/completion.ts'
 import type { Disk, DurableDisk } from '../../../runtime/contracts/disk.ts'
@@ -189,6 +189,8 @@ export class Console implements Shell {
       isJson: this.#isJsonNow,
       isBackground,
     }
+    const decoding = command.runsIn === 'console' ? undefined : withStoredKey(this.node, input)
+    if (decoding !== undefined) input = await decoding
     const isNameResolved = command.runsIn !== 'console' && resolvesName(command.name)
     if (isNameResolved) input = await withResolvedName(this.node, command.name, input, signal)
     const run = (given: unknown, context: CommandContext): unknown =>

@@ -1,4 +1,5 @@
 // Serves the node requests of handlers in all threads.
+import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { GroupsApi } from '../../cluster/groups-api.ts'
 import { containStrayErrors, tolerateUncaught } from '../../platform/stray-errors.ts'
@@ -86,6 +87,8 @@ export class MainServices implements NodeServices {
       case 'stuck':
         if (request.report === undefined) return node.entityManager.stuck.itemsOf(request.path)
         return node.entityManager.stuck.report(request.path, request.report)
+      case 'lacks-type':
+        return this.#lacksType(request.path)
       case 'hung':
         return node.entityManager.hung.report(request.items, request.ended)
       case 'join':
@@ -126,6 +129,21 @@ export class MainServices implements NodeServices {
       overfull: () => undefined,
     })
     return this.#localGroups
+  }
+
+  #lacksType(path: string): boolean {
+    const { cluster, runtime, coordinator } = this.#node
+    const [type = '', ...key] = path.split('/')
+    if (
+      key.length !== 1 ||
+      this.findDefinition(type) !== undefined ||
+      this.findEntityType(path) !== undefined
+    )
+      return false
+    const isRoot =
+      (runtime.cellAt(path) ?? coordinator?.directory.homes.under(path) ?? cluster?.facts.under(path)) !==
+      undefined
+    return !isRoot && ![...(cluster?.facts.members() ?? [])].some(({ hosts }) => versionIn(hosts, type) > 0)
   }
 
   #admin(method: string, args: readonly unknown[]): unknown {

@@ -8,6 +8,9 @@ import type { StepRequest } from './steps/step-request.ts'
 import type { History, HistoryEvents, StepRecord } from './history.ts'
 import type { RunLog } from './run-log.ts'
 
+/** How the fault `compensation-failed` begins. The index of runs has the text of a fault, and not its code. */
+export const compensationFailedText = 'Cannot undo'
+
 /** Whether an aborted run can undo an unrecorded step, or need not. */
 export function needsNoResult(execution: Execution, { key, blocked, kind }: StepRecord): boolean {
   const { options } = execution.requests.get(key) ?? {}
@@ -140,11 +143,15 @@ export function endAfterCompensation(
   const { abort } = history
   const fault = faultForParent(history, execution)
   const failed = failedCompensations(history)
-  if (failed.length === 0) return { status: abort?.isCancelled === true ? 'cancelled' : 'failed', fault }
+  if (failed.length === 0)
+    return {
+      status: abort?.isCancelled === true || history.endsCancelled === true ? 'cancelled' : 'failed',
+      fault,
+    }
   const names = failed.map(({ name }) => `"${name}"`).join(', ')
   const incomplete = new Fault(
     'compensation-failed',
-    `Cannot undo ${names} of "${path}": every attempt failed`,
+    `${compensationFailedText} ${names} of "${path}": every attempt failed`,
     {
       hint: 'Send "retry" once the cause is fixed, or delete the run and undo these steps manually; the status lists their faults.',
       details: { reason: fault },

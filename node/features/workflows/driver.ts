@@ -108,6 +108,12 @@ export class RunDriver {
     replayer.discard()
   }
 
+  /** Whether the node holds its work, and no message has named this run. Its timer then waits for the next start. */
+  get isHeld(): boolean {
+    const { host, runningCell: cell } = localRef(this.#self.ref)
+    return cell !== undefined && host.heldWork?.holdsRun(cell) === true
+  }
+
   /** When a run that has ended is deleted. One that still owes a compensation is kept. */
   get expiresMs(): number {
     if (this.log.history.fault?.code === 'compensation-failed') return Infinity
@@ -116,7 +122,8 @@ export class RunDriver {
 
   /** Records every transition that is possible now. Only for use within `advance`. */
   async catchUp(): Promise<void> {
-    this.#obstacle = undefined
+    this.#obstacle = this.isHeld ? this.log.history.divergence : undefined
+    if (this.isHeld) return
     while (isActive(this.log.history) && !this.#hasContinued && (await this.#transition()))
       if (this.log.isFull) await this.#commit(0)
   }
@@ -345,7 +352,12 @@ export class RunDriver {
   #recordObstacle(): void {
     const { log } = this
     const obstacle = isActive(log.history) ? this.#obstacle : undefined
-    if (obstacle?.message === log.history.divergence?.message) return
+    const { divergence } = log.history
+    if (
+      obstacle?.message === divergence?.message &&
+      obstacle?.details?.['step'] === divergence?.details?.['step']
+    )
+      return
     log.record('divergenceChanged', obstacle)
     if (obstacle !== undefined && log.history.pause === undefined)
       log.afterCommit(() =>
@@ -356,7 +368,7 @@ export class RunDriver {
   #nextDelayMs(): number {
     const { steps, divergence, abort } = this.log.history
     const nowMs = this.#self.now()
-    if (this.#hasContinued) return 0
+    if (this.#hasContinued || this.isHeld) return 0
     if (stuckCompensations(this.log.history).length > 0) return brokenRetryMs
     if (hasEnded(this.log.history)) return Math.max(0, this.expiresMs - nowMs)
     if (this.#hasPostponed) return postponedRetryMs

@@ -5,7 +5,8 @@ import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { stackHead, thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
-import type { WorkflowStep } from './types.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { StepRecord } from './history.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */
 export const workflowStepsMax = 10_000
@@ -108,17 +109,18 @@ export function stepUnrecorded(name: string, cause: Fault): Fault {
   )
 }
 
-export function stepUncertain({ name, fault }: WorkflowStep): Fault {
+export function stepUncertain({ key, name, fault }: StepRecord): Fault {
   return new Fault(
     'step-uncertain',
     `The step "${name}" may have taken effect, and would then have to be undone. ${fault?.message ?? 'Its last attempt was interrupted'}`,
     {
       hint: 'Check its effect. Send "resume" with { result } to compensate it, or with { forget: true } if it had none.',
+      details: { step: key },
     },
   )
 }
 
-export function stepLasting({ name, status, fault }: WorkflowStep): Fault {
+export function stepLasting({ key, name, status, fault }: StepRecord): Fault {
   const isLate = status === 'completed'
   const problem = isLate
     ? 'has succeeded after the cancellation, and cannot be undone'
@@ -128,8 +130,16 @@ export function stepLasting({ name, status, fault }: WorkflowStep): Fault {
     : 'Check its effect. Send "resume" with { result } to continue the run from that step'
   return new Fault('step-uncertain', `The step "${name}" ${problem}`, {
     hint: `${remedy}, or "resume" with { forget: true } to undo the other steps.`,
-    details: { isLate },
+    details: { step: key, isLasting: true, isLate },
   })
+}
+
+export function decisionMissing(attempt: string, path: string, { message, hint }: FaultRecord): Fault {
+  return new Fault(
+    'retry-conflict',
+    `Cannot ${attempt} "${path}": it needs the outcome of a step. ${message}`,
+    { hint },
+  )
 }
 
 export function startConflict(path: string, problem: string): Fault {

@@ -88,6 +88,10 @@ export interface History {
   readonly finished: string[]
   /** Set when compensation begins. The workflow function sees only the first `visible` finished steps. */
   abort: { readonly visible: number; readonly isCancelled: boolean; readonly fault?: FaultRecord } | undefined
+  /** The run was cancelled after it had failed, so `retry` must not continue it. */
+  isCancelledLate?: boolean
+  /** That cancellation came while the run waited for an operator, so the run ends as cancelled. */
+  endsCancelled?: boolean
   /** Why an active run cannot continue. */
   divergence?: FaultRecord | undefined
   /** Set from `pause` until `resume`. */
@@ -166,6 +170,7 @@ export interface HistoryEvents {
     readonly fault: FaultRecord | undefined
   }
   aborted: { readonly fault: FaultRecord; readonly isCancelled: boolean }
+  cancelledLate: { readonly endsCancelled: boolean }
   ended: Pick<History, 'status'> & Partial<Pick<History, 'result' | 'fault' | 'endedMs'>>
 }
 
@@ -312,6 +317,7 @@ export const historyEvents: Events<History, HistoryEvents> = {
     }
     if (status === 'compensating') return
     history.abort = undefined
+    if (history.isCancelledLate === true) history.isCancelledLate = history.endsCancelled = false
     history.isRewound = true
     // The function requests the cancelled waits again.
     for (const { key, status: was } of history.steps.values())
@@ -325,6 +331,10 @@ export const historyEvents: Events<History, HistoryEvents> = {
     if (history.isQueued === true) [history.ticket, history.isQueued] = [undefined, false]
     // Running and unrecorded steps stay open, because their effects may need compensation.
     cancelSteps(history, ({ status, blocked }) => status === 'waiting' && blocked !== 'unrecorded')
+  },
+  cancelledLate(history, { endsCancelled }) {
+    history.isCancelledLate = true
+    history.endsCancelled = endsCancelled
   },
   ended(history, { status, result, fault, endedMs }) {
     history.endedMs = endedMs

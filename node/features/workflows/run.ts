@@ -8,9 +8,13 @@ import { leavingMetadata } from './child.ts'
 import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { lastingStep, stuckCompensations, uncertainStep } from './compensation.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
+import { mayRepeatUncertain, stuckRunOf } from './stuck-run.ts'
+import { ticketsIn } from './tickets.ts'
 import { RunDriver } from './driver.ts'
 import {
   checkWorkflowName,
+  decisionMissing,
   runActive,
   runUnreported,
   startConflict,
@@ -20,10 +24,9 @@ import {
   workflowStepsMax,
   workflowUnknown,
 } from './faults.ts'
-import { awaitsFix, callOf, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
+import { callOf, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
 import { reopened, retryConflict, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
-import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
 import { nextTaskResults } from '../../../runtime/work/tasks.ts'
 import type { CancelReply, ChildReport } from './child.ts'
@@ -130,6 +133,7 @@ export class WorkflowRun {
     const { caller } = this.#self.metadata
     const stored = driver.log.copy({ name, payload, id, ...(caller !== undefined && { caller }) })
     let isStored = false
+    this.#release()
     await this.advance(async () => {
       // A timeout that expired while the run was down comes first.
       await driver.catchUp()
@@ -148,12 +152,17 @@ export class WorkflowRun {
     })
     if (state.status === 'new')
       return await this.#change(() => log.record('ended', { status: 'cancelled', fault: fault.toJSON() }))
-    if (!isActive(state) || state.abort?.isCancelled === true) return this.status()
     const call = metadata[parentMetadata]
+    const isLate = call === undefined && isFirstLateCancellation(state, this.#self.node.formatLevel)
+    const recordLate = (): void =>
+      log.record('cancelledLate', { endsCancelled: state.divergence?.code === 'step-uncertain' })
+    if (isLate && !isActive(state)) return await this.#change(recordLate)
+    if (!isActive(state) || state.abort?.isCancelled === true) return this.status()
     const isShared =
       call !== undefined && metadata[leavingMetadata] !== undefined && isAwaitedByOthers(state, call)
     if (isShared) return { ...(await this.#change(() => recordLeaving(log, call))), isShared }
     return await this.#change(async () => {
+      if (isLate) recordLate()
       // A run that has failed keeps its fault, and lets its plain steps and compensations finish.
       if (state.abort !== undefined)
         return steps.cancelChildren((await this.#driver.replayer.replay()).pending, fault)
@@ -183,6 +192,7 @@ export class WorkflowRun {
     const hasResult = Object.hasOwn(Object(given) as object, 'result')
     if (forget === true && !hasResult) return await this.#settle(false, undefined)
     if (divergence?.code === 'step-uncertain' && hasResult) return await this.#settle(true, answer)
+    if (divergence?.code === 'step-uncertain') throw decisionMissing('resume', self.path, divergence)
     // Only the step that the status names, so that no effect is repeated unnoticed.
     const step = steps
       .values()
@@ -235,12 +245,10 @@ export class WorkflowRun {
   async retry(): Promise<WorkflowStatus> {
     const self = this.#self
     this.#checkKnown()
-    const { divergence, abort } = self.state
-    // Nothing has been undone yet, and the step's next attempt has the same idempotency key.
-    const mayRepeat =
-      divergence?.code === 'step-uncertain' &&
-      (abort?.isCancelled === false || divergence.details?.['isLate'] === true)
-    if (isActive(self.state) && !mayRepeat) {
+    const { divergence, isCancelledLate } = self.state
+    // The step's next attempt has the same idempotency key.
+    if (isActive(self.state) && !mayRepeatUncertain(self.state)) {
+      if (divergence?.code === 'step-uncertain') throw decisionMissing('retry', self.path, divergence)
       this.#checkRepeatable()
       if (divergence !== undefined) return await this.resume(undefined)
       const delayed = [...self.state.steps.values()].filter(
@@ -251,6 +259,8 @@ export class WorkflowRun {
       })
     }
     const retried = retryOf(self.state, self.path, self.now())
+    if (isCancelledLate === true && retried.status === 'running')
+      throw retryConflict(self.path, 'it was cancelled')
     return await this.#change(() => {
       this.#driver.log.record('retried', retried)
       this.#driver.replayer.discard()
@@ -344,8 +354,13 @@ export class WorkflowRun {
     replayer.discard()
   }
 
-  repeatRequests(): void {
-    this.#driver.steps.tickets.send()
+  recovered(): void {
+    const { state, ref } = this.#self
+    if (this.#driver.isHeld) return
+    // This may be the code that a paused run waits for.
+    if (isActive(state) && state.divergence !== undefined) ref.tell('advance')
+    // Up to release 0.7.0, a stopping node could withdraw a request for which its run still waits.
+    else if (ticketsIn(state).some(([, isUsed]) => !isUsed)) this.#driver.steps.tickets.send()
   }
 
   queued(id: string): void {
@@ -355,6 +370,8 @@ export class WorkflowRun {
   /** A queue offers a slot, or asks whether it is still used. */
   async admitted({ id, queue }: { readonly id: string; readonly queue: string }): Promise<void> {
     const { tickets } = this.#driver.steps
+    // The queue asks again.
+    if (this.#driver.isHeld) return
     tickets.offered = id
     try {
       if (isActive(this.#self.state) && !tickets.isUsed(id)) await this.advance()
@@ -396,41 +413,28 @@ export class WorkflowRun {
   }
 
   get #isStuck(): boolean {
-    return awaitsFix(this.#self.state) || stuckCompensations(this.#self.state).length > 0
+    return stuckRunOf(this.#self.state) !== undefined
   }
 
   #reportStuck(): void {
     const { state, ref } = this.#self
     const { stuck } = localRef(ref).runningCell?.extras.durable ?? {}
-    const [undoing] = stuckCompensations(state)
-    if (undoing?.fault !== undefined) {
-      this.#stuckStep = undoing.key
-      const fault = stuckFaultOf(Fault.from(undoing.fault))
-      return stuck?.add({ kind: 'run', key: '', number: 0, name: undoing.name, fault })
-    }
-    if (!awaitsFix(state) || state.divergence === undefined) {
-      // Such a step is attempted every minute, and is stuck until an attempt ends well.
-      if (this.#stuckStep !== undefined && state.steps.get(this.#stuckStep)?.status === 'running') return
-      this.#stuckStep = undefined
-      return stuck?.remove('run', '')
-    }
-    const {
-      key,
-      name = '(function)',
-      target,
-    } = state.steps.values().find(({ blocked }) => blocked !== undefined) ?? {}
-    this.#stuckStep = target === undefined ? undefined : key
-    stuck?.add({
-      kind: 'run',
-      key: '',
-      number: 0,
-      name,
-      receivers: target?.split(', '),
-      fault: stuckFaultOf(Fault.from(state.divergence)),
-    })
+    const found = stuckRunOf(state)
+    const isRetrying = this.#stuckStep !== undefined && state.steps.get(this.#stuckStep)?.status === 'running'
+    if (found === undefined && isRetrying) return
+    this.#stuckStep = found?.retriedStep
+    if (found === undefined) stuck?.remove('run', '')
+    else stuck?.add(found.item)
+  }
+
+  /** On a node that holds its work, a run goes on once a caller has acted on it. */
+  #release(): void {
+    const { host, runningCell: cell } = localRef(this.#self.ref)
+    if (cell !== undefined) host.heldWork?.releaseRun(cell)
   }
 
   async #change(change: () => unknown): Promise<WorkflowStatus> {
+    this.#release()
     await this.advance(change)
     return this.status()
   }
@@ -477,6 +481,13 @@ function hasFailed({ status, abort, divergence }: History): boolean {
     status === 'failed' ||
     abort?.isCancelled === false ||
     (divergence !== undefined && divergence.code !== 'workflow-paused')
+  )
+}
+
+/** A run that has failed could still be continued with `retry`. */
+function isFirstLateCancellation({ abort, isCancelledLate }: History, formatLevel: number): boolean {
+  return (
+    abort?.isCancelled === false && isCancelledLate !== true && formatLevel >= formatLevels.lateCancellations
   )
 }
 

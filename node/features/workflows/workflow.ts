@@ -2,7 +2,7 @@
 import { defineActor } from '../../../runtime/definition.ts'
 import { isThenable } from '../../../runtime/thenable.ts'
 import { workflowInvalid } from './faults.ts'
-import { historyEvents, isActive, newHistory } from './history.ts'
+import { historyEvents, newHistory } from './history.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
@@ -128,10 +128,8 @@ export function defineWorkflow<
       'childEnded',
     ],
     recovered(self) {
-      // This may be the code that a paused run waits for.
-      if (isActive(self.state) && self.state.divergence !== undefined) self.ref.tell('advance')
-      // Up to release 0.7.0, a stopping node could withdraw a request for which its run still waits.
-      else if (ticketsIn(self.state).some(([, isUsed]) => !isUsed)) runOf(self).repeatRequests()
+      // Most runs need nothing here, and are spared the copy of their history.
+      if (self.state.divergence !== undefined || ticketsIn(self.state).length > 0) runOf(self).recovered()
     },
     on: {
       start: async (self, input: unknown) => await runOf(self).start(input),

@@ -2,7 +2,7 @@
 import { outOfContext } from '../../../runtime/context.ts'
 import { readersOf } from '../../../runtime/work/activities.ts'
 import { AppClock } from '../../platform/app-clock.ts'
-import { endedByOperator, endHung, hungMsDefault, isHung, isWaiting } from './hung-handler.ts'
+import { endedByOperator, endHung, hungMsDefault, isHung, isWaiting, lossesOf } from './hung-handler.ts'
 import type { Cell, Host } from '../../../runtime/cell.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { HungItem, StuckRequest } from '../../../runtime/contracts/stuck.ts'
@@ -115,8 +115,11 @@ export class HangMonitor {
       }
       if (!isWaiting(cell) && readers.length === 0) this.#cells.delete(cell)
       if (current !== undefined && isHung(cell, 'list'))
-        note(current, progressMs, { kind: 'handler', path: cell.path, name: current.name }, (action) =>
-          endHung(cell, action),
+        note(
+          current,
+          progressMs,
+          { kind: 'handler', path: cell.path, name: current.name, loses: lossesOf(cell) },
+          (action) => endHung(cell, action),
         )
     }
     for (const [step, startMs] of this.#steps)

@@ -3,7 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { kill } from '../../../runtime/lifecycle/termination.ts'
 import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
 import type { Cell } from '../../../runtime/cell.ts'
-import type { StuckRequest } from '../../../runtime/contracts/stuck.ts'
+import type { HungItem, StuckRequest } from '../../../runtime/contracts/stuck.ts'
 
 /** How long a handler or a step may run without progress before it is listed as hung, unless its definition has `stuckMs`. */
 export const hungMsDefault = 30_000
@@ -28,6 +28,13 @@ export function endHung(cell: Cell, action: StuckRequest['action'] | 'kill'): vo
   const refusal = endedByOperator(cell, cell.current?.name)
   const isRefused = action === 'discard' && cell.definition.isAtomic
   cell.failHandler?.(isRefused ? refusal : new TypeError(refusal.message))
+}
+
+/** What `endHung` would lose. The sender of an ask gets the error, and stored work is tried again. */
+export function lossesOf({ current, definition }: Cell): NonNullable<HungItem['loses']> {
+  const isKept =
+    current?.origin?.receipt !== undefined || (current?.origin?.isAsk === true && current.origin.wanted)
+  return [...(isKept ? [] : ['message' as const]), ...(definition.isDurable ? [] : ['state' as const])]
 }
 
 export function isWaiting(cell: Cell): boolean {

@@ -78,6 +78,12 @@ export class StuckTable {
     this.#schedule()
   }
 
+  /** Postpones the removal of a holder that does not report by itself. */
+  keep(path: string): void {
+    const holder = this.#holders.get(path)
+    if (holder?.phase === 'expected') holder.untilMs = this.#host.clock.now() + stuckRetryMsBounds.max
+  }
+
   remove(path: string): void {
     this.count -= this.itemsOf(path).length
     this.#holders.delete(path)
@@ -121,12 +127,13 @@ export class StuckTable {
     this.#schedule()
   }
 
-  #warn(path: string, { kind, name, fault }: StuckItem): void {
+  #warn(path: string, { kind, name, fault, needsDecision }: StuckItem): void {
     const { clock, events } = this.#host
     if (this.count > 0 && clock.now() < (this.#warnedMs ?? 0) + warningIntervalMs) return
     this.#warnedMs = clock.now()
     const line = fault.line === undefined ? '' : ` (${fault.line})`
-    const message = `The ${kind} "${name}" is stuck, and continues after a fix or a rollback; see "troupe stuck ls". ${fault.message}${line}`
+    const remedy = needsDecision === true ? 'waits for an operator' : 'continues after a fix or a rollback'
+    const message = `The ${kind} "${name}" is stuck, and ${remedy}; see "troupe stuck ls". ${fault.message}${line}`
     events.emit('log', { path }, { level: 'warn', message })
   }
 }

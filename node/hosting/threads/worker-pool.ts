@@ -174,6 +174,7 @@ export class WorkerPool {
       appSettings: { ...settingsTable(this.#host) },
       heapMiBMax: heapMiBMax ?? heapMiBDefault,
       idSecret: this.#options.idSecret?.(),
+      heldWork: this.#host.heldWork?.words,
       ...(lease === undefined ? {} : { lease }),
     }
     const thread = this.#threads.start(request, { lost: (why) => this.#lost(id, why) })

@@ -47,8 +47,8 @@ export class ClusterLog {
     })
     app.peers.provide('log-erasures', () => this.#store.erasures)
     app.peers.provide('erase-logs', (erasure: LogErasure) => this.#eraseHere(erasure))
-    app.every(saveEveryMs, 'save the recent logs', () => this.#save())
-    app.every(catchUpEveryMs, 'apply erasures to the logs', () => this.#catchUp())
+    app.upkeep(saveEveryMs, 'save the recent logs', () => this.#save())
+    app.upkeep(catchUpEveryMs, 'apply erasures to the logs', () => this.#catchUp())
     void this.#catchUp()
   }
 

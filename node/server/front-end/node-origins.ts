@@ -32,7 +32,7 @@ export class NodeOrigins {
       )
     }
     await exchange()
-    app.every(exchangeMs, 'exchange origins with the other nodes', exchange)
+    app.upkeep(exchangeMs, 'exchange origins with the other nodes', exchange)
   }
 
   #add({ node, origin }: NodeOrigin): void {

@@ -43,7 +43,7 @@ export class OtherBuilds {
     peers.provide('list-files', () => this.#list())
     peers.provide('read-file', (path: string) => this.#read(path))
     peers.provide('fetch-files', (from: string) => this.#fetchFrom(from))
-    this.#context.every(refreshMs, 'refresh the files of other builds', () => this.#refresh())
+    this.#context.upkeep(refreshMs, 'refresh the files of other builds', () => this.#refresh())
     // Nodes without a front end lack these methods.
     const given = peers.names.map((name) => peers.call(name, 'fetch-files', node.name))
     const all = Promise.allSettled([this.#fetchFromAll(), ...given])

@@ -1,4 +1,5 @@
 // Assembles the Fastify server: request checks, error responses, the API and the apps' routes.
+import { changeRefused } from '../../features/work-hold.ts'
 import { hidingNested } from '../../../runtime/faults/nested-faults.ts'
 import { fastifyCookie } from '@fastify/cookie'
 import { fastify } from 'fastify'
@@ -165,6 +166,12 @@ async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContex
   for (const { spec, context } of node.apps.running) {
     await http.register(async (scope) => {
       if (!monitoringApps.has(spec.name)) countRoutes(scope, node.runtime.host.operations)
+      if (node.isHoldingWork && !monitoringApps.has(spec.name))
+        scope.addHook('onRequest', ({ method, caller }, _, proceed) => {
+          const isAllowed =
+            ['GET', 'HEAD', 'OPTIONS'].includes(method) || node.apps.access.hasRole(caller, 'operate')
+          proceed(isAllowed ? undefined : changeRefused())
+        })
       scope.addHook('onRoute', (route) => void (route.handler = hidingNested(route.handler)))
       const added: unknown = spec.routes?.(scope, context)
       // A returned Fastify instance is a thenable that must not be awaited here.

@@ -16,6 +16,7 @@ import { omittedFolders } from '../../stores/backup/app-folders.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { lateAgeMs } from '../../commands/admin/statistics/late-age.ts'
 import { troubledRows } from '../../commands/admin/statistics/troubled-actors.ts'
+import { heldCountsText } from '../../features/held-counts-text.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
 import type {
@@ -263,7 +264,17 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
       'Deploy the release that wrote them, or one that passes "troupe check".',
     )
   if ((statistics.stuckItems ?? 0) > 0)
-    yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')
+    yield warning(
+      'stuck work',
+      `${name} has work that waits for a bug fix or a decision (items: ${statistics.stuckItems})`,
+      'Run "stuck ls".',
+    )
+  if (statistics.heldWork !== undefined)
+    yield warning(
+      'held work',
+      `${name} holds its stored work. ${statistics.heldWork === null ? 'It is being counted' : heldCountsText(statistics.heldWork)}`,
+      'Start it without --hold-work to run that work.',
+    )
   for (const { message, hint } of statistics.failedProjections ?? [])
     yield warning('stuck work', `${name}: ${message}`, hint)
   if ((statistics.copies?.diverged ?? 0) > 0)

@@ -24,7 +24,7 @@ export async function startRecovery(
   await finishErasures(node)
   const scrubbing = node.journalUpkeep?.scrubbing
   if (scrubbing !== undefined)
-    app.every(passEveryMs, 'check the query indexes', () =>
+    app.upkeep(passEveryMs, 'check the query indexes', () =>
       node.queries.check(() => app.clock.sleep(1_000, app.signal)),
     )
   app.peers.provide('stored-ids', async (after: string) => {

@@ -6,8 +6,7 @@ import { findMissingData, missingText } from '../../stores/backup/missing-data.t
 import { timeOf } from '../../commands/framework/date-text.ts'
 import { isUnder } from '../../commands/framework/dispatch/actor-lookup.ts'
 import * as param from '../../commands/framework/param.ts'
-import { entityTypes } from '../../commands/built-in/workflows/run-filter.ts'
-import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
+import { revertibleTypes } from '../../commands/built-in/workflows/run-filter.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { Node } from '../../node.ts'
@@ -53,7 +52,10 @@ export const revert: AppCommand = defineCommand({
     dryRun: param.flag('only show the differences, and what crosses the boundary of the selection'),
   },
   examples: ['revert account/ada --at 120 --dry-run', 'revert account --with order --at 2027-01-05T09:30Z'],
-  async run({ actor, with: others, except, at = '', dryRun }, { app, signal, progress }): Promise<Reverted> {
+  async run(
+    { actor, with: others, except, at = '', dryRun },
+    { app, caller, signal, progress },
+  ): Promise<Reverted> {
     const recovery = app.state as Recovery
     const { node } = recovery
     const isOne = actor.includes('/') && others.length === 0
@@ -63,7 +65,7 @@ export const revert: AppCommand = defineCommand({
     const { PastStates } = await import('./revert/past-states.ts')
     const { Reversion } = await import('./revert/reversion.ts')
     await using states = new PastStates(recovery, isOne ? paths : revertibleTypes(node), moment)
-    const reversion = new Reversion({ node, states, signal, progress })
+    const reversion = new Reversion({ node, states, by: caller.id, signal, progress })
     const { crossings, unexamined } = await reversion.plan(paths)
     requireKnown(except, [...named, ...crossings.flatMap(({ undoneIn, staysIn }) => [undoneIn, staysIn])])
     if (!dryRun) {
@@ -135,14 +137,6 @@ function requireKnown(except: readonly string[], paths: readonly string[]): void
     {
       hint: 'Give --except the whole path of an entity, or a type.',
     },
-  )
-}
-
-/** A run would repeat its steps, and an internal entity accepts changes only from its own app. */
-function revertibleTypes(node: Node): string[] {
-  return entityTypes(
-    node,
-    (one) => one.isDurable && one.spec.internal !== true && bodyOfWorkflow(one) === undefined,
   )
 }
 

@@ -36,8 +36,8 @@ export class Scrubber {
           { actors: actors.slice(0, actorsListed) },
         )
     }
-    app.every(passEveryMs, 'scrub the journal', () => this.pass())
-    app.every(2_000, 'repair the journal', async () => {
+    app.upkeep(passEveryMs, 'scrub the journal', () => this.pass())
+    app.upkeep(2_000, 'repair the journal', async () => {
       for (; this.#rebuilds < (journal.rebuilds?.() ?? 0); this.#rebuilds++)
         app.log.warn("The journal's index was damaged and has been rebuilt from the log")
       if (this.#lacking.length > 0) {

@@ -1,6 +1,6 @@
 // Opens the PostgreSQL store of a node.
 import { randomBytes } from 'node:crypto'
-import { openClusterKeys } from './cluster-keys.ts'
+import { checkStopped, openClusterKeys } from './cluster-keys.ts'
 import { checkLeaseUrl } from './connection-checks.ts'
 import { PostgresIndexDatabase } from './index-database.ts'
 import { PostgresJournal } from './journal/postgres-journal.ts'
@@ -25,7 +25,11 @@ export interface OpenStore {
 }
 
 /** @throws {Fault} those of `openDatabase` · `cluster-secret-invalid` `cluster-secret-wrong` `clock-skewed` */
-export async function openStore(store: string | StoreOptions, nodeOptions: NodeOptions): Promise<OpenStore> {
+export async function openStore(
+  store: string | StoreOptions,
+  nodeOptions: NodeOptions,
+  { mustBeStopped = false }: { readonly mustBeStopped?: boolean } = {},
+): Promise<OpenStore> {
   for (const key of ['journal', 'cluster'] as const)
     if (nodeOptions[key] !== undefined) throw conflictsWithStore(`the option "${key}"`)
   const options: StoreOptions = typeof store === 'string' ? { url: store } : { ...store }
@@ -38,6 +42,7 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
     await checkClock(database)
     const keys = await openClusterKeys(database, secret)
     await checkLeaseUrl(database)
+    if (mustBeStopped) await checkStopped(database, 'hold the work of this store')
     // Reports missing privileges now, instead of at the first write.
     await database.query(
       `select from ${database.schema}.claim('[]', '[]'), ${database.schema}.heartbeat(0, 0, '{}')`,

@@ -6,7 +6,7 @@ import { Envelope } from '../../messaging/envelope.ts'
 import { deliver } from '../../messaging/router.ts'
 import { Fault } from '../../fault.ts'
 import { checkInHandler } from '../handler-check.ts'
-import { SendWindow } from './send-window.ts'
+import { letterRetryMsBounds, SendWindow } from './send-window.ts'
 import { messageName } from '../../messaging/call-message.ts'
 import type { AckMessage, ReliablePayload } from '../system-messages.ts'
 import type { Cell } from '../../cell.ts'
@@ -64,6 +64,9 @@ export class Outbox implements ReliableOutbox {
       payload: this.#durable.gate?.copy(payload) ?? payload,
     }
     host.durability?.codec.encode({ sent: [message] }, `tell "${to}" "${name}" reliably`)
+    // It cannot pass earlier messages that are held.
+    if (host.heldWork?.holdsNew(this.#cell) === false && !this.#durable.deliveryState.unacked.has(to))
+      host.heldWork.releaseMessages(this.#cell, to)
     const draft = this.#durable.stage()
     ;(draft.sent ??= []).push(message)
     this.#sender ??= this.#newSenderId()
@@ -159,6 +162,22 @@ export class Outbox implements ReliableOutbox {
     }
   }
 
+  /** A rollback may have removed the receiver's type. The message stays stored, and is still sent as often as before. */
+  async #listIfTypeIsMissing(message: ReliableMessage): Promise<void> {
+    const { to, number } = message
+    const { stuck } = this.#durable
+    if (stuck.has('message', to)) return
+    const lacking = this.#cell.host.services?.call({ type: 'lacks-type', path: to }).catch(() => false)
+    if ((await lacking) !== true || this.firstPending(to) !== number) return
+    const [type] = to.split('/', 1)
+    const fault = {
+      code: 'definition-unknown',
+      message: `Cannot deliver to "${to}": the running release lacks the entity type "${type}", and no actor has that path`,
+    }
+    const periodMs = letterRetryMsBounds.max
+    stuck.add({ kind: 'message', key: to, number, name: messageName(message), periodMs, fault })
+  }
+
   /** Requests that commit through the mailbox, so it runs between messages. */
   #wantWrite(): void {
     const cell = this.#cell
@@ -172,6 +191,7 @@ export class Outbox implements ReliableOutbox {
     if (known !== undefined) return known
     const sendWindow = new SendWindow(this.#cell, to, {
       unacked: () => this.#durable.deliveryState.unacked.get(to) ?? none,
+      unanswered: (first) => void this.#listIfTypeIsMissing(first),
       isOver: () => this.#cell.extrasIfAny?.durable !== this.#durable,
       send: (ref, message, settled, isForced) =>
         ref.tellFrom(this.#cell, reliableName, {

@@ -17,7 +17,11 @@ export const letterRetryMsBounds = { min: 1_000, max: 30_000 } as const
 /** From this attempt on, which comes after about a minute, each counts as a failure. */
 const overdueAttempt = 6
 
+/** From this attempt on, which comes after a few seconds, the sender checks that the receiver's type still exists. */
+const unansweredAttempt = 2
+
 export interface SendWindowDeps {
+  unanswered(first: ReliableMessage): void
   /** Consecutively numbered messages without a committed acknowledgement. */
   unacked(): readonly ReliableMessage[]
   isOver(): boolean
@@ -90,6 +94,7 @@ export class SendWindow implements TimerEntry {
     const messages = this.#deps.unacked()
     const last = Math.min(messages.at(-1)?.number ?? 0, this.acked + lettersUnderWayMax)
     if (this.#isAway || this.#isStalled || last <= this.acked) return
+    if (this.#cell.host.heldWork?.holdsMessages(this.#cell, this.to) === true) return
     if (this.#sent <= this.acked) this.#sinceMs = this.#cell.host.clock.now()
     while (this.#sent < last) this.#send(++this.#sent)
     if (this.heapIndex < 0) this.#arm()
@@ -123,6 +128,8 @@ export class SendWindow implements TimerEntry {
   due(): void {
     if (this.#isAway || this.#deps.isOver() || this.#deps.unacked().length <= this.unwritten) return
     if (++this.#attempt >= overdueAttempt) this.#reportOverdue()
+    const { first } = this
+    if (this.#attempt >= unansweredAttempt && first !== undefined) this.#deps.unanswered(first)
     this.#gapAt = -1
     this.#send(this.acked + 1)
     // The whole window may be lost; resend it once this message is acknowledged.

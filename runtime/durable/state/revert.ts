@@ -13,6 +13,8 @@ export interface RevertRequest {
   readonly state: NonNullable<Commit['state']>
   /** The payload of the event `$reverted`. */
   readonly to: unknown
+  /** The operator, whom the entity's history names. */
+  readonly by?: string
 }
 
 /** Replies with the number of the new record. */
@@ -23,12 +25,12 @@ export async function revert(
 ): Promise<() => 'taken'> {
   const { definition, path: id, args } = cell
   try {
-    const { state, to } = copyData(payload) as RevertRequest
+    const { state, to, by = null } = copyData(payload) as RevertRequest
     restoreSharedObjects(state.data, state.shared)
     const earlier = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, state)
     await durable.settle(false)
     if (cell.extras.durable !== durable) return () => 'taken'
-    durable.replaceState(earlier, [[revertedEvent, to, 1]])
+    durable.replaceState(earlier, [[revertedEvent, to, 1]], ['revert', by])
     await durable.settle(false)
     return () => (origin?.settle(durable.seq), 'taken')
   } catch (error) {

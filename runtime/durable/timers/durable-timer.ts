@@ -65,6 +65,16 @@ export function startDurableTimer(
   else durable.atomic.onCommit(() => cancelTimer(cell, key), { type: 'replace', key })
   const staged = durable.stage()
   ;(staged.timers ??= []).push(timer)
+  const { heldWork } = cell.host
+  if (heldWork?.holdsNew(cell) === false) heldWork.releaseTimer(cell, timer)
+}
+
+/** Troupe's own timers run no handler, except those of a room's connections. */
+export function isHeldTimer(cell: Cell, timer: DurableTimer): boolean {
+  return (
+    cell.host.heldWork?.holdsTimer(cell, timer) === true &&
+    (!isSystemTimer(timer) || isConnectionTimer(timer))
+  )
 }
 
 /** Troupe's own timers do not count towards the limit, and outlast `forget`. */

@@ -8,6 +8,7 @@ import { DeliveryReceipt } from '../reliable/delivery-receipt.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { inboxOf } from '../reliable/inbox.ts'
 import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
+import { isHeldTimer } from './durable-timer.ts'
 import { isConnectionTimer } from '../room-context.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { ReminderHandler, DurableContext, Staged } from '../durable-context.ts'
@@ -157,6 +158,14 @@ export class Reminders implements TimerEntry, ReminderHandler {
     return afterFiring(timer, this.#cell.host.clock.wall())
   }
 
+  /** A periodic timer that has fired on a node which holds its work goes on firing. */
+  keepReleased(next: DurableTimer | undefined): void {
+    const { heldWork } = this.#cell.host
+    if (next !== undefined && this.#durable.deliveryState.timers.get(next.key)?.dueMs === next.dueMs)
+      heldWork?.releaseTimer(this.#cell, next)
+    if (heldWork !== undefined) this.arm()
+  }
+
   /** Removes a firing from the pending set. */
   forget(key: string, dueMs: number): void {
     if (this.#sent.get(key)?.dueMs === dueMs) this.#sent.delete(key)
@@ -183,7 +192,9 @@ export class Reminders implements TimerEntry, ReminderHandler {
   }
 
   /** A queued firing is rechecked only in case the mailbox dropped it. */
-  #nextCheckMs({ key, dueMs }: DurableTimer): number {
+  #nextCheckMs(timer: DurableTimer): number {
+    if (isHeldTimer(this.#cell, timer)) return Infinity
+    const { key, dueMs } = timer
     const sent = this.#sent.get(key)
     return sent?.dueMs === dueMs ? sent.resendMs : dueMs
   }
@@ -225,6 +236,7 @@ class ReminderMark implements Mark {
   done(): void {
     this.#beats.forget(this.#timer.key, this.#timer.dueMs)
     this.#beats.countSkipped(this.#next.skipped)
+    this.#beats.keepReleased(this.#next.timer)
   }
 
   failed(outage: Fault | undefined): void {

@@ -31,7 +31,8 @@ export function isWorkflow({ spec }: ActorDefinition): boolean {
 /** @param isIgnored picks the entities that would be busy for ever; default: those with stuck work */
 export async function workOf(
   node: Node,
-  isIgnored = (path: string): boolean => node.entityManager.stuck.itemsOf(path).length > 0,
+  isIgnored = (path: string): boolean =>
+    node.entityManager.stuck.itemsOf(path).some(({ needsDecision }) => needsDecision !== true),
 ): Promise<NodeWork> {
   const nowMs = node.runtime.host.clock.wall()
   let next: WakeTime | undefined
@@ -44,9 +45,10 @@ export async function workOf(
   return { next }
 }
 
-/** Includes the runs that a bug has paused. */
+/** Includes the runs that a bug has paused. A run may wait for a decision in a correct app too. */
 export function stuckWorkOf(node: Node): Problem[] {
-  return Array.from(node.entityManager.stuck.entries(), ([subject, { kind, name, fault }]) => ({
+  const items = node.entityManager.stuck.entries().filter(([, { needsDecision }]) => needsDecision !== true)
+  return Array.from(items, ([subject, { kind, name, fault }]) => ({
     subject,
     text: `${subject} ${kind === 'run' ? 'is paused' : `has the stuck ${kind} "${name}"`}: ${fault.message}${fault.line === undefined ? '' : ` (${fault.line})`}`,
   }))

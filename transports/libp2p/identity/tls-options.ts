@@ -7,6 +7,8 @@ import type { Credentials } from '../credentials.ts'
 export const tlsGroup = 'X25519MLKEM768'
 /** ALPN protocol between members. */
 export const peerProtocol = 'troupe/1'
+/** Replaces it between nodes that hold their work. A handshake with any other node then fails. */
+export const apartProtocol = 'troupe-held/1'
 /** ALPN protocol of a joining node; see node/cluster/trust. */
 export const joinProtocol = 'troupe-join/1'
 /** SNI name sent by a joining node, which makes the server include the CA certificate. */

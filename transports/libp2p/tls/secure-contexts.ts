@@ -1,6 +1,12 @@
 // Builds a node's TLS contexts from its credentials and rebuilds them on rotation.
 import { createSecureContext } from 'node:tls'
-import { clientOptions, joinContextOptions, serverOptions } from '../identity/tls-options.ts'
+import {
+  apartProtocol,
+  clientOptions,
+  joinContextOptions,
+  peerProtocol,
+  serverOptions,
+} from '../identity/tls-options.ts'
 import { verifyLeaf } from '../identity/verify-peer.ts'
 import { certificateFromPem } from '../identity/certificate-reader.ts'
 import { thrownError } from '../thrown-error.ts'
@@ -14,12 +20,15 @@ import type { PeerCheck } from '../identity/verify-peer.ts'
 export interface ContextsInit {
   readonly source: CredentialSource
   readonly clock: Clock
+  readonly isApart?: boolean | undefined
   /** Called when new credentials are unusable. The previous ones stay in use. */
   refused(error: Error): void
 }
 
 /** Changes affect only new connections. */
 export class SecureContexts {
+  /** The ALPN protocol between members. */
+  readonly protocol: string
   readonly #source: CredentialSource
   readonly #clock: Clock
   readonly #refused: (error: Error) => void
@@ -28,7 +37,8 @@ export class SecureContexts {
   #credentials: Credentials
   #client: SecureContext
 
-  constructor({ source, clock, refused }: ContextsInit) {
+  constructor({ source, clock, isApart, refused }: ContextsInit) {
+    this.protocol = isApart === true ? apartProtocol : peerProtocol
     this.#source = source
     this.#clock = clock
     this.#refused = refused
@@ -43,11 +53,16 @@ export class SecureContexts {
 
   /** All dials share the parsed context until the credentials change. */
   client(): ClientOptions & { readonly secureContext: SecureContext } {
-    return { ...clientOptions(this.#credentials), secureContext: this.#client }
+    return {
+      ...clientOptions(this.#credentials),
+      ALPNProtocols: [this.protocol],
+      secureContext: this.#client,
+    }
   }
 
   server(options: { readonly takesJoiners: boolean }): ServerOptions {
-    return serverOptions(this.#credentials, options)
+    const server = serverOptions(this.#credentials, options)
+    return this.protocol === peerProtocol ? server : { ...server, ALPNProtocols: [this.protocol] }
   }
 
   /** The context served to joining nodes, which includes the CA certificate. */

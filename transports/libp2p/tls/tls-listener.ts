@@ -1,6 +1,6 @@
 // A listening TLS port. Limits handshakes, and passes members to libp2p and joining nodes to the join endpoint.
 import { createServer } from 'node:tls'
-import { joinProtocol, joinServerName, peerProtocol } from '../identity/tls-options.ts'
+import { joinProtocol, joinServerName } from '../identity/tls-options.ts'
 import { verifyPeer } from '../identity/verify-peer.ts'
 import { keepAliveMsDefault } from './tls-handshake.ts'
 import { sendHandshakeStatus } from './handshake-status.ts'
@@ -157,7 +157,7 @@ export class TlsListener {
       socket.destroy()
       return
     }
-    if (socket.alpnProtocol !== peerProtocol) {
+    if (socket.alpnProtocol !== this.#init.contexts.protocol) {
       this.#init.refusals.add('protocol-unknown', address)
       socket.destroy()
       return

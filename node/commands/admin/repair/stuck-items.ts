@@ -39,6 +39,8 @@ export interface StuckLine {
   readonly code: string
   readonly error: string
   readonly line: string | null
+  /** A run that waits for an operator, and not for a fix. */
+  readonly needsDecision?: true
   readonly node: string
 }
 
@@ -81,6 +83,7 @@ export async function describeItem(node: CommandNode, entry: Entry): Promise<Stu
       code: fault.code,
       error: fault.message,
       line: fault.line ?? null,
+      ...(item.needsDecision && { needsDecision: true }),
       node: node.name,
     }
   )

@@ -6,6 +6,8 @@ import { queryNodes, threadTimeoutMs } from './node-query.ts'
 import { systemUsage } from '../../../platform/system/system-usage.ts'
 import { mirrorsOf } from './mirror-lines.ts'
 import { TroubledActors, troubledRows } from './troubled-actors.ts'
+import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import type { HeldCounts } from '../../../features/work-hold.ts'
 import type { Cell } from '../../../../runtime/cell.ts'
 import type {
   DefinitionStatistics,
@@ -93,6 +95,7 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       threads,
       silentThreads: silent,
       threadsReplaced: node.coordinator?.workerPool.replaced ?? 0,
+      ...(node.workHold?.isHolding === true && { heldWork: await heldCountsOf(node) }),
       stuckItems: node.entityManager.stuck.count,
       failedProjections: node.projections.list.flatMap(({ fault }) =>
         fault === undefined ? [] : { message: fault.message, hint: fault.hint },
@@ -107,6 +110,12 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       ...clusterStatistics(node),
     }
   },
+}
+
+async function heldCountsOf({ workHold, runtime }: CommandNode): Promise<HeldCounts | null> {
+  const counting = Promise.resolve(workHold?.counts()).catch(() => undefined)
+  const counts = await within(runtime.host.clock, { ms: threadTimeoutMs / 2 }, counting)
+  return counts === expired ? null : (counts ?? null)
 }
 
 function dedicationOf({ coordinator }: CommandNode, slot: number): Pick<ThreadStatistics, 'isDedicated'> {

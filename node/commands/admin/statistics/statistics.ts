@@ -1,4 +1,5 @@
 // The statistics that `node.admin` returns. Counters are cumulative: compute a rate from two readings.
+import type { HeldCounts } from '../../../features/work-hold.ts'
 import type { HungItem } from '../../../../runtime/contracts/stuck.ts'
 import type { FaultCount, OperationCounts } from '../../../../runtime/diagnostics/operations.ts'
 import type { LeaseStatistics } from '../../../cluster/membership/lease-pauses.ts'
@@ -68,7 +69,9 @@ export interface NodeStatistics extends MessageCounters {
   /** Slots of the threads that did not respond. */
   readonly silentThreads: readonly number[]
   readonly threadsReplaced: number
-  /** Stored work that waits for the fix of a bug. */
+  /** Set if the node holds its stored work. Null until that has been counted. */
+  readonly heldWork?: HeldCounts | null
+  /** Stored work that waits for the fix of a bug, or for an operator's decision. */
   readonly stuckItems?: number
   /** The faults of the projections that have failed or cannot save. */
   readonly failedProjections?: readonly { readonly message: string; readonly hint: string }[]

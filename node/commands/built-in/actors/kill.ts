@@ -5,6 +5,7 @@ import { actAndAwaitEvent } from '../../admin/probes/event-subscription.ts'
 import { flag, path } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
 import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import type { SentBy } from './sender.ts'
 import type { Command } from '../../framework/define.ts'
 
 export interface KillInput {
@@ -37,10 +38,11 @@ export const kill: Command<KillInput, Killed> = defineCommand({
   runsIn: 'threads',
   where: ({ actor }) => ({ in: 'home', path: actor, stored: refusePassivated }),
   view: async () => (await import('./actors.view.ts')).kill,
-  async run({ actor, forGood }, { local, signal }) {
+  async run(input, { local, signal }) {
+    const { actor, forGood, sentBy }: KillInput & SentBy = input
     const cell = actorAt(local, actor)
     const { path: of } = cell
-    const act = (): void => (forGood ? local.operator.killForGood(cell) : local.operator.kill(cell))
+    const act = (): void => (forGood ? local.operator.killForGood(cell) : local.operator.kill(cell, sentBy))
     await actAndAwaitEvent(local, {
       cell,
       kinds: ['restarted', 'backoff', 'stopped', 'killed'],

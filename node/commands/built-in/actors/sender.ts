@@ -1,4 +1,4 @@
-// Names the operator of `ask` and `tell`, so that an entity's history shows who has changed it by hand.
+// Names the operator of `ask`, `tell` and `kill`, so that an actor's history and events show who has acted on it.
 import { system } from '../../framework/access.ts'
 import type { Cell } from '../../../../runtime/cell.ts'
 import type { Caller } from '../../framework/access.ts'
@@ -9,7 +9,7 @@ export interface SentBy {
 }
 
 export function withSender(command: string, input: unknown, caller: Caller): unknown {
-  if ((command !== 'ask' && command !== 'tell') || caller === system) return input
+  if (!['ask', 'tell', 'kill'].includes(command) || caller === system) return input
   return { ...(input as object), sentBy: caller.id }
 }
 

@@ -75,8 +75,8 @@ export const spawn: Command<SpawnInput, Spawned> = defineCommand({
     'spawn counter clicks',
     `spawn greeter hi 'Good day'`,
     'spawn counter - --restart permanent',
-    'spawn counter clicks --place 2',
-    'spawn counter clicks --node b --on-node-loss rehome',
+    'spawn counter visits --place main',
+    'spawn counter likes --on-node-loss rehome',
   ],
   view: async () => (await import('./actors.view.ts')).spawn,
   async run(input, { node, signal }) {

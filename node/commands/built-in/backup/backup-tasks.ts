@@ -178,6 +178,11 @@ interface Restored extends BackupSummary {
   readonly lacksIdentityKey: boolean
 }
 
+const waysToStart = [
+  'To replace the service:  troupe serve              runs the stored timers, steps and messages',
+  'To look at the data:     troupe serve --hold-work  runs none of them',
+].join('\n')
+
 export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
   name: 'restore',
   summary: "Verify a backup and restore one node's folders from it.",
@@ -248,7 +253,8 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
   view: {
     counts: 'bytes',
     print(summary, style) {
-      const done = summaryText(summary.action, summary, style)
+      const result = summaryText(summary.action, summary, style)
+      const done = summary.action === 'restored' ? `${result}\n${waysToStart}` : result
       if (!summary.lacksIdentityKey) return done
       const remedy = summary.hasIdentityKey
         ? 'Restore it with --identity-key DATA/apps/identity/cluster.key'

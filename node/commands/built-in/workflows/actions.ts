@@ -2,7 +2,14 @@
 import { defineCommand } from '../../framework/define.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { countRuns, filterParameters, matchingKeys, whereOf, workflowTypes } from './run-filter.ts'
+import {
+  countRuns,
+  filterParameters,
+  keysWithPrefix,
+  matchingKeys,
+  whereOf,
+  workflowTypes,
+} from './run-filter.ts'
 import { flag, json, option, optional, path, text } from '../../framework/parameters.ts'
 import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { lookupRef } from '../../../../runtime/messaging/ref.ts'
@@ -10,7 +17,10 @@ import { plain } from '../../../platform/plain.ts'
 import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
 import { readStored } from '../../framework/dispatch/stored-entity.ts'
 import { runDetails, runFields } from '../../../features/workflows/summary.ts'
-import { workflowUnknown } from '../../../features/workflows/faults.ts'
+import { idempotencyKeyOf } from '../../../features/workflows/steps/step-request.ts'
+import { mayRepeatUncertain, undecidedStep } from '../../../features/workflows/stuck-run.ts'
+import type { FaultRecord } from '../../../../runtime/fault.ts'
+import { workflowEnded, workflowUnknown } from '../../../features/workflows/faults.ts'
 import { Unindexed } from '../entities/unindexed.ts'
 import type { WithUnindexed } from '../entities/unindexed.ts'
 import type { History } from '../../../features/workflows/history.ts'
@@ -35,31 +45,51 @@ export interface Acted extends WithUnindexed {
   readonly matched: number
   /** Afterwards, if one run was named. */
   readonly status?: WorkflowStatus['status'] | undefined
+  /** Why that run is paused or has failed. */
+  readonly fault?: Pick<FaultRecord, 'code' | 'message' | 'hint'>
+  /** How many of the selected runs have each status afterwards. */
+  readonly statuses?: Readonly<Record<string, number>>
 }
 
-export const workflowShow: Command<{ readonly run: string }, RunDetails & { readonly path: string }> =
-  defineCommand({
-    name: 'workflow show',
-    summary: "Show a run's input, steps, attempts, results and errors.",
-    details: 'Long values are shortened. The message "details" returns them whole.',
-    role: 'view',
-    parameters: { run: path('path of the run') },
-    examples: ['workflow show order/o17'],
-    view: async () => (await import('./run.view.ts')).workflowShow,
-    async run({ run }, { node }) {
-      const details = await detailsOf(node, run)
-      const signals = details.signals.map((signal) => ({ ...signal, payload: plain(signal.payload) }))
-      const steps = details.steps.map((step) => ({ ...step, result: plain(step.result) }))
-      return {
-        path: run,
-        ...details,
-        input: plain(details.input),
-        result: plain(details.result),
-        signals,
-        steps,
-      }
-    },
-  })
+/** A step whose outcome an operator must supply. */
+export interface Decision {
+  readonly step: string
+  /** What the step has passed to its provider, if it uses `idempotencyKey`. */
+  readonly idempotencyKey: string
+  /** `undoable`: it would be compensated. `lasting`: it cannot be. `late`: it has succeeded after the cancellation. */
+  readonly kind: 'unrecorded' | 'undoable' | 'lasting' | 'late'
+  readonly mayRetry: boolean
+}
+
+export interface ShownRun extends RunDetails {
+  readonly path: string
+  readonly decision?: Decision
+  /** It was cancelled, so it will not be continued by `retry`. */
+  readonly isCancelled?: boolean
+}
+
+export const workflowShow: Command<{ readonly run: string }, ShownRun> = defineCommand({
+  name: 'workflow show',
+  summary: "Show a run's input, steps, attempts, results and errors.",
+  details: 'Long values are shortened. The message "details" returns them whole.',
+  role: 'view',
+  parameters: { run: path('path of the run') },
+  examples: ['workflow show order/o17'],
+  view: async () => (await import('./run.view.ts')).workflowShow,
+  async run({ run }, { node }) {
+    const details = await detailsOf(node, run)
+    const signals = details.signals.map((signal) => ({ ...signal, payload: plain(signal.payload) }))
+    const steps = details.steps.map((step) => ({ ...step, result: plain(step.result) }))
+    return {
+      path: run,
+      ...details,
+      input: plain(details.input),
+      result: plain(details.result),
+      signals,
+      steps,
+    }
+  },
+})
 
 const reason = { reason: option(text("kept in the run's fault")) }
 
@@ -85,7 +115,7 @@ export const workflowActions: readonly Command[] = [
   ),
   action<{ reason: string | undefined }>(
     'cancel',
-    'Stop runs and compensate their steps.',
+    'Stop runs and compensate their steps. A failed run can then no longer be retried.',
     reason,
     (input) => input.reason,
   ),
@@ -142,7 +172,10 @@ async function act(
   const { node, signal, progress } = context
   const { run, type, dryRun } = selection
   const where = whereOf(selection, node.runtime.host.clock.wall())
-  if ((run === undefined) === (type === undefined) || (run !== undefined && Object.keys(where).length > 0)) {
+  if (
+    (run === undefined) === (type === undefined) ||
+    (run !== undefined && (Object.keys(where).length > 0 || selection.key !== undefined))
+  ) {
     throw new Fault('argument-invalid', `Cannot ${message} runs: name one run, or give --type and filters`, {
       hint: 'See which runs a filter selects with "workflow ls".',
     })
@@ -151,11 +184,16 @@ async function act(
     // A signal or a cancellation would create a run of any key.
     const before = await ask(node, run, 'status', undefined)
     const after = dryRun ? before : checked(run, message, await ask(node, run, message, payload))
+    const { status, fault } = Object(after) as Partial<WorkflowStatus>
+    if (message === 'cancel' && status === 'completed' && !dryRun) throw workflowEnded(message, run, status)
+    const isWaiting =
+      fault !== undefined && (status === 'paused' || status === 'failed') && fault.code !== 'workflow-paused'
     return {
       action: message,
       isDryRun: dryRun,
       matched: 1,
-      status: (after as WorkflowStatus | undefined)?.status,
+      status,
+      ...(isWaiting && { fault: { code: fault.code, message: fault.message, hint: fault.hint } }),
     }
   }
   const [name = ''] = workflowTypes(node, type)
@@ -163,25 +201,30 @@ async function act(
   const selected =
     message === 'delete' ? { status: { in: ['completed', 'failed', 'cancelled'] }, ...where } : where
   const unindexed = new Unindexed()
-  const search = { where: selected, step, access: unindexed }
+  const keys = await keysWithPrefix(node, name, selection.key, { where: selected, access: unindexed })
+  const search = { where: selected, step, keys, access: unindexed }
   const total = await countRuns(node, name, search)
   if (dryRun) return { action: message, isDryRun: true, matched: total, ...unindexed.report }
   const failures: string[] = []
+  const statuses: Record<string, number> = {}
   let [matched, failed] = [0, 0]
   const actOn = async (one: string): Promise<void> => {
     try {
       const reply = await ask(node, one, 'actIf', { message, payload, status, step, failing })
-      if (checked(one, message, reply) !== false) matched++
+      if (checked(one, message, reply) === false) return
+      const after = (reply as WorkflowStatus | undefined)?.status ?? 'deleted'
+      statuses[after] = (statuses[after] ?? 0) + 1
+      matched++
     } catch (error) {
       if (++failed <= failuresListed) failures.push((error as Error).message)
     }
   }
-  for await (const keys of matchingKeys(node, name, search, runsAtOnce)) {
+  for await (const page of matchingKeys(node, name, search, runsAtOnce)) {
     signal.throwIfAborted()
-    await Promise.all(keys.map((key) => actOn(entityPath({ name }, key))))
+    await Promise.all(page.map((key) => actOn(entityPath({ name }, key))))
     progress?.(matched + failed, Math.max(total, matched + failed))
   }
-  if (failed === 0) return { action: message, isDryRun: false, matched, ...unindexed.report }
+  if (failed === 0) return { action: message, isDryRun: false, matched, statuses, ...unindexed.report }
   throw new Fault(
     'runs-conflict',
     `Cannot ${message} ${failed} of ${matched + failed} runs. ${failures[0]}`,
@@ -206,7 +249,7 @@ function checked(run: string, message: string, reply: unknown): unknown {
 }
 
 /** Reads the records where it can, because a message would activate the run and count as the app's traffic. */
-async function detailsOf(node: CommandNode, run: string): Promise<RunDetails> {
+async function detailsOf(node: CommandNode, run: string): Promise<Omit<ShownRun, 'path'>> {
   const target = runPath(node, run)
   const isReadable =
     node.runtime.host.durability !== undefined && node.entityManager.register.find(target) !== undefined
@@ -215,7 +258,23 @@ async function detailsOf(node: CommandNode, run: string): Promise<RunDetails> {
   if (stored === null) return (await ask(node, run, 'details', undefined)) as RunDetails
   const history = stored?.state as History | undefined
   if (history === undefined || runFields(history) === undefined) throw workflowUnknown(target)
-  return runDetails(history)
+  const decision = decisionOf(target, history)
+  const isCancelled = history.abort?.isCancelled === true || history.isCancelledLate === true
+  return { ...runDetails(history), ...(decision && { decision }), ...(isCancelled && { isCancelled }) }
+}
+
+function decisionOf(run: string, history: History): Decision | undefined {
+  const step = undecidedStep(history)
+  if (step === undefined) return undefined
+  const { code, details = {} } = history.divergence ?? {}
+  const lasting = details['isLate'] === true ? 'late' : 'lasting'
+  const uncertain = details['isLasting'] === true ? lasting : 'undoable'
+  return {
+    step: step.name,
+    idempotencyKey: idempotencyKeyOf(run, history.runId, step.key),
+    kind: code === 'step-unrecorded' ? 'unrecorded' : uncertain,
+    mayRetry: mayRepeatUncertain(history),
+  }
 }
 
 async function ask(node: CommandNode, run: string, message: string, payload: unknown): Promise<unknown> {

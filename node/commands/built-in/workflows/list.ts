@@ -5,6 +5,7 @@ import { entityPath } from '../../../../runtime/entity-key.ts'
 import {
   countRuns,
   entityTypes,
+  keysWithPrefix,
   filterParameters,
   runStatuses,
   whereOf,
@@ -82,20 +83,30 @@ export const workflowLs: Command<RunFilter & Paging, Listing<RunLine>> = defineC
     const { step, limit, after } = input
     const [where, types] = [whereOf(input, node.runtime.host.clock.wall()), workflowTypes(node, input.type)]
     const query = { where, orderBy: 'startedAt', descending: true }
-    if (step === undefined || types.length === 0) return await listAcross<RunLine>(node, types, query, input)
-    const lines: RunLine[] = []
     const unindexed = new Unindexed()
+    const keys = new Map<string, string[] | undefined>()
+    for (const type of types)
+      keys.set(type, await keysWithPrefix(node, type, input.key, { where, access: unindexed }))
+    if (step === undefined || types.length === 0)
+      return await listAcross<RunLine>(node, types, query, input, keys)
+    const lines: RunLine[] = []
     let next: string | null | undefined = after
     while (next !== null && lines.length < limit) {
-      const page: Listing<RunLine> = await listAcross(node, types, query, {
-        limit: limit - lines.length,
-        after: next,
-      })
+      const page: Listing<RunLine> = await listAcross(
+        node,
+        types,
+        query,
+        {
+          limit: limit - lines.length,
+          after: next,
+        },
+        keys,
+      )
       lines.push(...page.lines.filter((line) => (line.steps ?? [step]).includes(step)))
       next = page.next
     }
     const totals = await Promise.all(
-      types.map((type) => countRuns(node, type, { where, step, access: unindexed })),
+      types.map((type) => countRuns(node, type, { where, step, keys: keys.get(type), access: unindexed })),
     )
     return {
       lines,
@@ -144,12 +155,16 @@ async function listAcross<L>(
   types: readonly string[],
   query: Query & { orderBy: string },
   { limit, after }: Paging,
+  keysByType?: ReadonlyMap<string, string[] | undefined>,
 ): Promise<Listing<L>> {
   const cursors = parseCursors(after)
   if (types.length === 0) return { lines: [], total: 0, next: null, hasNoDefinitions: true }
   const unindexed = new Unindexed()
-  const read = (type: string, rows: number) =>
-    node.queries.query(type, { ...query, count: true, limit: rows, after: cursors.get(type) }, unindexed)
+  const read = (type: string, rows: number) => {
+    const keys = keysByType?.get(type)
+    const page = { count: true, limit: rows, after: cursors.get(type), ...(keys && { keys }) }
+    return node.queries.query(type, { ...query, ...page }, unindexed)
+  }
   const pages = await Promise.all(
     types.map(async (type) => ({ type, ...(await read(type, cursors.get(type) === null ? 0 : limit)) })),
   )

@@ -3,7 +3,10 @@ import { bodyOfWorkflow } from '../../../features/workflows/workflow.ts'
 import { choice, flag, option, text } from '../../framework/parameters.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { queryRowsMax } from '../../../features/queries/query-plan.ts'
+import { cursorAfter, queryRowsMax } from '../../../features/queries/query-plan.ts'
+import { missingKey } from '../../../features/queries/sort-key.ts'
+import { pathBytesMax } from '../../../../runtime/path.ts'
+import { entityPath } from '../../../../runtime/entity-key.ts'
 import { meets, severalSteps } from '../../../features/workflows/summary.ts'
 import { timeOf } from '../../framework/date-text.ts'
 import type { QueryAccess } from '../../../features/queries/queries.ts'
@@ -26,6 +29,7 @@ export const runStatuses = [
 
 export interface RunFilter {
   readonly type: string | undefined
+  readonly key: string | undefined
   readonly status: RunFields['status'] | undefined
   readonly step: string | undefined
   readonly failing: boolean
@@ -35,6 +39,7 @@ export interface RunFilter {
 
 export const filterParameters: Parameters<RunFilter> = {
   type: option(text('only runs of this workflow')),
+  key: option(text('only runs whose key starts with this')),
   status: option(choice('only runs with this status', runStatuses)),
   step: option(text('only runs that are at this step')),
   failing: flag('only runs that have not ended and have an error'),
@@ -64,18 +69,45 @@ export function whereOf({ status, step, failing, since, until }: Partial<RunFilt
 interface RunSearch {
   readonly where: Where
   readonly step?: string | undefined
+  readonly keys?: readonly string[] | undefined
   readonly access?: QueryAccess | undefined
+}
+
+/** The keys of the matching runs that start with `prefix`. Undefined without one. @throws {Fault} `argument-invalid` */
+export async function keysWithPrefix(
+  node: CommandNode,
+  name: string,
+  prefix: string | undefined,
+  { where, access }: RunSearch,
+): Promise<string[] | undefined> {
+  if (prefix === undefined) return undefined
+  // Paths are ASCII, and without `orderBy` the rows are in the order of their paths.
+  const path = entityPath({ name }, prefix)
+  const before = `${path.slice(0, -1)}${String.fromCodePoint((path.codePointAt(path.length - 1) ?? 1) - 1)}${'~'.repeat(pathBytesMax)}`
+  const after = cursorAfter({ id: before, sort: missingKey }, { orderBy: null, descending: false })
+  const { rows, next } = await node.queries.query(name, { where, after, limit: queryRowsMax }, access)
+  const keys = rows.map(({ key }) => key).filter((key) => key.startsWith(prefix))
+  if (next === null || keys.length < rows.length) return keys
+  throw new Fault(
+    'argument-invalid',
+    `Cannot select runs by "${escapeText(prefix, 60)}": more than ${queryRowsMax} keys start with it`,
+    { hint: 'Give more of the key, or another filter.' },
+  )
 }
 
 /** The keys of the matching runs, page by page in the order of paths, which no action changes. */
 export async function* matchingKeys(
   node: CommandNode,
   type: string,
-  { where, step, access }: RunSearch,
+  { where, step, keys, access }: RunSearch,
   limit: number,
 ): AsyncGenerator<string[]> {
   for (let after: string | null | undefined; after !== null;) {
-    const { rows, next } = await node.queries.query(type, { where, after, limit }, access)
+    const { rows, next } = await node.queries.query(
+      type,
+      { where, after, limit, ...(keys && { keys }) },
+      access,
+    )
     yield rows.filter(({ fields }) => meets(fields as unknown as RunFields, { step })).map(({ key }) => key)
     after = next
   }
@@ -84,18 +116,22 @@ export async function* matchingKeys(
 export async function countRuns(
   node: CommandNode,
   type: string,
-  { where, step, access }: RunSearch,
+  { where, step, keys, access }: RunSearch,
 ): Promise<number> {
   const plain = step === undefined ? where : { ...where, step }
-  let { total = 0 } = await node.queries.query(type, { where: plain, limit: 0, count: true }, access)
+  let { total = 0 } = await node.queries.query(
+    type,
+    { where: plain, limit: 0, count: true, ...(keys && { keys }) },
+    access,
+  )
   if (step === undefined) return total
-  for await (const keys of matchingKeys(
+  for await (const page of matchingKeys(
     node,
     type,
-    { where: { ...where, step: severalSteps }, step, access },
+    { where: { ...where, step: severalSteps }, step, keys, access },
     queryRowsMax,
   ))
-    total += keys.length
+    total += page.length
   return total
 }
 
@@ -115,4 +151,12 @@ export function workflowTypes(node: CommandNode, only: string | undefined): stri
     hint:
       types.length === 0 ? 'List a workflow in the entities of an app.' : `There are: ${types.join(', ')}.`,
   })
+}
+
+/** A run would repeat its steps, and an internal entity accepts changes only from its own app. */
+export function revertibleTypes(node: CommandNode): string[] {
+  return entityTypes(
+    node,
+    (one) => one.isDurable && one.spec.internal !== true && bodyOfWorkflow(one) === undefined,
+  )
 }

@@ -2,9 +2,10 @@
 import { dateText } from '../../framework/date-text.ts'
 import { tableLines } from '../../framework/format/columns.ts'
 import { withUnindexed } from '../entities/unindexed.view.ts'
-import type { Acted } from './actions.ts'
+import { outcomeText } from './outcome-text.ts'
+import type { Acted, ShownRun } from './actions.ts'
 import type { Column } from '../../framework/format/columns.ts'
-import type { RunDetails, StepDetails } from '../../../features/workflows/types.ts'
+import type { StepDetails } from '../../../features/workflows/types.ts'
 import type { View } from '../../framework/format/view.ts'
 
 const timeText = (ms: number | undefined): string => (ms === undefined ? '' : dateText(ms))
@@ -27,8 +28,8 @@ const columns: readonly Column<StepDetails>[] = [
   },
 ]
 
-export const workflowShow: View<RunDetails & { readonly path: string }> = {
-  print({ path, status, input, result, fault, steps, signals }, style) {
+export const workflowShow: View<ShownRun> = {
+  print({ path, status, input, result, fault, steps, signals, decision }, style) {
     const errors = steps.flatMap((step) => {
       const error =
         step.status === 'completed'
@@ -42,6 +43,9 @@ export const workflowShow: View<RunDetails & { readonly path: string }> = {
       ...(input === undefined ? [] : [`Input: ${JSON.stringify(input)}`]),
       ...(result === undefined ? [] : [`Result: ${JSON.stringify(result)}`]),
       ...(fault === undefined ? [] : [`${fault.code}: ${fault.message}`, fault.hint]),
+      ...(decision === undefined
+        ? []
+        : [`Idempotency key of "${decision.step}": ${decision.idempotencyKey}`]),
       ...(typeof thrownAt === 'string' ? [`Line: ${thrownAt}`] : []),
       ...errors,
       ...(signals.length === 0 ? [] : [`Stored signals: ${signals.map(({ name }) => name).join(', ')}`]),
@@ -51,9 +55,12 @@ export const workflowShow: View<RunDetails & { readonly path: string }> = {
 }
 
 export const acted: View<Acted> = {
-  print({ action, isDryRun, matched, status, ...missing }, style) {
-    const runs = `${matched} ${matched === 1 ? 'run' : 'runs'}`
-    const sent = `Sent "${action}" to ${runs}.${status === undefined ? '' : ` It is ${status}.`}`
-    return withUnindexed(isDryRun ? `Would ${action} ${runs}.` : sent, missing, style)
+  print(done, style) {
+    const hint =
+      done.fault === undefined
+        ? ''
+        : `
+${done.fault.hint}`
+    return withUnindexed(`${style.safe(outcomeText(done), 2_000)}${hint}`, done, style)
   },
 }

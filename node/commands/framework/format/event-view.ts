@@ -42,12 +42,13 @@ function textOf(detail: unknown): string {
   if (Fault.is(detail)) return `${detail.code}: ${detail.message}`
   if (typeof detail === 'number') return `${detail} restart${detail === 1 ? '' : 's'} so far`
   if (typeof detail !== 'object' || detail === null) return ''
-  const { by, cause, fault, level, message, tries, attempt, delayMs } = detail as Readonly<
+  const { by, operator, cause, fault, level, message, tries, attempt, delayMs } = detail as Readonly<
     Record<string, unknown>
   >
   if (typeof level === 'string') return `${level}: ${String(message)}`
   if (typeof tries === 'number') return `"${String(message)}" after ${tries} tries`
   if (typeof attempt === 'number') return `attempt ${attempt} in ${Math.round(Number(delayMs))} ms`
+  if (typeof operator === 'string') return `killed by ${operator}`
   if (typeof by === 'string')
     return by === 'itself' ? 'by itself' : `by ${by === 'sibling' ? 'a sibling' : 'request'}`
   if (typeof cause !== 'string') return ''

@@ -34,3 +34,7 @@ export interface StepRequest extends Pick<
 export function hasCompensation({ undo, options }: StepRequest): boolean {
   return undo !== undefined || options.compensate !== undefined
 }
+
+export function idempotencyKeyOf(path: string, runId: string, stepKey: string): string {
+  return process.getBuiltinModule('node:crypto').hash('sha256', `${path} ${runId} ${stepKey}`, 'base64url')
+}

@@ -9,7 +9,7 @@ import { derivedKeys } from '../../../../runtime/durable/keys/derived-keys.ts'
 import { recreationMetadata } from '../../../../runtime/durable/existence.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
-import { hasCompensation } from './step-request.ts'
+import { hasCompensation, idempotencyKeyOf } from './step-request.ts'
 import { stepAsk } from './step-ask.ts'
 import { ancestorsMetadata, childDueMs } from '../child.ts'
 import { parentMetadata } from '../history.ts'
@@ -372,9 +372,7 @@ export class StepRunner {
     const step = history.steps.get(key) as StepRecord
     const { ticket, dueMs, cancellation } = step
     if (cancellation !== undefined) controller.abort(Fault.from(cancellation))
-    const idempotencyKey = process
-      .getBuiltinModule('node:crypto')
-      .hash('sha256', `${path} ${runId} ${key}`, 'base64url')
+    const idempotencyKey = idempotencyKeyOf(path, runId, key)
     const body = async (stopped: AbortSignal): Promise<unknown> => {
       let signal: AbortSignal | undefined
       const context: StepContext = {

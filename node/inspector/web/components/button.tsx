@@ -43,7 +43,7 @@ export function Button({ onClick, primary, danger, confirm, children, ...options
           <p>{confirm}</p>
           <div className="row end">
             <button type="button" className="button" onClick={close}>
-              {t('Cancel')}
+              {t('Go back')}
             </button>
             <button type="button" className={`button ${variant || 'primary'}`} onClick={run}>
               {children}

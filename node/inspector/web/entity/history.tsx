@@ -2,6 +2,8 @@
 import { useState } from 'react'
 import {
   Button,
+  call,
+  toast,
   Card,
   Empty,
   ErrorNotice,
@@ -131,6 +133,7 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
           </Card>
           <Card title={`State after record ${step?.seq ?? at}`}>
             {step ? <JsonView value={step.state} /> : <Empty title="This record does not change the state" />}
+            {step !== undefined && step.seq < lastSeq && <RevertButton actor={actor} seq={step.seq} />}
             {step?.payload !== undefined && (
               <>
                 <h3>Event “{step.event}”</h3>
@@ -141,6 +144,28 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
         </>
       )}
     </>
+  )
+}
+
+function RevertButton({ actor, seq }: { actor: string; seq: number }): ReactNode {
+  const { data } = useCommand<{ readonly revertible: readonly string[] }>('inspector indexes')
+  const [type = '', ...key] = actor.split('/')
+  if (key.length !== 1 || data?.revertible.includes(type) !== true) return undefined
+  const revert = async (): Promise<void> => {
+    const { changed } = await call<{ changed: number }>('revert', { actor, at: String(seq) })
+    toast(changed === 0 ? 'It already has this state' : `It has the state of record ${seq} again`)
+  }
+  return (
+    <div className="row">
+      <Button
+        danger
+        requires="admin"
+        confirm={`${actor} gets the state after record ${seq}. Its timers and the messages that it has sent stay as they are.`}
+        onClick={revert}
+      >
+        Revert to this state
+      </Button>
+    </div>
   )
 }
 

@@ -3,7 +3,8 @@ import { Field, parseJson } from '../index.ts'
 import type { ReactNode } from 'react'
 
 export interface Schema {
-  readonly type?: string
+  readonly type?: string | readonly string[]
+  readonly anyOf?: readonly Schema[]
   readonly description?: string
   readonly enum?: readonly unknown[]
   readonly properties?: Readonly<Record<string, Schema>>
@@ -13,7 +14,7 @@ export interface Schema {
 export function PayloadFields({ schema }: { schema: Schema }): ReactNode {
   const { properties, required = [] } = schema
   if (properties === undefined)
-    return <ValueField label="Payload" name="payload" schema={schema} required={false} />
+    return <ValueField label="Payload" name="payload" schema={schema} required={isText(schema)} />
   return Object.entries(properties).map(([name, part]) => (
     <ValueField
       key={name}
@@ -25,12 +26,19 @@ export function PayloadFields({ schema }: { schema: Schema }): ReactNode {
   ))
 }
 
-/** An empty field is left out, so that the schema's default applies. */
+/** An empty field is left out, so that the schema's default applies, unless it is a required text. */
 export function payloadOf(schema: Schema, values: Readonly<Record<string, unknown>>): unknown {
-  if (schema.properties === undefined) return valueOf(schema, values['payload'])
-  const fields = Object.entries(schema.properties).map(([name, part]) => [
+  const read = (part: Schema, name: string, isRequired: boolean): unknown => {
+    const entered = values[name]
+    const isVerbatim = values[`${name} as text`] === true || (isText(part) && (isRequired || entered !== ''))
+    if (isVerbatim || typeof entered !== 'string') return entered
+    return parseJson(entered)
+  }
+  const { properties, required = [] } = schema
+  if (properties === undefined) return read(schema, 'payload', true)
+  const fields = Object.entries(properties).map(([name, part]) => [
     name,
-    valueOf(part, values[`payload.${name}`]),
+    read(part, `payload.${name}`, required.includes(name)),
   ])
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined))
 }
@@ -50,13 +58,27 @@ function ValueField({
     const options = choices.map((choice) => ({ value: JSON.stringify(choice), label: String(choice) }))
     return <Field {...field} hint={description} options={['', ...options]} />
   }
-  if (type === 'string') return <Field {...field} hint={description} />
   if (type === 'number' || type === 'integer') return <Field {...field} hint={description} type="number" />
-  return <Field {...field} rows={2} hint="JSON5, or empty for none" />
+  const asText = (label: string): ReactNode => (
+    <Field type="checkbox" name={`${field.name} as text`} label={label} />
+  )
+  if (isText(schema))
+    return (
+      <>
+        <Field {...field} required={false} hint={description} />
+        {!field.required && asText('Send it even if it is empty')}
+      </>
+    )
+  return (
+    <>
+      <Field {...field} rows={2} hint="JSON5, or empty for none" />
+      {type === undefined && asText('Send it as plain text')}
+    </>
+  )
 }
 
-function valueOf(schema: Schema, entered: unknown): unknown {
-  if (entered === '') return undefined
-  const isText = schema.type === 'string' && schema.enum === undefined
-  return typeof entered !== 'string' || isText ? entered : parseJson(entered)
+/** Includes a text that may be null. */
+function isText({ type = [], anyOf = [], enum: choices }: Schema): boolean {
+  const types = [type, ...anyOf.map((one) => (one.enum === undefined ? (one.type ?? 'any') : 'enum'))].flat()
+  return choices === undefined && types.filter((one) => one !== 'null').join() === 'string'
 }

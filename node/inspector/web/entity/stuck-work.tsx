@@ -7,7 +7,9 @@ import {
   Card,
   ErrorNotice,
   formatTime,
+  Link,
   Row,
+  toast,
   Table,
   useCommand,
   useSession,
@@ -16,18 +18,37 @@ import { shorten } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { ReactNode } from 'react'
-import type { StuckList } from '../../../commands/built-in/stuck/stuck.ts'
+import { lossText } from '../../../commands/built-in/stuck/loss-text.ts'
+import { readablePath } from '../../../commands/framework/format/readable-path.ts'
+import { Pager, useCursors } from '../pages/pager.tsx'
+import type { StuckActed, StuckList } from '../../../commands/built-in/stuck/stuck.ts'
+
+const pageRows = 10
 
 /** Each reading of the list is audited, so it is read again only when a node's count changes. */
 export function StuckWork({ path }: { path: string | undefined }): ReactNode {
   const { can } = useSession()
   const { nodes = [] } = useFeed<ClusterView>('inspector cluster').data ?? {}
   const counts = nodes.map(({ statistics }) => (statistics?.stuckItems ?? 0) + (statistics?.hung?.total ?? 0))
-  return can('operate') && counts.some(Boolean) && <StuckItems path={path} counts={counts.join()} />
+  const hungTotal = nodes.reduce((sum, { statistics }) => sum + (statistics?.hung?.total ?? 0), 0)
+  return (
+    can('operate') &&
+    counts.some(Boolean) && <StuckItems path={path} counts={counts.join()} hungTotal={hungTotal} />
+  )
 }
 
-function StuckItems({ path, counts }: { path: string | undefined; counts: string }): ReactNode {
-  const { data, error, refresh } = useCommand<StuckList>('stuck ls', { path, limit: 10 })
+function StuckItems({
+  path,
+  counts,
+  hungTotal,
+}: {
+  path: string | undefined
+  counts: string
+  hungTotal: number
+}): ReactNode {
+  const cursors = useCursors({ path })
+  const offset = Number(cursors.after ?? 0)
+  const { data, error, refresh } = useCommand<StuckList>('stuck ls', { path, limit: pageRows, offset })
   const [readCounts, setReadCounts] = useState(counts)
   if (readCounts !== counts) {
     setReadCounts(counts)
@@ -35,30 +56,53 @@ function StuckItems({ path, counts }: { path: string | undefined; counts: string
   }
   const { items = [], hung = [], total = 0 } = data ?? {}
   const rows = [
-    ...hung.map(({ id, kind, name, path: of, sinceMs }) => ({
-      id,
-      kind,
-      path: of,
-      message: name,
+    ...(offset === 0 ? hung : []).map((item) => ({
+      id: item.id,
+      kind: item.kind,
+      path: item.path,
+      message: item.name,
       payload: null,
-      since: sinceMs,
+      since: item.sinceMs,
       line: null,
       error: 'Hung: it has not ended',
+      needsDecision: false,
+      loss: lossText(item),
     })),
-    ...items,
+    ...Array.from(items, (item) => ({ ...item, loss: undefined })),
   ]
-  if (rows.length === 0) return <ErrorNotice error={error} />
-  const act = (action: string, selection: object): Promise<unknown> =>
-    call(`stuck ${action}`, selection).finally(refresh)
+  if (rows.length === 0 && offset === 0) return <ErrorNotice error={error} />
+  const act = async (action: 'retry' | 'discard', id: string, kind: string): Promise<void> => {
+    const { count } = await call<StuckActed>(`stuck ${action}`, { id }).finally(refresh)
+    const isHung = kind === 'handler' || kind === 'step'
+    if (count === 0) toast('It is no longer stuck')
+    else if (isHung) toast(`The hung ${kind} was ended`)
+    else
+      toast(
+        action === 'discard' ? 'It was discarded' : 'It is being tried again, and stays listed if it fails',
+      )
+  }
   return (
-    <Card flush title={`Stuck work: ${total + hung.length}`}>
+    <Card
+      flush
+      title={`Stuck work: ${total + (path === undefined ? Math.max(hungTotal, hung.length) : hung.length)}`}
+    >
       <Table
         label="Stuck work"
         rows={rows}
         rowKey={({ id }) => id}
         columns={[
           { title: 'Since', cell: ({ since }) => <time>{formatTime(since)}</time> },
-          { title: 'Entity', cell: (item) => <ActorLink path={item.path} /> },
+          {
+            title: 'Entity',
+            cell: (item) =>
+              item.kind === 'run' || item.kind === 'step' ? (
+                <Link page="run" params={{ path: item.path }}>
+                  {readablePath(item.path)}
+                </Link>
+              ) : (
+                <ActorLink path={item.path} />
+              ),
+          },
           {
             title: 'Work',
             cell: ({ kind, message, payload }) => (
@@ -77,14 +121,22 @@ function StuckItems({ path, counts }: { path: string | undefined; counts: string
           },
           {
             title: 'Actions',
-            cell: ({ id, kind, message }) => (
+            cell: ({ id, kind, message, path: of, needsDecision, loss }) => (
               <Row>
-                <Button onClick={() => act('retry', { id })}>Retry</Button>
+                {needsDecision === true ? (
+                  <Link page="run" params={{ path: of }}>
+                    Decide
+                  </Link>
+                ) : (
+                  <Button danger={loss !== undefined} confirm={loss} onClick={() => act('retry', id, kind)}>
+                    Retry
+                  </Button>
+                )}
                 {kind !== 'run' && kind !== 'step' && (
                   <Button
                     danger
-                    confirm={`The ${kind} "${message}" will never be handled.`}
-                    onClick={() => act('discard', { id })}
+                    confirm={`The ${kind} "${message}" will never be handled. ${loss ?? ''}`}
+                    onClick={() => act('discard', id, kind)}
                   >
                     Discard
                   </Button>
@@ -94,6 +146,7 @@ function StuckItems({ path, counts }: { path: string | undefined; counts: string
           },
         ]}
       />
+      <Pager cursors={cursors} next={offset + pageRows < total ? String(offset + pageRows) : null} />
     </Card>
   )
 }

@@ -3,9 +3,12 @@ import { call, client, Page, Terminal, useSession } from '../index.ts'
 import type { LineContext } from '../index.ts'
 import type { ReactNode } from 'react'
 
-async function run(line: string, { write, signal, columns }: LineContext): Promise<void> {
-  for await (const output of client().stream('console', { line, columns, color: true }, { signal }))
-    write((output as { text: string }).text)
+async function run(line: string, { write, signal, columns, quitOn }: LineContext): Promise<void> {
+  for await (const output of client().stream('console', { line, columns, color: true }, { signal })) {
+    const { text, quitKey } = output as { text: string; quitKey?: string }
+    if (quitKey !== undefined) quitOn(quitKey)
+    write(text)
+  }
 }
 
 export default function Console(): ReactNode {

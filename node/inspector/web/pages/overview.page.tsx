@@ -22,6 +22,7 @@ import { useFeed } from '../data/queries.ts'
 import { CallerLink } from '../entity/caller-link.tsx'
 import { StuckWork } from '../entity/stuck-work.tsx'
 import { FailureNotice, LongestMailboxes } from './trouble.tsx'
+import { HeldNotice } from './held-notice.tsx'
 import type { AppHealth } from '../../app-health.ts'
 import type { ActorWindow } from '../../actor-window.ts'
 import type { ClusterView, NodeSample } from '../../cluster-monitor.ts'
@@ -36,6 +37,7 @@ export default function Overview(): ReactNode {
       <Loaded query={cluster}>
         {(view) => (
           <>
+            <HeldNotice />
             <FailureNotice view={view} failing={health?.failing ?? []} />
             <HealthNotice view={view} />
             <UpgradeNotice view={view} />

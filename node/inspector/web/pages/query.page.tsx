@@ -132,10 +132,10 @@ function Results({ type }: { type: string }): ReactNode {
   return (
     <>
       <Form<{ where: string }>
-        key={type}
+        key={where}
         inline
         submit="Run"
-        onSubmit={(values) => setWhere(JSON.stringify(parseJson(values.where || '{}')))}
+        onSubmit={(values) => setWhere(conditionOf(values.where, fields[0]))}
       >
         <Field
           label="Order"
@@ -159,7 +159,10 @@ function Results({ type }: { type: string }): ReactNode {
             )}
             <UnindexedNotice paths={unindexed} />
             {building !== undefined && <Notice>{building}</Notice>}
-            <Card flush title={total === undefined ? undefined : plural(total, 'result')}>
+            <Card
+              flush
+              title={total === undefined ? 'All entities' : `${plural(total, 'result')} where ${where}`}
+            >
               <Table
                 label="Entities"
                 rows={rows}
@@ -187,6 +190,12 @@ function Results({ type }: { type: string }): ReactNode {
       </Loaded>
     </>
   )
+}
+
+function conditionOf(text: string, field = 'name'): string {
+  if (text.trim() === '' || text.trim().startsWith('{')) return JSON.stringify(parseJson(text) ?? {})
+  const hint = `Write ${JSON.stringify({ [field]: text })}, or search for a key in the field above.`
+  throw Object.assign(new Error('A condition names a field of the index'), { hint })
 }
 
 /** The server reports what is wrong with a malformed filter in the URL. */

@@ -1,6 +1,7 @@
 // What the pages of workflow runs share.
 import { Badge, Button, call, toast } from '../index.ts'
 import { plural } from '../data/format.ts'
+import { outcomeText } from '../../../commands/built-in/workflows/outcome-text.ts'
 import type { Acted } from '../../../commands/built-in/workflows/actions.ts'
 import type { ReactNode } from 'react'
 import type { Tone } from '../index.ts'
@@ -38,7 +39,12 @@ const actions = [
     statuses: active.filter((one) => one !== 'paused'),
     effect: 'No more steps start in',
   },
-  { name: 'cancel', label: 'Cancel', statuses: active, effect: 'Completed steps are compensated in' },
+  {
+    name: 'cancel',
+    label: 'Cancel',
+    statuses: [...active, 'failed'],
+    effect: 'Completed steps are compensated in',
+  },
   {
     name: 'delete',
     label: 'Delete',
@@ -52,23 +58,25 @@ export function RunActions({
   status,
   selection,
   count,
+  hidden = [],
 }: {
   status: string
   selection: object
   count?: number
+  hidden?: readonly string[]
 }): ReactNode {
   const act = async (name: string): Promise<void> => {
-    const { matched } = await call<Acted>(`workflow ${name}`, selection)
-    toast(`Sent "${name}" to ${plural(matched, 'run')}`)
+    const acted = await call<Acted>(`workflow ${name}`, selection)
+    toast(outcomeText(acted))
   }
   return actions
-    .filter(({ statuses }) => statuses.includes(status))
+    .filter(({ name, statuses }) => statuses.includes(status) && !hidden.includes(name))
     .map(({ name, label, effect }) => (
       <Button
         key={name}
         requires="operate"
         danger={name === 'cancel' || name === 'delete'}
-        confirm={`${effect} ${count === undefined ? 'this run' : plural(count, 'run')}.`}
+        confirm={`${name === 'cancel' && status === 'failed' ? 'Retry is no longer possible for' : effect} ${count === undefined ? 'this run' : plural(count, 'run')}.`}
         onClick={() => act(name)}
       >
         {count === undefined ? label : `${label} all`}

@@ -22,6 +22,9 @@ import {
 import { plural } from '../data/format.ts'
 import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
+import { RunDecision } from './run-decision.tsx'
+import { HeldNotice } from './held-notice.tsx'
+import type { ShownRun } from '../../../commands/built-in/workflows/actions.ts'
 import { LogsOf } from '../entity/log-entries.tsx'
 import { CallerLink } from '../entity/caller-link.tsx'
 import type { Query } from '../data/queries.ts'
@@ -40,18 +43,31 @@ export default function Run(): ReactNode {
     <Page
       title={readablePath(path)}
       description={status && <RunStatus status={status} />}
-      actions={status && <RunActions status={status} selection={{ run: path }} />}
+      actions={
+        status && <RunActions status={status} selection={{ run: path }} hidden={hiddenActions(query.data)} />
+      }
     >
+      <HeldNotice />
       <Loaded query={query}>{(run) => <Details path={path} run={run} />}</Loaded>
       <LogsOf path={path} />
     </Page>
   )
 }
 
+/** The actions that would change nothing. A decision has a form of its own. */
+function hiddenActions(run: ShownRun | undefined): string[] {
+  const isUndoing = run?.fault?.code === 'compensation-failed'
+  return [
+    ...(run?.decision === undefined ? [] : ['retry', 'resume']),
+    ...(run?.isCancelled === true || isUndoing ? ['cancel'] : []),
+    ...(run?.isCancelled === true && run.status === 'failed' && !isUndoing ? ['retry'] : []),
+  ]
+}
+
 /** Each read replays the run's records, so an ended or unknown run is read seldom. */
-function useRun(path: string): Query<RunDetails> {
+function useRun(path: string): Query<ShownRun> {
   const [refreshMs, setRefreshMs] = useState(1_000)
-  const query = useCommand<RunDetails>('workflow show', { run: path }, { refreshMs })
+  const query = useCommand<ShownRun>('workflow show', { run: path }, { refreshMs })
   const { data, error } = query
   const isUnknown = error !== undefined && 'code' in error && error.code === 'workflow-unknown'
   const wantedMs = isUnknown || endedStatuses.has(data?.status ?? '') ? 30_000 : 1_000
@@ -59,7 +75,7 @@ function useRun(path: string): Query<RunDetails> {
   return query
 }
 
-function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
+function Details({ path, run }: { path: string; run: ShownRun }): ReactNode {
   const { fault, steps, startedMs, endedMs, signals } = run
   const isActive = !endedStatuses.has(run.status)
   const shown = steps.slice(-stepsShown)
@@ -73,11 +89,13 @@ function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
         <Notice tone={run.status === 'cancelled' ? 'neutral' : 'bad'}>
           <div>{fault.message}</div>
           <div>
-            {fault.hint} <code>{fault.code}</code>
+            {run.decision === undefined ? fault.hint : 'The run waits for your decision below.'}{' '}
+            <code>{fault.code}</code>
           </div>
           {Array.isArray(stack) && <pre>{stack.join('\n')}</pre>}
         </Notice>
       )}
+      {run.decision && <RunDecision key={run.decision.idempotencyKey} run={path} decision={run.decision} />}
       <Card title={steps.length > stepsShown ? `The last ${stepsShown} of ${steps.length} steps` : 'Steps'}>
         {startedMs !== undefined && (
           <div className="run-step muted">
@@ -103,6 +121,7 @@ function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
                   {readablePath(run.parent.path)}
                 </Link>
               ),
+              Cancelled: run.isCancelled === true && run.status !== 'cancelled' ? 'yes' : undefined,
               Ended: endedMs && formatTime(endedMs),
               'Continued as new': run.generation === 0 ? undefined : plural(run.generation, 'time'),
               'Stored signals': signals.length === 0 ? undefined : signals.map(({ name }) => name).join(', '),
@@ -116,24 +135,13 @@ function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
             <Form<{ name: string; payload: string }>
               submit="Send signal"
               requires="operate"
-              success="Sent the signal"
+              success="The signal is stored"
               onSubmit={({ name, payload }) =>
                 act('signal', { name, payload: payload === '' ? undefined : parseJson(payload) })
               }
             >
               <Field label="Name" name="name" required />
               <Field label="Payload" name="payload" hint="JSON, optional" />
-            </Form>
-          </Card>
-        )}
-        {fault?.code === 'step-unrecorded' && (
-          <Card title="Supply the step's result">
-            <Form<{ result: string }>
-              submit="Resume with this result"
-              requires="operate"
-              onSubmit={({ result }) => act('resume', { result: parseJson(result) })}
-            >
-              <Field label="Result" name="result" hint="JSON" required />
             </Form>
           </Card>
         )}

@@ -17,7 +17,7 @@ import { readablePath } from '../../../commands/framework/format/readable-path.t
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { useThrottled } from '../data/throttle.ts'
 import { UnindexedNotice } from './unindexed-notice.tsx'
-import type { EntityList } from '../../entities.ts'
+import { HeldNotice } from './held-notice.tsx'
 import type { Listing, RunCounts, RunLine } from '../../../commands/built-in/workflows/list.ts'
 import type { ReactNode } from 'react'
 
@@ -46,8 +46,11 @@ export default function Runs(): ReactNode {
   const { types = [] } =
     useCommand<{ types: RunCounts[] }>('workflow counts', {}, { refreshMs: 5_000 }).data ?? {}
   const type = chosenType || (types.length === 1 ? types[0]?.type : undefined)
+  const typedKey =
+    type !== undefined && key.startsWith(`${type}/`) ? readablePath(key).slice(type.length + 1) : key
   const filter = {
     type,
+    key: useThrottled(typedKey, 200) || undefined,
     since: since || undefined,
     ...(status === 'failing' ? { failing: true } : { status: status || undefined }),
   }
@@ -65,9 +68,14 @@ export default function Runs(): ReactNode {
       title="Runs"
       description={`${plural(total, 'workflow run')} ${total === 1 ? 'matches' : 'match'}`}
       actions={
-        type !== undefined && total > 0 && <RunActions status={status} selection={filter} count={total} />
+        type !== undefined &&
+        total > 0 &&
+        !query.isLoading && (
+          <RunActions key={JSON.stringify(filter)} status={status} selection={filter} count={total} />
+        )
       }
     >
+      <HeldNotice />
       <div className="run-counts" role="group" aria-label="Status">
         {statuses.map((name) => (
           <button
@@ -94,15 +102,6 @@ export default function Runs(): ReactNode {
         <Field label="Started" options={periods} value={since} onChange={setSince} />
         <Field label="Find by key" value={key} onChange={setKey} />
       </div>
-      {key !== '' && (
-        <Card title={`Keys that start with “${key}”`}>
-          {types
-            .filter((one) => one.type === (type ?? one.type))
-            .map((one) => (
-              <RunsByKey key={one.type} type={one.type} text={key} />
-            ))}
-        </Card>
-      )}
       <UnindexedNotice paths={query.data?.unindexed} />
       <Card flush>
         <Loaded query={query}>
@@ -140,29 +139,5 @@ export default function Runs(): ReactNode {
         </Loaded>
       </Card>
     </Page>
-  )
-}
-
-/** Searches the stored keys, because asking a run that does not exist would activate it and count as a failure. */
-function RunsByKey({ type, text }: { readonly type: string; readonly text: string }): ReactNode {
-  const key = text.startsWith(`${type}/`) ? readablePath(text).slice(type.length + 1) : text
-  const prefix = useThrottled(key, 200) || undefined
-  const query = useCommand<EntityList>('inspector entities', { type, prefix })
-  return (
-    <Loaded query={query}>
-      {({ rows, next }) => (
-        <div className="row">
-          {rows.map(({ path }) => (
-            <a key={path} href={href('run', { path })}>
-              {readablePath(path)}
-            </a>
-          ))}
-          {next !== null && <span className="muted">Type more of the key to see other runs.</span>}
-          {next === null && rows.length === 0 && (
-            <span className="muted">No run of {type} has such a key.</span>
-          )}
-        </div>
-      )}
-    </Loaded>
   )
 }

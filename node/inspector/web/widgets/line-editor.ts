@@ -7,6 +7,8 @@ export interface LineContext {
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal
   readonly columns: number
+  /** Lets this key end the running line too. */
+  readonly quitOn: (key: string) => void
 }
 
 interface Completions {
@@ -57,6 +59,7 @@ export class LineEditor {
   #after: string[] = []
   #typedAhead: string[] = []
   #running: AbortController | undefined
+  #quitKey: string | undefined
 
   constructor(screen: Screen, handlers: () => LineHandlers) {
     this.#screen = screen
@@ -79,7 +82,7 @@ export class LineEditor {
   input(data: string): void {
     for (const key of data.match(keyPattern) ?? []) {
       if (this.#running === undefined) this.#press(key)
-      else if (keyNames[key] === 'cancel') this.cancel()
+      else if (keyNames[key] === 'cancel' || key === this.#quitKey) this.cancel()
       else this.#typedAhead.push(key)
     }
     this.draw()
@@ -148,7 +151,10 @@ export class LineEditor {
     if (line.trim() === '') return
     if (this.#history.at(-1) !== line) this.#history.push(line)
     this.#historyIndex = this.#history.length
-    void this.#run((signal) => this.#handlers().onLine(line, { write, signal, columns: this.#screen.cols }))
+    const quitOn = (key: string): void => void (this.#quitKey = key)
+    void this.#run((signal) =>
+      this.#handlers().onLine(line, { write, signal, quitOn, columns: this.#screen.cols }),
+    )
   }
 
   async #complete(): Promise<void> {
@@ -165,6 +171,7 @@ export class LineEditor {
 
   async #run(task: (signal: AbortSignal) => unknown): Promise<void> {
     this.#running = new AbortController()
+    this.#quitKey = undefined
     const { signal } = this.#running
     try {
       await task(signal)

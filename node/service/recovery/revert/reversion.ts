@@ -26,6 +26,8 @@ interface Change {
 export interface ReversionDeps {
   readonly node: Node
   readonly states: PastStates
+  /** The operator's id. */
+  readonly by: string
   readonly signal: AbortSignal
   progress(done: number, all: number): void
 }
@@ -159,7 +161,7 @@ export class Reversion {
       shared: findSharedObjects(data) ?? [],
       removed: removedFields(data, shapeOf(actor.fresh())),
     }
-    const request = { state, to: { seq } }
+    const request = { state, to: { seq }, by: this.#deps.by }
     if (differences.length === 0) this.changes.delete(path)
     else this.changes.set(path, { request, differences })
   }

@@ -58,16 +58,21 @@ for (const gapMs of [0, 30, 1_000]) {
 test.each([
   [
     'sequential',
+    21,
     async (flow) => {
       for (let step = 0; step < 20; step++) await flow.step('one', () => step)
     },
   ],
-  ['parallel', (flow) => Promise.all(Array.from({ length: 20 }, (_, step) => flow.step('one', () => step)))],
-])('20 %s steps take 21 commits', async (_, body) => {
+  [
+    'parallel',
+    2,
+    (flow) => Promise.all(Array.from({ length: 20 }, (_, step) => flow.step('one', () => step))),
+  ],
+])('20 %s steps take %i commits', async (_, commits, body) => {
   const { send, journal } = await openRun(body)
   const append = vi.spyOn(journal, 'append')
   expect((await send('start')).status).toBe('completed')
-  expect(append.mock.calls.filter(([{ kind }]) => kind === 'commit')).toHaveLength(2)
+  expect(append.mock.calls.filter(([{ kind }]) => kind === 'commit')).toHaveLength(commits)
 })
 
 test('transitions that exceed one record are split over several', async () => {

@@ -9,7 +9,7 @@ const once = { attemptsMax: 1 }
 test.each([
   ['resume', { result: 5 }, 'failed', ['refund 5', 'release']],
   ['resume', { forget: true }, 'failed', ['release']],
-  ['resume', undefined, 'paused', []],
+  ['resume', undefined, 'retry-conflict', []],
   ['retry', undefined, 'completed', []],
 ])('a step that timed out pauses the undoing; then %s %o', async (message, payload, status, undone) => {
   const calls: string[] = []
@@ -25,7 +25,11 @@ test.each([
     status: 'paused',
     fault: { code: 'step-uncertain' },
   })
-  expect([(await send(message, payload)).status, calls]).toEqual([status, undone])
+  const outcome = await send(message, payload).then(
+    (reply) => reply.status,
+    ({ code }) => code,
+  )
+  expect([outcome, calls]).toEqual([status, undone])
 })
 
 test("a parent reports and retries its child's failed compensation", async () => {
