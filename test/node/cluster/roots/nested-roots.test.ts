@@ -1,19 +1,23 @@
 import { expect, test } from 'vitest'
-import { book, Machines } from '../mirrors/machines.ts'
+import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { counter, ticker } from '../../server/http/limits/exhausted-app.ts'
 
-test('a root below an entity on another node answers through every node, at once', async () => {
-  await using cluster = await Machines.open()
-  const nodeOf = (name: string) => cluster.node(name).node
-  for (const [index, home] of [...'abcabc'].entries()) {
-    for (const name of 'abc') await cluster.through(nodeOf(name).lookup(`item/${index}`).ask('get'))
-    const path = `item/${index}/book`
-    const ref = await cluster.through(nodeOf(home).spawn(book, path))
-    await cluster.through(ref.ask('add', 5))
-    const expected = await cluster.through(ref.ask('get'))
-    for (const name of 'abc')
-      expect(await cluster.through(nodeOf(name).lookup(path).ask('get'))).toEqual(expected)
+const load = [new URL('../../server/http/limits/exhausted-app.ts', import.meta.url).href]
+
+test.for([0, 2])('a root below an entity answers through every node at once: %d threads', async (threads) => {
+  await using cluster = new TestCluster()
+  const nodes = []
+  for (const name of 'abc') nodes.push((await cluster.through(cluster.begin(name, { threads, load }))).node)
+  await cluster.advance(3_000)
+  for (let index = 0; index < 9; index++) {
+    const path = `counter/${index}/ticker`
+    for (const node of nodes) await cluster.through(node.entity(counter, `${index}`).ask('add'))
+    const ref = await cluster.through<any>(nodes[index % 3].spawn(ticker, path))
+    for (const [before, node] of nodes.entries())
+      expect(await cluster.through(node.lookup(path).ask('tick'))).toMatchObject({ ticks: before + 1 })
+    expect(await cluster.through(nodes[0].entity(counter, `${index}`).ask('count'))).toBe(3)
     ref.stop()
   }
   await cluster.advance(1_000)
-  for (const name of 'abc') expect(nodeOf(name).coordinator.nestedRoots.size).toBe(0)
+  expect(nodes.map(({ coordinator }) => coordinator.nestedRoots.size)).toEqual([0, 0, 0])
 })

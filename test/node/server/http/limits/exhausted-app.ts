@@ -40,8 +40,10 @@ const lengths = defineRead({
   run: ({ keys }, { get }) => Promise.all(keys.map(async (key) => (await get(note, key))?.text.length)),
 })
 
+const report = defineRead({ name: 'report', role: 'user', run: () => crypto.randomUUID().repeat(30_000) })
+
 export const app = defineApp({
   name: 'exhausted',
   entities: [note, counter, page, ticker],
-  commands: [lengths],
+  commands: [lengths, report],
 })

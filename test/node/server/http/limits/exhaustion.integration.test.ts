@@ -32,7 +32,7 @@ describe.skipIf(!canLimitDescriptors)('a small node', () => {
     const [key] = await storeNotes(client, 1, 1_000_008)
     using stalled = await openSockets(node.url, 30)
     for (let id = 1; id <= 12; id++) {
-      askWithoutReading(stalled, key, id)
+      askWithoutReading(stalled, id)
       await sleep(300)
       expect(await client.entity('counter', 'quiet').ask('add')).toBe(id)
     }

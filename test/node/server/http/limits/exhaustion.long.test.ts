@@ -14,11 +14,11 @@ import {
 test.skipIf(!canLimitDescriptors)(
   'three nodes serve a quiet user through all four, and recover by themselves',
   async () => {
-    await using service = await smallNodes(3, 1)
+    // The nodes and their clients share one machine, which this load saturates.
+    await using service = await smallNodes(3, 1, ['--lease=10s'])
     const { nodes } = service
     const pids = nodes.map((node) => node.pid())
     const [quiet, busy] = [nodes.map((node) => node.client()), nodes.map((node) => node.client())]
-    const [shared] = await storeNotes(busy[0], 1, 1_000_008)
     const keys = await storeNotes(busy[0], 25, 3_000_024)
     const counters = Array.from({ length: 6 }, (_, index) => ({ key: `quiet-${index}`, acknowledged: 0 }))
     const add = async (counter, index) => {
@@ -43,17 +43,18 @@ test.skipIf(!canLimitDescriptors)(
     {
       using sockets = new DisposableStack()
       sockets.defer(() => trouble.abort())
-      const stalled = await Promise.all(nodes.map(async ({ url }) => sockets.use(await openSockets(url, 25))))
+      const stalled = await Promise.all(nodes.map(async ({ url }) => sockets.use(await openSockets(url, 12))))
       for (const { url } of nodes) expect(sockets.use(await openSockets(url, 450)).length).toBeLessThan(200)
       const load = Promise.all([
         ...counters.map((counter, index) => repeat(() => add(counter, index), 250)),
-        repeat((id) => askWithoutReading(stalled.flat(), shared, id), 1_000),
-        ...busy.map((client) =>
-          repeat(async () => readCodes.add(await codeOf(client.call('lengths', { keys }))), 10_000),
+        repeat((id) => askWithoutReading(stalled.flat(), id), 500),
+        repeat(
+          async (round) => readCodes.add(await codeOf(busy[round % 3].call('lengths', { keys }))),
+          15_000,
         ),
       ])
       const leak = async () => {
-        await leakUntilRefused(busy[0])
+        await leakUntilRefused(busy[0], 10)
         await expect.poll(() => nodes.map((node) => node.output()).join()).toContain('so it is replaced')
         await expect
           .poll(() => nodes.every((node) => node.output().includes('Dropped a slow client')))
@@ -64,6 +65,7 @@ test.skipIf(!canLimitDescriptors)(
     }
 
     expect(readCodes).not.toContain('ok')
+    expect(readCodes).toContain('query-too-large')
     for (const node of nodes) {
       await expect.poll(() => node.fetch('/readyz').then(({ status }) => status, String)).toBe(200)
       const client = node.client()

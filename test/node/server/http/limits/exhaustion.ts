@@ -7,10 +7,11 @@ import { adminToken, serveProcesses } from '../../../../support/serve.ts'
 
 export const canLimitDescriptors = findProgram('prlimit') !== undefined
 
-export function smallNodes(count: number, threads: number) {
+export function smallNodes(count: number, threads: number, args: string[] = []) {
   const limits = `--max-old-space-size=192 --import=${new URL('few-descriptors.ts', import.meta.url)}`
   return serveProcesses({
     count,
+    args,
     apps: [join(import.meta.dirname, 'exhausted-app.ts')],
     env: { NODE_OPTIONS: `${sourceNodeOptions} ${limits}`, TROUPE_THREADS: `${threads}`, TROUPE_LOG: 'warn' },
   })
@@ -40,14 +41,11 @@ export async function openSockets(url: string, count: number) {
   )
 }
 
-/** Each socket asks for a note, and reads nothing. */
-export function askWithoutReading(sockets: readonly WebSocket[], key: string, id: number) {
+/** Each socket asks for a report of 1 MB, and reads nothing. */
+export function askWithoutReading(sockets: readonly WebSocket[], id: number) {
   for (const socket of sockets) {
     socket.pause()
-    socket.send(
-      JSON.stringify({ type: 'ask', id, input: { path: `note/${key}`, message: 'text' } }),
-      () => {},
-    )
+    socket.send(JSON.stringify({ type: 'call', id, name: 'report' }), () => {})
   }
 }
 
@@ -59,9 +57,9 @@ export async function storeNotes(client, count: number, bytes: number) {
 }
 
 /** Leaks until an activation is refused. */
-export async function leakUntilRefused(client) {
+export async function leakUntilRefused(client, stepMiB = 4) {
   for (let number = 0; number < 400; number++) {
-    const code = await codeOf(client.entity('page', crypto.randomUUID()).ask('render', 4))
+    const code = await codeOf(client.entity('page', crypto.randomUUID()).ask('render', stepMiB))
     if (code === 'entities-full') return
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
