@@ -56,10 +56,10 @@ export function nameKey(name: string): string {
     .toLowerCase()
 }
 
-/** `warn` is told of a guessed code page. Throws `file-unreadable`. */
-export function decodeFile(bytes: Uint8Array, file: string, warn?: (message: string) => void): string {
+/** Takes UTF-8, or UTF-16 with a byte order mark. Throws `file-unreadable`. */
+export function decodeFile(bytes: Uint8Array, file: string): string {
   try {
-    return decodeText(bytes, warn)
+    return decodeText(bytes)
   } catch (error) {
     return fail('file-unreadable', `${clean(file)}: ${clean(messageOf(error))}`, 'Save it as UTF-8.')
   }

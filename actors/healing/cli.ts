@@ -11,6 +11,7 @@ export const commands: readonly CliCommand[] = [
     parameters: {
       file: param.text('the CSV file, or - for stdin'),
       column: param.option(param.text('the column with the values; default "value"')),
+      encoding: param.option(param.text('such as windows-1251; default UTF-8')),
       dates: param.option(param.choice('the order in dates such as 01/02/2025', ['dmy', 'mdy'])),
       decimal: param.option(param.choice('the decimal mark in numbers such as 1,234', ['point', 'comma'])),
     },

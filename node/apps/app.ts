@@ -112,6 +112,12 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   start?(app: AppContext<C>): S | Promise<S>
   /** Folders of changing files, which backups include as a crash would leave them. @internal */
   folders?(settings: AppSettings<C>): readonly AppFolder[]
+  /** The warnings of `troupe check` about a stored entity. `dataDirs` are the app's folders on the checked nodes. @internal */
+  checkState?(
+    type: string,
+    state: unknown,
+    place: { readonly config: Readonly<Record<string, unknown>>; readonly dataDirs: readonly string[] },
+  ): Promise<readonly string[]>
   /** Runs before the node drains. */
   stop?(app: AppContext<C, NoInfer<S>>): unknown
   readonly commands?: readonly AppCommand[]

@@ -1,4 +1,5 @@
 // `troupe check`: tries a release on stored data before it is deployed.
+import { join } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
 import { loadedApps } from '../apps/app.ts'
 import { checkCompatibility } from '../platform/compatibility-option.ts'
@@ -50,7 +51,7 @@ export const check: CliCommand = defineCliCommand({
   async run({ from, envFile, allowEmpty, ...flags }, { env, signal, stderr }) {
     const variables = envFile === undefined ? {} : variablesIn(envFile)
     Object.assign(process.env, variables)
-    const { settings } = await loadConfiguration(flags, { ...variables, ...env })
+    const { settings, config } = await loadConfiguration(flags, { ...variables, ...env })
     if (settings.app.length + settings.load.length === 0)
       throw new Fault('argument-missing', 'Cannot check a release: no app is given', {
         hint: 'Add --app FILE or --config FILE.',
@@ -72,7 +73,20 @@ export const check: CliCommand = defineCliCommand({
     })
     const progress = (paths: number): void =>
       void (status = `Checked ${paths.toLocaleString('en-US')} entities`)
-    const findings = await checkRelease(definitions, stores, { clock, signal, progress })
+    const apps = loadedApps(definitions).filter(({ spec }) => spec.checkState !== undefined)
+    const folders = [...new Set([...places, settings.data ?? defaultDataFolder])]
+    async function checkState(type: string, state: unknown): Promise<string[]> {
+      const warnings: string[] = []
+      for (const { name, spec } of apps) {
+        const place = {
+          config: Object(config[name]) as Record<string, unknown>,
+          dataDirs: folders.map((folder) => join(folder, 'apps', name)),
+        }
+        warnings.push(...((await spec.checkState?.(type, state, place)) ?? []))
+      }
+      return warnings
+    }
+    const findings = await checkRelease(definitions, stores, { clock, signal, progress, checkState })
     const hasIndex = findings.some(({ type }) => definitions.find(type)?.spec.index !== undefined)
     return { findings, lacksIndexes: hasIndex && stores.every(({ indexes }) => indexes === undefined) }
   },

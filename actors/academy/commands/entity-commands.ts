@@ -65,12 +65,11 @@ export const entityOperations: readonly Operation[] = [
       checkOwner(user, owner, 'The shared world')
       const id = entityId(owner, name)
       const label = file.name.includes('.') ? file.name : id
-      const warnings: string[] = []
-      const spec = await checkedEntity(coordinator.node, type, file.bytes, label, warnings)
+      const spec = await checkedEntity(coordinator.node, type, file.bytes, label)
       return transact(() => {
         checkNotMuted(world, user.id)
         const entity = putEntity(world, { id, owner, type, spec, source: 'api' }, label)
-        return { id, warnings: [...warnings, ...danglingReferences(world, entity)] }
+        return { id, warnings: danglingReferences(world, entity) }
       })
     },
   }),

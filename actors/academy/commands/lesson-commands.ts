@@ -216,12 +216,11 @@ export const lessonOperations: readonly Operation[] = [
     route: 'PUT /lessons/:lesson',
     parameters: { lesson: lessonId, file: param.content('YAML file') },
     async run({ lesson, file }, { coordinator, world, user, transact }) {
-      const warnings: string[] = []
       const name = world.lessons.get(nameKey(lesson))?.id.split('.')[0] ?? lesson
       const label = file.name.includes('.') ? file.name : lesson
-      const spec = await checkedLesson(coordinator.node, name, file.bytes, label, warnings)
+      const spec = await checkedLesson(coordinator.node, name, file.bytes, label)
       const id = await transact(() => putLesson(world, user, spec, lesson))
-      return { id, ...(warnings.length > 0 && { warnings }) }
+      return { id }
     },
   }),
   operation({

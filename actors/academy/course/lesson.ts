@@ -45,13 +45,8 @@ export function exampleOf({ text }: Lesson): string {
 }
 
 /** Reads YAML or JSON. Throws a fault that names the file and field. */
-export function parseLesson(
-  id: string,
-  bytes: Uint8Array,
-  file: string,
-  warn?: (message: string) => void,
-): Lesson {
-  const given = parseFields(bytes, file, warn)
+export function parseLesson(id: string, bytes: Uint8Array, file: string): Lesson {
+  const given = parseFields(bytes, file)
   const reject = (field: string, problem: string): never => invalidLesson(file, `"${field}" ${problem}`)
   const unknown = Object.keys(given).find((key) => !fields.includes(key))
   if (unknown !== undefined) reject(unknown, `is not one of the fields ${fields.join(', ')}`)
@@ -90,13 +85,9 @@ export function parseLesson(
   }
 }
 
-function parseFields(
-  bytes: Uint8Array,
-  file: string,
-  warn?: (message: string) => void,
-): Record<string, unknown> {
+function parseFields(bytes: Uint8Array, file: string): Record<string, unknown> {
   if (bytes.length > lessonFileBytesMax) invalidLesson(file, `it has more than ${lessonFileBytesMax} bytes`)
-  const source = decodeFile(bytes, file, warn)
+  const source = decodeFile(bytes, file)
   let value: unknown
   try {
     value = parse(source, { logLevel: 'error' })

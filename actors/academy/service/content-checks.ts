@@ -9,28 +9,26 @@ import type { Node } from 'troupe'
 import type { Lesson } from '../course/lesson.ts'
 import type { EntitySpec, EntityType } from '../world/records.ts'
 
-/** Adds to `warnings`. Throws `lesson-invalid` `name-invalid`. */
+/** Throws `lesson-invalid` `name-invalid`. */
 export async function checkedLesson(
   node: Node,
   name: string,
   bytes: Uint8Array,
   file: string,
-  warnings: string[],
 ): Promise<Lesson> {
-  const lesson = parseLesson(nameKey(checkName(name)), bytes, file, (warning) => warnings.push(warning))
+  const lesson = parseLesson(nameKey(checkName(name)), bytes, file)
   await node.lookup(grader, graderPath).ask('verify', { lesson, file }, graderOptions)
   return lesson
 }
 
-/** Adds to `warnings`. Throws `entity-invalid`. */
+/** Throws `entity-invalid`. */
 export async function checkedEntity(
   node: Node,
   type: EntityType,
   bytes: Uint8Array,
   file: string,
-  warnings: string[],
 ): Promise<EntitySpec> {
-  const spec = parseEntity(type, bytes, file, (warning) => warnings.push(warning))
+  const spec = parseEntity(type, bytes, file)
   if (spec.script === undefined) return spec
   const request = {
     code: { language: 'javascript', source: spec.script },

@@ -77,8 +77,8 @@ export async function applyFiles(
   return world.files.group(origin).flatMap(messagesOf)
 }
 
-export function messagesOf({ path, problem, warnings = [] }: EntityFile): string[] {
-  return problem === undefined ? warnings.map((warning) => clean(`${path}: ${warning}`)) : [problem]
+export function messagesOf({ problem }: EntityFile): string[] {
+  return problem === undefined ? [] : [problem]
 }
 
 async function applyFile(
@@ -97,16 +97,15 @@ async function applyFile(
   }
   const known = world.files.get(row.id)
   if (known?.hash === row.hash && known.problem === undefined) return
-  const warnings: string[] = []
   try {
     if (error !== undefined) invalidEntity(path, error)
     const [, lesson] = /^lessons\/([^/]+)\.\w+$/i.exec(path) ?? []
     if (lesson !== undefined) {
-      const spec = await checkedLesson(node, lesson, bytes, path, warnings)
+      const spec = await checkedLesson(node, lesson, bytes, path)
       return await world.database.transact(() => {
         world.checkSpace()
         world.lessons.put({ id: spec.id, owner: '', source: row.id, spec })
-        world.files.put({ ...row, warnings })
+        world.files.put(row)
       })
     }
     if (type === undefined)
@@ -114,10 +113,10 @@ async function applyFile(
         path,
         `it must be in lessons, shared/TYPE or developers/NAME/TYPE, where TYPE is one of ${entityTypes.join(', ')}`,
       )
-    const spec = await checkedEntity(node, type, bytes, path, warnings)
+    const spec = await checkedEntity(node, type, bytes, path)
     await world.database.transact(() => {
       putEntity(world, { id: entityId(owner, name), owner, type, spec, source: row.id }, path)
-      world.files.put({ ...row, warnings })
+      world.files.put(row)
     })
   } catch (fault) {
     // The content is not at fault, so another try can succeed.

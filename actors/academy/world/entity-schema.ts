@@ -101,14 +101,9 @@ export function invalidEntity(file: string, problem: string): never {
 }
 
 /** Accepts comments and trailing commas. Throws a fault that names the file and field. */
-export function parseEntity(
-  type: EntityType,
-  bytes: Uint8Array,
-  file: string,
-  warn?: (message: string) => void,
-): EntitySpec {
+export function parseEntity(type: EntityType, bytes: Uint8Array, file: string): EntitySpec {
   if (bytes.length > entityFileBytesMax) invalidEntity(file, `it has more than ${entityFileBytesMax} bytes`)
-  const json = decodeFile(bytes, file, warn)
+  const json = decodeFile(bytes, file)
   let value: unknown
   try {
     value = JSON5.parse(json)

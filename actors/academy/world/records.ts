@@ -229,7 +229,6 @@ export interface EntityFile {
   readonly hash: string
   readonly problem?: string
   /** About a file that was accepted. */
-  readonly warnings?: readonly string[]
 }
 
 export interface Publication {

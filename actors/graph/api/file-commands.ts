@@ -16,7 +16,7 @@ export const fileCommands: readonly AppCommand[] = [
     parameters: {
       path: param.file('the folder or file'),
       encoding: param.option(
-        param.text('of files that are not Unicode, such as windows-1250; default detected'),
+        param.text('of files without a byte order mark, such as windows-1251; default UTF-8'),
       ),
       edgesAsNodes: param.flag('keep rows that connect the same nodes, as a node for each row'),
       type: param.option(param.text("of the rows that have none; {file} stands for the file's name")),

@@ -61,9 +61,12 @@ export const folderCommands: readonly AppCommand[] = [
     name: 'graph folder add',
     summary: 'Keep a Markdown folder and the graph in step, in both directions.',
     role: 'admin',
-    parameters: { path: param.file('a vault, or a new folder that receives the notes') },
-    run: async ({ path }, context) => ({
-      ...report(await deviceOf(context).folder.add(path), context),
+    parameters: {
+      path: param.file('a vault, or a new folder that receives the notes'),
+      encoding: param.option(param.text('of the notes that are not Unicode, such as windows-1251')),
+    },
+    run: async ({ path, encoding }, context) => ({
+      ...report(await deviceOf(context).folder.add(path, { encoding }), context),
       hasPassphrase: serviceOf(context).keyring.hasPassphrase,
     }),
     render: (result) =>

@@ -16,7 +16,8 @@ import { readMarkdown } from './markdown.ts'
 import { readAttachment } from './read-file.ts'
 import { operationsOf } from './record.ts'
 import { Reimport } from './reimport.ts'
-import { idOf, isMarkdown, markdownSource, storableBytes, suffixedId } from './source-file.ts'
+import { idOf, isMarkdown, markdownSource, suffixedId } from './source-file.ts'
+import { storableBytes } from './stored-text/stored-text.ts'
 import { TableFiles, tableKeyOf } from './table-files.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import { checkedDeclarations, typeForFile } from '../tables/declarations.ts'
@@ -35,7 +36,7 @@ import type { Source } from './source-file.ts'
 const vertexTable: Table = { key: vertexType, columns: new Set() }
 
 export interface ImportOptions extends TableDeclarations {
-  /** The code page of the files that are not Unicode. By default it is guessed. */
+  /** Of the files without a byte order mark. Default UTF-8. */
   readonly encoding?: string | undefined
   /** Makes each row of edges a node between its ends, so that rows with the same ends and type are all kept. */
   readonly edgesAsNodes?: boolean | undefined
@@ -268,12 +269,9 @@ class Importer {
     const id = this.#seen.has(idOf(file)) ? suffixedId(idOf(file), file) : idOf(file)
     if (isMarkdown(file)) {
       const bytes = this.#bytes(file)
-      const guesses: string[] = []
-      const text = decodeText(bytes, (guess) => guesses.push(guess), this.#options.encoding)
-      const stored = this.#options.encoding === undefined ? bytes : storableBytes(bytes, text)
-      const source = markdownSource(file, stored, this.#isLogseq)
+      const text = decodeText(bytes, this.#options.encoding)
+      const source = markdownSource(file, storableBytes(bytes, text), this.#isLogseq)
       if (this.#skipIfUnchanged(id, source)) return
-      for (const guess of guesses) note(guess)
       const row = readMarkdown(id, text, { isLogseq: this.#isLogseq, warn: note })
       return this.#addNode(file, operationsOf(row), { source })
     }

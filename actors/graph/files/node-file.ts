@@ -15,7 +15,7 @@ import {
   markdownSource,
   stateOf,
 } from './source-file.ts'
-import { decodeUnchecked } from '../../shared/text/encoding.ts'
+import { storedText } from './stored-text/stored-text.ts'
 import type { Attachment } from '../model.ts'
 import type { NodeFile, NodeState } from '../store/node-state.ts'
 import type { FileSource } from './source-file.ts'
@@ -48,7 +48,7 @@ export const fileHash = (state: NodeState): string => contentHash(sourceOf(state
 
 /** The text that is merged. That of a note has plain line feeds. */
 export function textOf(file: NodeFile): string {
-  return file.attachment === undefined ? bodyOf(decodeUnchecked(bytesOf(file))) : (file.content ?? '')
+  return file.attachment === undefined ? bodyOf(storedText(bytesOf(file))) : (file.content ?? '')
 }
 
 /** The reverse of `textOf`. */

@@ -7,17 +7,17 @@ import { setPageProperty } from './logseq.ts'
 import { matterOf, readMarkdown, writeYaml } from './markdown.ts'
 import { operationsOf } from './record.ts'
 import { bytesOf, idOf, stateOf } from './source-file.ts'
-import { decodeUnchecked, encodeLike } from '../../shared/text/encoding.ts'
+import { storedText, encodeLike } from './stored-text/stored-text.ts'
 import type { ParsedNode } from 'yaml'
 import type { ExportedNode } from './record.ts'
 import type { Source } from './source-file.ts'
 
-/** Undefined if the patched file would not import as the node. A code page is only a guess, so it is kept if the text fits it. */
+/** Undefined if the patched file would not import as the node. Its code page is kept if the text fits it. */
 export function patchMarkdown(node: ExportedNode, source: Source): Buffer | undefined {
   const original = nodeOf(source)
   if (isDeepStrictEqual(original, node)) return bytesOf(source)
   const pathId = idOf(source.file ?? '')
-  const raw = decodeUnchecked(bytesOf(source))
+  const raw = storedText(bytesOf(source))
   const content = raw.replace(/\r\n?/g, '\n')
   let head = content.slice(0, content.length - original.text.length)
   const isPage = source.isLogseq === true && !/^\n*---/.test(head)
@@ -38,13 +38,13 @@ export function patchMarkdown(node: ExportedNode, source: Source): Buffer | unde
 /** Gives a text the byte order mark, line endings and code page of `source`. */
 export function encodeNote(source: Source, text: string): Buffer {
   const mark = source.content?.startsWith('\ufeff') === true ? '\ufeff' : ''
-  const laidOut = mark + withLineEndingsOf(decodeUnchecked(bytesOf(source)), text)
+  const laidOut = mark + withLineEndingsOf(storedText(bytesOf(source)), text)
   return encodeLike(bytesOf(source), laidOut) ?? Buffer.from(laidOut)
 }
 
 export function nodeOf(source: Source): ExportedNode {
   const [put, ...links] = operationsOf(
-    readMarkdown(idOf(source.file ?? ''), decodeUnchecked(bytesOf(source)), source),
+    readMarkdown(idOf(source.file ?? ''), storedText(bytesOf(source)), source),
   )
   const edges = links.flatMap((link) =>
     link.op === 'put' ? [] : { type: link.type, to: link.to, properties: link.properties ?? {} },

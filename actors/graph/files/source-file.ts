@@ -7,7 +7,7 @@ import { graphTextLengthMax } from '../store/operations.ts'
 import { orgTitle } from './logseq.ts'
 import { readMarkdown } from './markdown.ts'
 import { operationsOf } from './record.ts'
-import { decodeUnchecked } from '../../shared/text/encoding.ts'
+import { storedText } from './stored-text/stored-text.ts'
 import type { Attachment, PutOperation } from '../model.ts'
 import type { NodeFile, NodeState } from '../store/node-state.ts'
 
@@ -33,18 +33,6 @@ export type FileSource = Source & { readonly file: string }
 export function markdownSource(file: string, bytes: Buffer, isLogseq: boolean): FileSource {
   const encoding = isUtf8(bytes) ? 'utf8' : 'base64'
   return { file, content: bytes.toString(encoding), encoding, isLogseq }
-}
-
-/** A source does not record its code page, so a file whose text would be guessed wrongly is stored as UTF-8. */
-export function storableBytes(bytes: Buffer, text: string): Buffer {
-  const givesText = (candidate: Buffer): boolean => {
-    try {
-      return decodeUnchecked(candidate) === text
-    } catch {
-      return false
-    }
-  }
-  return [bytes, Buffer.from(text)].find(givesText) ?? Buffer.from(`\ufeff${text}`)
 }
 
 export const attachmentOf = (bytes: Uint8Array): Attachment => ({
@@ -85,7 +73,7 @@ const parsed = new WeakMap<Source, PutOperation>()
 export function putOf(source: Source, warn: (message: string) => void = () => {}): PutOperation {
   const known = source.put ?? parsed.get(source)
   if (known !== undefined) return known
-  const row = readMarkdown(idOf(source.file ?? ''), decodeUnchecked(bytesOf(source), warn), {
+  const row = readMarkdown(idOf(source.file ?? ''), storedText(bytesOf(source)), {
     ...source,
     warn,
   })

@@ -102,7 +102,7 @@ export class FolderSync {
     graph: Graph,
     log: FeedLog,
     root: string,
-    { warn, isIgnored, isReceiving = () => false }: FolderOptions,
+    { warn, isIgnored, encoding, isReceiving = () => false }: FolderOptions & Pick<FolderParts, 'encoding'>,
   ) {
     const { signal } = this.#stopped
     const [disk, synced] = [new Disk(root), new SyncedFiles(log)]
@@ -120,6 +120,7 @@ export class FolderSync {
       warnings: new Map(),
       signal,
       isIgnored,
+      encoding,
     }
     this.#writer = new FolderWriter(this.#parts)
     this.#warn = warn

@@ -4,6 +4,7 @@ import { isAbsolute, relative, sep } from 'node:path'
 import { Fault, Mutex } from 'troupe'
 import { isSkipped } from '../files/listing.ts'
 import { messageOf } from '../validation.ts'
+import { decodeText } from '../../shared/text/encoding.ts'
 import { FolderSync } from './folder-sync.ts'
 import { SyncedFiles } from './synced-files.ts'
 import type { FeedLog } from '../store/feed-log.ts'
@@ -11,6 +12,7 @@ import type { Graph } from '../store/graph.ts'
 import type { FolderOptions, FolderStatus, PauseChoice } from './folder-sync.ts'
 
 const rootRecord = 'linked-root'
+const encodingRecord = 'linked-encoding'
 
 export class LinkedFolder {
   readonly #log: FeedLog
@@ -22,7 +24,8 @@ export class LinkedFolder {
   constructor(graph: Graph, log: FeedLog, dataFolder: string, options: FolderOptions) {
     this.#log = log
     this.#dataFolder = dataFolder
-    this.#start = (root) => new FolderSync(graph, log, root, options)
+    const encoding = (): string | undefined => log.readLocal<string>(encodingRecord)
+    this.#start = (root) => new FolderSync(graph, log, root, { ...options, encoding })
     const root = log.readLocal<string>(rootRecord)
     if (root !== undefined) this.#sync = this.#start(root)
   }
@@ -37,10 +40,19 @@ export class LinkedFolder {
     return this.#sync?.status
   }
 
-  /** Creates the folder if necessary, and resolves after the first sync. Rejects with `graph-folder-invalid`. */
-  async add(path: string): Promise<FolderStatus> {
+  /**
+   * Creates the folder if necessary, and resolves after the first sync. `encoding` is that of the notes that are not
+   * Unicode, and can be set by adding the folder again. Rejects with `graph-folder-invalid` or `option-invalid`.
+   */
+  async add(
+    path: string,
+    { encoding }: { readonly encoding?: string | undefined } = {},
+  ): Promise<FolderStatus> {
     await this.#mutex.run(async () => {
+      // Refuses an unknown name.
+      decodeText(Buffer.alloc(0), encoding)
       const root = this.#prepare(path)
+      if (encoding !== undefined) this.#log.writeLocal(encodingRecord, encoding)
       if (this.#sync !== undefined) return
       this.#log.writeLocal(rootRecord, root)
       this.#sync = this.#start(root)
@@ -68,6 +80,7 @@ export class LinkedFolder {
       this.#log.atomically(() => {
         SyncedFiles.clear(this.#log)
         this.#log.removeLocal(rootRecord)
+        this.#log.removeLocal(encodingRecord)
       })
       this.#sync = undefined
       return sync.status.path

@@ -1,12 +1,16 @@
 // Merges the new, changed, moved and deleted files of a linked folder into the graph.
+import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { Fault } from 'troupe'
 import { isLogseqFolder } from '../files/listing.ts'
-import { conflictName, fileHash, fileOf, place } from '../files/node-file.ts'
+import { conflictName, fileHash, fileOf, place, sourceOf } from '../files/node-file.ts'
 import { readAttachment } from '../files/read-file.ts'
 import { Reimport } from '../files/reimport.ts'
 import {
+  attachmentOf,
+  bytesOf,
   contentHash,
   idOf,
   isMarkdown,
@@ -15,6 +19,8 @@ import {
   stateOf,
   suffixedId,
 } from '../files/source-file.ts'
+import { storableBytes, storedEncoding } from '../files/stored-text/stored-text.ts'
+import { decodeText } from '../../shared/text/encoding.ts'
 import { randomId } from '../keys/crypto.ts'
 import { isStorageError } from '../store/database.ts'
 import { folderAuthor } from '../store/graph.ts'
@@ -50,6 +56,8 @@ export interface FolderParts {
   readonly warnings: Map<string, string>
   readonly signal: AbortSignal
   readonly isIgnored: (file: string) => boolean
+  /** The declared encoding of the notes that are not Unicode. */
+  readonly encoding: () => string | undefined
 }
 
 interface ReadFile {
@@ -78,7 +86,7 @@ export async function attempt(
     await work()
   } catch (error) {
     if (isStorageError(error) || signal.aborted) throw error
-    problems.set(file, `cannot read it: ${messageOf(error)}`)
+    problems.set(file, `cannot read it: ${messageOf(error)}${Fault.is(error) ? `. ${error.hint}` : ''}`)
   }
 }
 
@@ -173,35 +181,58 @@ export class FolderReader {
     const { disk, graph } = this.#parts
     const record = this.#survey.previous.get(found)
     const previous = record && { ...record, source: baseOf(record, graph.index.documents) }
-    const source = await this.#parse(found, previous?.source)
+    const { source, hash } = await this.#parse(found, previous?.source)
     disk.verify()
-    if (contentHash(source) !== found.hash) throw new Error('it changed while it was read')
+    if (hash !== found.hash) throw new Error('it changed while it was read')
     return { found, source, previous }
   }
 
-  /** Markdown that cannot be a note is synced like any other file. */
-  async #parse({ file, hash, size }: FoundFile, last: FileSource | undefined): Promise<FileSource> {
+  /** Markdown that cannot be a note is synced like any other file, but one that does not decode is not read at all. */
+  async #parse(
+    { file, hash, size }: FoundFile,
+    last: FileSource | undefined,
+  ): Promise<{ source: FileSource; hash: string }> {
     const { warnings, disk, graph, signal } = this.#parts
     const warn = (message: string): void => void warnings.set(file, message)
     const [path, isLogseq] = [join(disk.root, file), last?.isLogseq ?? this.#isLogseq]
     warnings.delete(file)
     if (isMarkdown(file)) {
+      const bytes = size > graphTextLengthMax ? undefined : readFileSync(path)
+      const stored = bytes && this.#storable(file, bytes, last)
       try {
-        if (size > graphTextLengthMax) throw new Error(`it has more than ${graphTextLengthMax} bytes`)
-        const source = markdownSource(file, readFileSync(path), isLogseq)
+        if (bytes === undefined || stored === undefined)
+          throw new Error(`it has more than ${graphTextLengthMax} bytes`)
+        const source = markdownSource(file, stored, isLogseq)
         putOf(source, warn)
-        return source
+        if (stored !== bytes) warn('the text is saved again as UTF-8')
+        return { source, hash: attachmentOf(bytes).hash }
       } catch (error) {
         warn(`it is synced as a file and not as a note: ${messageOf(error)}`)
       }
     }
     // The attachment keeps its name through a move, so that a new version from another device replaces it.
     const [attachment] = Object.keys(last?.put?.attachments ?? {})
-    return readAttachment(
+    const source = await readAttachment(
       graph,
       { file, isLogseq, ...(attachment !== undefined && { attachment }) },
       { path, measured: { hash, size }, author, signal },
     )
+    return { source, hash: contentHash(source) }
+  }
+
+  /**
+   * The graph writes new notes as UTF-8, so a declared encoding applies only to the other files. Without one, a file
+   * keeps the encoding in which its note is stored, because that is how the graph has written it.
+   */
+  #storable(file: string, bytes: Buffer, last: FileSource | undefined): Buffer {
+    const { graph, encoding } = this.#parts
+    const { documents } = graph.index
+    const row = last === undefined ? documents.named(idOf(file)) : undefined
+    const note = last ?? (row && sourceOf(documents.state(row.name)))
+    const stored = note === undefined || note.put !== undefined ? undefined : bytesOf(note)
+    if (stored?.equals(bytes) === true) return bytes
+    const declared = isUtf8(bytes) ? undefined : (encoding() ?? (stored && storedEncoding(stored)))
+    return storableBytes(bytes, decodeText(bytes, declared))
   }
 
   /** The records are stored with the update, so a file counts as read exactly when its edit is in the graph. */

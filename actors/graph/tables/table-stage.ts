@@ -68,7 +68,7 @@ export class TableStage {
   } {
     const notes = new Set<string>()
     const note = (text: string): void => void notes.add(text)
-    const text = withoutFence(decodeText(readFileSync(table.path), note, table.encoding))
+    const text = withoutFence(decodeText(readFileSync(table.path), table.encoding))
     let [rows, nodes] = [0, 0]
     const columns = new Set<string>()
     const { type } = table.reading

@@ -1,16 +1,16 @@
-// Reads a time series from CSV, detecting its encoding, separator, header and number and date formats.
+// Reads a time series from CSV, detecting its separator, header and number and date formats.
 import { Fault } from 'troupe'
 import { errorText } from '../../shared/error-text.ts'
 import { fromDayNumbers, parseNumber, parseTime } from '../../shared/text/cells.ts'
-import { decodeUnchecked } from '../../shared/text/encoding.ts'
+import { decodeText } from '../../shared/text/encoding.ts'
 import { announcedDelimiter, parseRows, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, totalLabel } from '../../shared/text/layout.ts'
-import { decodeBytes } from '../../shared/text/decode-bytes.ts'
 import type { CsvRow } from '../../shared/text/csv.ts'
 import type { DateOrder, DecimalMark } from '../../shared/text/cells.ts'
 
 export interface SeriesOptions {
   readonly column?: string | undefined
+  readonly encoding?: string | undefined
   readonly dates?: DateOrder | undefined
   readonly decimal?: DecimalMark | undefined
 }
@@ -27,13 +27,13 @@ export interface Point {
 const timeHeader = /^(time[ _]?stamp|date[ _]?time|time|date|ts)\b/i
 const previewRows = 50
 
-/** `note` is told of the rows that are left out. Throws `series-invalid`. */
+/** `note` is told of the rows that are left out. Throws `series-invalid` or `file-invalid`. */
 export function readSeries(
   bytes: Uint8Array,
   options: SeriesOptions = {},
   note?: (message: string) => void,
 ): Point[] {
-  const { rows: all, delimiter } = rowsOf(decode(bytes))
+  const { rows: all, delimiter } = rowsOf(decodeText(bytes, options.encoding))
   const { header, start, timeColumn, valueColumn } = layoutOf(all, options.column)
   const below = all.slice(start)
   const { footerStart, problems } = tableEnd(below, header ?? below[0]?.cells ?? [])
@@ -83,16 +83,6 @@ export function readSeries(
       )
     return { line, timestamp, atMs, value }
   })
-}
-
-function decode(bytes: Uint8Array): string {
-  try {
-    return decodeUnchecked(bytes)
-  } catch {
-    if (bytes.includes(0)) throw seriesInvalid('it is not a text file', 'Export it as CSV.')
-    // Only times and numbers are used, so wrong letters do no harm.
-    return decodeBytes(new TextDecoder('windows-1252'), bytes)
-  }
 }
 
 /** The separator that most of the first lines have. A series may have a single row, too few for `sniffCsv`. */

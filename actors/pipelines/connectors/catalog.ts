@@ -42,7 +42,7 @@ const login: Options = {
   username: setting('user name'),
   password: { ...setting('password'), isSecret: true },
 }
-const encoding = onRead('text', 'such as windows-1251; detected by default')
+const encoding = onRead('text', 'such as windows-1251; default UTF-8. A byte order mark overrides it')
 const records = onRead('text', 'the path of the list of records, such as data.items')
 const batchRows = onRead('count', 'the number of messages or changes after which a run stops reading')
 const severalFiles: Options = {
@@ -299,6 +299,7 @@ const builtIn: readonly Connector[] = [
       path: { type: 'text', summary: 'a path below the base URL' },
       search: { type: 'map', summary: 'query parameters; a list repeats its parameter', values: 'lists' },
       body: { ...onRead('map', 'JSON to send with POST instead of GET'), values: 'json' },
+      encoding,
       records,
       next: onRead('text', 'the path of the next URL or page token; detected by default'),
       paging: { ...onRead('text', 'none reads only the first page'), choices: ['auto', 'none'] },

@@ -57,7 +57,7 @@ export function fileDriver(format: FormatName): Driver<FileOptions> {
   }
 }
 
-async function listFiles(path: string): Promise<Listed[]> {
+export async function listFiles(path: string): Promise<Listed[]> {
   const folder = dirname(path)
   const pattern = basename(path)
   const names =

@@ -1,4 +1,4 @@
-// The two answers to a reader's question, which its `value-ambiguous` fault carries.
+// The answers to a reader's question, which its fault carries.
 
 export interface Answer {
   readonly label: string

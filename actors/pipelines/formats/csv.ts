@@ -7,9 +7,8 @@ import { Fault } from 'troupe'
 import { familyOf, nameList, quoteName, quoteText, scan, toText } from '../data/columns.ts'
 import { rowBytesMax } from '../data/spool.ts'
 import { typeColumns } from '../data/typing.ts'
-import { decodeFile, detectEncoding } from '../../shared/text/encoding.ts'
+import { decodeFile, encodingOfFile } from '../../shared/text/encoding.ts'
 import { bodyRows, dropEmptyColumns, findLayout, totalRowsFromEndMax } from './layout.ts'
-import { chooseEncoding, restoreWindows1252, toUtf8 } from './encoding.ts'
 import { isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
 import { tolerantOptions } from '../../shared/text/csv.ts'
 import { sniffCsv } from './csv-dialect.ts'
@@ -39,12 +38,8 @@ const usualDecimals: Readonly<Record<string, string>> = { ',': '.', ';': ',' }
 export const formulaStart = /^(\s*[=+\-@]|[\t\r])/
 
 export const csv: Format = {
-  async read(workspace, original, options) {
-    const encoding = options.encoding ?? (await detectEncoding(original, 2 * headBytes))
-    const file =
-      options.encoding === undefined && encoding === 'utf-8'
-        ? await restoreWindows1252(workspace, original, await readHead(original, encoding, headBytes))
-        : original
+  async read(workspace, file, options) {
+    const encoding = await encodingOfFile(file, options.encoding)
     const dialect = await detectDialect(workspace, file, { ...options, encoding })
     return withoutTotal(workspace, options, (settings) =>
       readDialect(workspace, file, encoding, dialect, settings),
@@ -55,7 +50,7 @@ export const csv: Format = {
     // The first reading has already reported its assumptions.
     await using scratch = new Workspace({ signal, parent: folder })
     try {
-      const encoding = await chooseEncoding(scratch, file, options)
+      const encoding = await encodingOfFile(file, options.encoding)
       const { layout, ...sniffed } = await detectDialect(scratch, file, { ...options, encoding })
       const expected = Object.entries(wanted).map(([column, value]) => ({
         index: layout.names.findIndex((name) => name === column || options.rename?.[name] === column),
@@ -109,7 +104,7 @@ async function readDialect(
     if (dialect.escape !== '' && options.escape === undefined)
       workspace.warn('A backslash is read as an escape; set escape to none if it is text')
     const standard = workspace.file('csv')
-    const text = decodeFile(file, await chooseEncoding(workspace, file, { ...options, limit: undefined }))
+    const text = decodeFile(file, encoding)
     await writeFile(standard, standardized(text, new Standardizer(dialect)), { signal: workspace.signal })
     const marks = { quote: '"', escape: '', comment: '' }
     return readDialect(
@@ -130,9 +125,9 @@ async function readDialect(
 
   const isLarge = !dialect.isPadded && (options.footerRows ?? 0) === 0 && (await stat(file)).size > headBytes
   // DuckDB would expand wildcards in the path.
-  async function readNatively(path: string, name: 'utf-8' | 'latin-1'): Promise<Table | undefined> {
+  async function readNatively(path: string): Promise<Table | undefined> {
     if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path))) return undefined
-    return convert(nativeRelation(path, name, dialect, options.limit)).catch((error: unknown) => {
+    return convert(nativeRelation(path, dialect, options.limit)).catch((error: unknown) => {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
       return undefined
     })
@@ -151,15 +146,11 @@ async function readDialect(
     return convert(await parsedRelation(workspace, path, dialect, { ...options, encoding: name }))
   }
 
-  const plain = encoding === 'utf-8' ? await readNatively(file, 'utf-8') : undefined
-  if (plain !== undefined) return plain
-  const actual = await chooseEncoding(workspace, file, options)
-  if (!isLarge || actual === 'utf-8' || options.limit !== undefined) return readTolerantly(file, actual)
-  // DuckDB refuses the bytes in which Latin-1 differs from Windows-1252.
-  const latin = actual === 'windows-1252' ? await readNatively(file, 'latin-1') : undefined
-  if (latin !== undefined) return latin
-  const copy = await toUtf8(workspace, file, actual)
-  return (await readNatively(copy, 'utf-8')) ?? readTolerantly(copy, 'utf-8')
+  if (encoding === 'utf-8') return (await readNatively(file)) ?? readTolerantly(file, encoding)
+  if (!isLarge || options.limit !== undefined) return readTolerantly(file, encoding)
+  const copy = workspace.file('csv')
+  await writeFile(copy, decodeFile(file, encoding), { signal: workspace.signal })
+  return (await readNatively(copy)) ?? readTolerantly(copy, 'utf-8')
 }
 
 async function* standardized(
@@ -233,12 +224,7 @@ function parserOptions(delimiter: string): Options {
   return { ...tolerantOptions(delimiter), max_record_size: rowBytesMax }
 }
 
-function nativeRelation(
-  file: string,
-  encoding: string,
-  { delimiter, layout }: Dialect,
-  limit: number | undefined,
-): string {
+function nativeRelation(file: string, { delimiter, layout }: Dialect, limit: number | undefined): string {
   const names = layout.names.map((_, index) => `c${index}`)
   // A repeated header, or an empty row of a single column, is left to the tolerant parser. The comparisons decide almost every row, and are much cheaper than the trim.
   const labels =
@@ -248,7 +234,7 @@ function nativeRelation(
     WHEN c0 >= '!' THEN true WHEN ${isFilledRow} THEN true ELSE ${names.length === 1 ? `error('empty row')` : 'false'} END`
   return `(FROM read_csv(${quoteText(file)}, auto_detect = false, header = false, skip = ${layout.start},
     delim = ${quoteText(delimiter)}, quote = '"', escape = '"', allow_quoted_nulls = false, hive_partitioning = false,
-    buffer_size = ${nativeBufferBytes}, encoding = '${encoding}',
+    buffer_size = ${nativeBufferBytes},
     columns = {${names.map((name) => `${name}: 'VARCHAR'`).join(', ')}})
     WHERE ${hasValue} ${limit === undefined ? '' : `LIMIT ${limit}`})`
 }

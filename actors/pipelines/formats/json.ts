@@ -6,16 +6,14 @@ import { exactDigits, isRecord, parseDataJson, rowDecoder, valueAt } from '../da
 import { messageOf } from '../data/libraries.ts'
 import { RecordWriter } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
-import { decodeFile, detectEncoding, readText } from '../../shared/text/encoding.ts'
+import { decodeFile, encodingOfFile, readText } from '../../shared/text/encoding.ts'
 import { checkDocumentSize, documentBytesMax } from './format.ts'
-import { chooseEncoding } from './encoding.ts'
 import { regularLines } from './regular-json-lines.ts'
 import type { Row, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Format, FormatOptions } from './format.ts'
 
 const sampleLines = 200
-const headBytes = 512 * 1024
 /** Smaller files are not worth a second way of reading. */
 const nativeBytesMin = 256 * 1024
 
@@ -105,21 +103,17 @@ async function readRecords(
   options: FormatOptions,
   expectsLines: boolean,
 ): Promise<Table> {
+  const encoding = await encodingOfFile(file, options.encoding)
   // DuckDB checks the encoding of the rest of the file itself.
   const mayBeNative =
-    options.limit === undefined &&
-    (await stat(file)).size > nativeBytesMin &&
-    (options.encoding ?? (await detectEncoding(file, headBytes))) === 'utf-8'
-  let encoding = mayBeNative ? undefined : await chooseEncoding(workspace, file, options)
-  const head = await headOf(file, encoding ?? 'utf-8').catch(async () =>
-    headOf(file, (encoding ??= await chooseEncoding(workspace, file, options))),
-  )
+    options.limit === undefined && encoding === 'utf-8' && (await stat(file)).size > nativeBytesMin
+  const head = await headOf(file, encoding)
   const [first = '', second] = head
   if (first === '' && expectsLines) workspace.warn('The file is empty, so it has no rows')
   const hasLines = expectsLines
     ? !/^\[|^\{$/.test(first) || (first.endsWith(']') && second?.startsWith('[') === true)
     : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
-  if (hasLines && encoding === undefined) {
+  if (hasLines && mayBeNative) {
     const { relation, plans = [] } =
       (await regularLines(file, head, workspace.signal, options.fieldNames)) ?? {}
     // The slower reader adds a declared column that the file lacks, and rejects a line that is not JSON.
@@ -132,7 +126,6 @@ async function readRecords(
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
     }
   }
-  encoding ??= await chooseEncoding(workspace, file, options)
   const writer = new RecordWriter(workspace)
   if (hasLines) {
     let number = 0

@@ -26,7 +26,11 @@ export async function readDefinition(file: string): Promise<unknown> {
     })
   }
   await checkDocumentSize(file)
-  if (!/\.m?[jt]s$/.test(file)) return readText(file)
+  if (!/\.m?[jt]s$/.test(file))
+    return readText(file).catch((error: unknown) => {
+      if (!Fault.is(error)) throw error
+      throw new Fault('file-invalid', `${file}: ${error.message}`, { hint: 'Save it as UTF-8.' })
+    })
   try {
     const module = (await import(pathToFileURL(file).href)) as { default?: unknown; pipeline?: unknown }
     return JSON.parse(JSON.stringify(module.default ?? module.pipeline ?? null))

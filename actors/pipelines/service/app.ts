@@ -16,6 +16,7 @@ import { runCommands } from './run-commands.ts'
 import { addWebhookRoute, webhookCommand } from './webhooks.ts'
 import { parseAlertTargets } from '../../shared/alerts/targets.ts'
 import { join } from 'node:path'
+import type { PipelineState } from '../orchestration/pipeline-state.ts'
 import type { App } from 'troupe'
 import type { EventExport } from '../execution/environment.ts'
 
@@ -56,6 +57,11 @@ export const app: App = defineApp({
           'the uploaded files, reports and stored rows of pipelines; set pipelines.backup=true to include them',
       }))
       .filter(({ path }) => !path.startsWith('s3:')),
+  async checkState(type, state, { config: { files }, dataDirs }) {
+    if (type !== 'pipeline') return []
+    const roots = typeof files === 'string' ? [files] : dataDirs.map((folder) => join(folder, 'files'))
+    return (await import('./stored-files-check.ts')).undecodableSources(state as PipelineState, roots)
+  },
   start(context) {
     const { config, dataDir, cluster, log } = context
     const { exports = [], artifacts, alerts } = config

@@ -20,6 +20,8 @@ import { ErDiagram } from './er-diagram.tsx'
 import { FileTable, UploadForm } from './files.tsx'
 import { WithProject } from './project.tsx'
 import { RowsTable } from './rows-table.tsx'
+import { Question } from './question.tsx'
+import type { Endpoint } from '../definition/pipeline.ts'
 import type { ReactNode } from 'react'
 import type { Preview, SourceTable } from '../execution/inspect.ts'
 import type { ConnectionView } from '../service/connector-commands.ts'
@@ -120,7 +122,7 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
           </Card>
         </Grid>
       )}
-      {source !== '' && <Source key={source} project={project} text={source} />}
+      {source !== '' && <Source key={source} project={project} text={source} explore={explore} />}
       {edited && (
         <ConnectionDialog project={project} connection={edited} onClose={() => setEdited(undefined)} />
       )}
@@ -128,15 +130,23 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
   )
 }
 
-function endpointOf(text: string): unknown {
+function endpointOf(text: string): Endpoint {
   try {
-    return parseJson(text)
+    return parseJson(text) as Endpoint
   } catch {
     return { path: text }
   }
 }
 
-function Source({ project, text }: { project: string; text: string }): ReactNode {
+function Source({
+  project,
+  text,
+  explore,
+}: {
+  project: string
+  text: string
+  explore: (source: Endpoint) => void
+}): ReactNode {
   const schema = useCommand<SourceTable[]>('connector schema', { project, source: endpointOf(text) })
   const [selected, select] = useState<string>()
   const table = schema.data?.find(({ name }) => name === selected) ?? schema.data?.[0]
@@ -150,6 +160,12 @@ function Source({ project, text }: { project: string; text: string }): ReactNode
       <Card title="Schema" flush>
         <Loaded query={schema}>{(tables) => <ErDiagram tables={tables} onSelect={select} />}</Loaded>
       </Card>
+      <Question
+        project={project}
+        source={endpointOf(text)}
+        fault={schema.error}
+        onAnswer={(options) => explore({ ...endpointOf(text), ...options })}
+      />
       {rejected && <Notice tone="warn">Some rows cannot be read: {rejected.reason}</Notice>}
       {table && (
         <Card title={`First rows of ${table.name}`} flush>

@@ -23,6 +23,9 @@ import { forPage } from './hints.ts'
 import { ConnectionDialog } from './connection-dialog.tsx'
 import { RunDag } from './dag.tsx'
 import { Downloads } from './files.tsx'
+import { Question } from './question.tsx'
+import type { Answer } from '../data/question.ts'
+import type { PipelineDetails } from '../service/pipeline-commands.ts'
 import { RevisionCard } from './request-form.tsx'
 import { RowsTable } from './rows-table.tsx'
 import { Status, toneOf } from './status.tsx'
@@ -84,6 +87,9 @@ function Run({
         <Notice tone="bad">
           {run.fault.message}. {forPage(run.fault.hint)}
         </Notice>
+      )}
+      {run.status === 'failed' && isLatest && can('editor') && (
+        <SourceQuestion run={run} pipeline={pipeline} />
       )}
       {run.fault?.code === 'connector-failed' && can('owner') && (
         <FailedConnection run={run} pipeline={pipeline} />
@@ -147,6 +153,27 @@ function Run({
       </details>
     </Stack>
   )
+}
+
+/** Saves the answer to a source's question as a new version, and reruns. */
+function SourceQuestion({ run, pipeline }: { run: RunView; pipeline: Pipeline }): ReactNode {
+  const { project, pipeline: name } = run
+  const { name: task = '', fault } = run.tasks.find(({ status }) => status === 'failed') ?? {}
+  const source = pipeline.tasks[task]?.read
+  async function answer(options: Answer['options']): Promise<void> {
+    const { text, version } = await call<PipelineDetails>('pipeline show', { project, name })
+    const definition = (await import('yaml')).parseDocument(text)
+    for (const [option, value] of Object.entries(options))
+      definition.setIn(['tasks', task, 'read', option], value)
+    await call('pipeline save', {
+      project,
+      definition: definition.toString({ lineWidth: 0 }),
+      baseVersion: version,
+      message: `Set ${Object.keys(options).join(', ')} of ${task}`,
+    })
+    await call('pipeline rerun', targetOf(run))
+  }
+  return source && <Question project={project} source={source} fault={fault} onAnswer={answer} />
 }
 
 /** Leads from a failure such as a refused password to the connection that the task has used. */

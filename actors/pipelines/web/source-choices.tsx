@@ -1,9 +1,10 @@
 // What the user decides about each source before a model sees it: a series, a reader's questions, and hidden columns.
-import { Button, Field, Notice, Row, Stack } from 'troupe/inspector'
+import { Field, Notice, Row, Stack } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
 import { useState } from 'react'
 import { answersOf } from '../data/question.ts'
 import { fitsPattern, generatedFileColumn, hasDateInName, seriesPattern } from '../definition/file-names.ts'
+import { Question } from './question.tsx'
 import type { ReactNode } from 'react'
 import type { Endpoint } from '../definition/pipeline.ts'
 import type { SourceTable } from '../execution/inspect.ts'
@@ -101,13 +102,7 @@ function Tables(props: TablesProps): ReactNode {
     return (
       <Stack>
         <Notice tone="warn">{error.message}</Notice>
-        <Row>
-          {answersOf(error).map(({ label, options }) => (
-            <Button key={label} onClick={() => choose(id, options)}>
-              {label}
-            </Button>
-          ))}
-        </Row>
+        <Question project={project} source={read} fault={error} onAnswer={(options) => choose(id, options)} />
       </Stack>
     )
   if (tables === undefined) return <p className="muted">Reading the columns of {id}…</p>

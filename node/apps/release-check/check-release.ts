@@ -46,6 +46,8 @@ export interface CheckedStore extends Durability {
 export interface CheckOptions {
   readonly clock: Clock
   readonly signal?: AbortSignal | undefined
+  /** Returns further warnings about a stored entity. */
+  readonly checkState?: ((type: string, state: unknown) => Promise<readonly string[]>) | undefined
   readonly progress?: ((paths: number) => void) | undefined
 }
 
@@ -82,16 +84,18 @@ interface TypeCheck {
 class ReleaseCheck {
   readonly #definitions: Definitions
   readonly #clock: Clock
+  readonly #checkState: CheckOptions['checkState']
   readonly #types = new Map<string, TypeCheck>()
   /** The first segments of the apps' declared roots. */
   readonly #roots: ReadonlySet<string>
   /** An actor that an app spawns can have any path, so data without a type may belong to it. */
   readonly #spawnsActors: boolean
 
-  constructor(definitions: Definitions, { clock }: CheckOptions) {
+  constructor(definitions: Definitions, { clock, checkState }: CheckOptions) {
     const apps = loadedApps(definitions)
     this.#definitions = definitions
     this.#clock = clock
+    this.#checkState = checkState
     this.#roots = new Set(
       apps.flatMap(({ singletons, perNode }) => [...singletons.keys(), ...perNode.keys()].map(typeOf)),
     )
@@ -183,6 +187,7 @@ class ReleaseCheck {
     await this.#checkPending(definition, id, replay.deliveryState)
     if (!replay.hasData) return
     found.entities++
+    for (const warning of (await this.#checkState?.(definition.name, replay.state)) ?? []) found.note(warning)
     // A dormant entity's random default differs each time, until the entity is converted.
     const isRandom = async (): Promise<boolean> =>
       payloadDigest((await readEntity(store, entity, head)).state) !== payloadDigest(replay.state)

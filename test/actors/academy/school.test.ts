@@ -181,9 +181,7 @@ test('a repeated key and a guessed code page in a world file get a message', asy
   )
   const valid = "{ exits: { name: 'plaza' }, name: 'Café', description: 'name: { // x' }"
   expect((await put(valid)).warnings).toEqual([])
-  expect((await put({ base64: Buffer.from(valid, 'latin1').toString('base64') })).warnings).toEqual([
-    expect.stringContaining('windows-1252'),
-  ])
+  await expect(put({ base64: Buffer.from(valid, 'latin1').toString('base64') })).rejects.toThrow('not UTF-8')
 })
 
 test("an imported avatar keeps its memory, and its timers follow the node's clock", async () => {

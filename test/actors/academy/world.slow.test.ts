@@ -117,7 +117,7 @@ test.each([
   ['{"name":"rose"}', /"description" is missing/],
   ['{"nmae":"rose"}', /"nmae" is not one of the fields/],
   [JSON.stringify({ ...rose, count: 1e9 }), /"count" must be a whole number/],
-  ['"\u00ce\u00b1é"', /partly UTF-8/],
+  ['"\u00ce\u00b1é"', /not UTF-8/],
 ])('a bad entity names the cause: %s', (text, error) => {
   expect(() => parseEntity('item', Buffer.from(text, 'latin1'), 'a.json')).toThrow(error)
 })

@@ -69,6 +69,8 @@ test('reads tables as spreadsheets save them, and continues after a bad row', as
       ),
       'more.jsonl': '{"id":9007199254740993}\n{broken\n',
     }),
+    undefined,
+    { encoding: 'windows-1252' },
   )
   expect(report).toMatchObject({ added: 2, edges: 1 })
   expect(report.problems.map(({ file }) => file)).toEqual([

@@ -198,14 +198,50 @@ test('a rename changes nothing but the links, in any code page', async () => {
   const polish = (name: string) => Buffer.from(`Za\xbf\xf3\xb3\xe6 g\xea\x9cl\xb9 [[${name}]]\n`, 'latin1')
   const listed = (name: string) =>
     `---\nl:\n  - "[[${name}]]" # keep this\n---\n[it][ref]\n\n[ref]: ${name}.md\n`
-  const { a, right, converge } = await linkedPair({
-    'Old.md': 'x',
-    'pl.md': polish('Old'),
-    'l.md': listed('Old'),
-  })
+  const { a, right, converge } = await linkedPair(
+    {
+      'Old.md': 'x',
+      'pl.md': polish('Old'),
+      'l.md': listed('Old'),
+    },
+    'windows-1252',
+  )
   renameNode(a.graph, 'Old', 'New')
   expect(await converge()).toMatchObject({ 'l.md': listed('New') })
   expect(fs.readFileSync(join(right, 'pl.md'))).toEqual(polish('New'))
+})
+
+test('reports a note that does not decode, keeps its node, and reads it once it has an encoding', async () => {
+  const { a, b, left, converge } = await linkedPair({ 'old.md': 'Fine\n', 'moved.md': 'Also fine\n' })
+  // М and Ж, which the stored bytes alone would give as Ì and Æ.
+  const [short, long] = [Buffer.from('cc3bc60a', 'hex'), Buffer.from('cceef1eae2e00a', 'hex')]
+  write(left, 'old.md', short)
+  write(left, 'new.md', long)
+  move(left, 'moved.md', 'there.md')
+  write(left, 'there.md', long)
+  const texts = (device) =>
+    ['old', 'new', 'moved', 'there'].map((id) =>
+      device.graph.index.typeOf(id) === undefined ? undefined : device.graph.get(id).text,
+    )
+  for (let pass = 0; pass < 2; pass++) {
+    const { problems } = await a.folder.sync()
+    const refused = problems.filter(({ problem }) => /not UTF-8.*encoding/.test(problem))
+    expect(refused.map(({ file }) => file).toSorted()).toEqual(['new.md', 'old.md', 'there.md'])
+    expect(texts(a)).toEqual(['Fine\n', undefined, 'Also fine\n', undefined])
+  }
+  expect(fs.readFileSync(join(left, 'old.md'))).toEqual(short)
+  await a.folder.add(left, { encoding: 'windows-1251' })
+  await converge()
+  for (const device of [a, b]) expect(texts(device)).toEqual(['М;Ж\n', 'Москва\n', undefined, 'Москва\n'])
+  expect([read(left, 'old.md'), fs.readFileSync(join(left, 'new.md'))]).toEqual(['М;Ж\n', long])
+})
+
+test('a note that is stored in a code page can be edited on a device without an encoding', async () => {
+  const bytes = Buffer.from('cceef1eae2e00a', 'hex')
+  const { a, right, converge } = await linkedPair({ 'a.md': bytes }, 'windows-1251')
+  write(right, 'a.md', Buffer.concat([bytes, bytes]))
+  await converge()
+  expect(a.graph.get('a').text).toBe('Москва\nМосква\n')
 })
 
 test('writes nothing outside the folder, and refuses a second folder and the data folder', async () => {

@@ -17,11 +17,11 @@ export function move(root: string, from: string, to: string) {
 }
 
 /** Two linked devices that exchange updates only in `converge`. */
-export async function linkedPair(files: Record<string, string | Uint8Array>) {
+export async function linkedPair(files: Record<string, string | Uint8Array>, encoding?: string) {
   const { devices, settle } = await trio()
   const [a, b] = devices
   const [left, right] = [folderWith(files), folderWith()]
-  await a.folder.add(left)
+  await a.folder.add(left, { encoding })
   settle()
   await b.folder.add(right)
   const converge = async () => {

@@ -19,7 +19,7 @@ test.each([
 
 test.each([
   ['', 'it is empty'],
-  ['PK\u0003\u0004\u0000', 'not a text file'],
+  ['PK\u0003\u0004\u0000', 'not UTF-8 text'],
   ['timestamp,a,b\n1,2,3', 'no column "value"'],
   ['timestamp,value\n1,2,5', 'line 2 has more cells'],
   ['timestamp,value\n2025-02-30,1', '"2025-02-30" in line 2'],

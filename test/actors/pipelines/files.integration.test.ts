@@ -18,8 +18,6 @@ test.each(
   Object.entries({
     'a BOM and mixed line ends': `\uFEFF${clean.replace('\n', '\r\n')}`,
     'UTF-16 and tabs': Buffer.from(`\uFEFF${clean.replaceAll(',', '\t')}`, 'utf16le'),
-    'UTF-16BE without a BOM': Buffer.from(clean, 'utf16le').swap16(),
-    'Windows-1252': Buffer.from(clean, 'latin1'),
     'title and empty rows': `Sales, by city\nExported:,2024-03-01,,\n\n${clean.replaceAll('\n', '\n,,,\n  \n')}`,
     'a sep line and trailing separators': `sep=|\n${clean.replaceAll(',', '|').replaceAll('\n', '|\n')}`,
     'a repeated header': clean.replace('\n10115', '\nzip,city,amount,day\n10115'),
@@ -35,7 +33,9 @@ test.each(
 })
 
 test('reads Windows-1251, and a single column of decimal commas', async () => {
-  expect((await read(Buffer.from('c3eef0eee40accEEf1eae2e0', 'hex'))).rows).toEqual([{ Город: 'Москва' }])
+  expect(
+    (await read(Buffer.from('c3eef0eee40accEEf1eae2e0', 'hex'), { encoding: 'windows-1251' })).rows,
+  ).toEqual([{ Город: 'Москва' }])
   expect((await read('price\n1,5\n2,05\n')).rows).toEqual([{ price: 1.5 }, { price: 2.05 }])
 })
 
@@ -57,7 +57,7 @@ test.each(['utf8', 'latin1'] as const)(
   'takes the last row of a large %s file into account',
   async (encoding) => {
     const content = `Title\n\nzip,n,day,late,pad\n${`1,2,01/02/2024,,${'x'.repeat(300)}\n`.repeat(2100)}007,2.125,13/02/2024,5,Köln\n`
-    const { rows } = await read(Buffer.from(content, encoding))
+    const { rows } = await read(Buffer.from(content, encoding), { encoding })
     expect(rows).toHaveLength(2101)
     expect(rows[0]).toMatchObject({ zip: '1', n: 2, day: '2024-02-01', late: null })
     expect(rows.at(-1)).toEqual({ zip: '007', n: 2.125, day: '2024-02-13', late: 5, pad: 'Köln' })
@@ -80,7 +80,6 @@ test.each([
   ['a.csv', 'id,x\n1,5\n2,N/A', '"N/A", which are read as null'],
   ['a.csv', 'id,x\n1,13/02/2024\n2,02/13/2024', 'such as "02/13/2024"'],
   ['a.csv', 'id,x\na,1\nSubtotal,1\nb,2', '"Subtotal" is read as data'],
-  ['a.csv', Buffer.from('id,x\n1,Köln', 'latin1'), 'read as windows-1252'],
   ['a.json', '{"data":{"orders":[{"a":1}]}}', 'set records to "data.orders"'],
   ['a.jsonl', '', 'is empty'],
   ['a.json', '{"id":1,"items":[{"a":1}]}', 'ignoring "id"'],
@@ -146,9 +145,9 @@ test('rejects rows of the wrong width or type, with reasons', async () => {
 test.each([
   ['a.csv', '', 'no header'],
   ['a.csv', 'a,b\n1,"open', 'Quote Not Closed'],
-  ['a.csv', 'PK\u0003\u0004', 'not text'],
+  ['a.csv', 'PK\u0003\u0004\u0014\u0000', 'not UTF-8 text'],
   ['a.csv', '<!DOCTYPE html>\n<p>Sign in</p>', 'HTML'],
-  ['a.csv', Buffer.concat([Buffer.from('a\ncafé\n'), Buffer.from('café\n', 'latin1')]), 'only partly UTF-8'],
+  ['a.csv', Buffer.concat([Buffer.from('a\ncafé\n'), Buffer.from('café\n', 'latin1')]), 'not UTF-8'],
   ['a.json', '[{"a": 1},]', 'not valid JSON'],
   ['a.json', '[NaN,]', 'not valid JSON'],
   ['a.csv.gz', Buffer.from('1f8b0800', 'hex'), 'a.csv.gz: The file cannot be unpacked'],
@@ -369,23 +368,13 @@ test('rejects a JSON line with half of a surrogate pair', async () => {
   expect(rejected).toEqual([{ reason: expect.stringContaining('surrogate'), row: '{"a":"\\ud83d"}' }])
 })
 
-test('restores Windows-1252 that was converted as Latin-1, and no other text', async () => {
-  const bytes = Buffer.from('a,b\nd\x92Estournel \x96 ch\xE2teau,\x80 x', 'latin1')
-  const converted = bytes.toString('latin1')
-  expect(await read(converted)).toMatchObject({
-    rows: (await read(bytes)).rows,
-    logs: [expect.stringContaining('set encoding to utf-8')],
-  })
-  expect((await read(converted, { encoding: 'utf-8' })).rows[0].b).toBe('\u0080 x')
-  expect((await read(`${converted}\nя,x`)).rows[0].b).toBe('\u0080 x')
-})
-
 test.each(['a.csv', 'a.jsonl'])('reads Windows-1252 that begins late in a large %s', async (name) => {
   const values = [...Array.from({ length: 1200 }, () => 'x'.repeat(500)), 'Müller £', '€ d’or']
   const lines =
     name === 'a.csv' ? ['n,v', ...values.map((v) => `1,${v}`)] : values.map((v) => JSON.stringify({ v }))
   const bytes = Buffer.from(lines.join('\n').replace('€', '\x80').replace('’', '\x92'), 'latin1')
-  expect((await read(bytes, {}, name)).rows.map(({ v }) => v)).toEqual(values)
+  await expect(read(bytes, {}, name)).rejects.toThrow('not UTF-8')
+  expect((await read(bytes, { encoding: 'windows-1252' }, name)).rows.map(({ v }) => v)).toEqual(values)
 })
 
 test.each([

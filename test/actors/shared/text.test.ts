@@ -1,4 +1,5 @@
 // One table of files against every app that reads text: all must get the same values.
+import { isAscii, isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough, Readable } from 'node:stream'
@@ -7,9 +8,11 @@ import { parseEntity } from '../../../actors/academy/world/entity-schema.ts'
 import { readSeries } from '../../../actors/healing/csv/series-file.ts'
 import { readLines } from '../../../actors/ledger/verify/lines.ts'
 import { redactStream } from '../../../actors/pipelines/local/filters.ts'
-import { decodeText, detectEncoding, encodeLike } from '../../../actors/shared/text/encoding.ts'
+import { encodeLike, storedText } from '../../../actors/graph/files/stored-text/stored-text.ts'
+import { decodeStream, decodeText } from '../../../actors/shared/text/encoding.ts'
+import { seededRandom } from '../../differential/values.ts'
 import { folderWith, open } from '../graph/support.ts'
-import { project } from '../pipelines/fixtures.ts'
+import { api, project } from '../pipelines/fixtures.ts'
 
 /** Encodes with a single-byte code page, by inverting its decoder. */
 function encode(text: string, encoding: string): Buffer {
@@ -21,26 +24,16 @@ function encode(text: string, encoding: string): Buffer {
 }
 
 const russian = ['Лев', 'Анна Каренина', 'Москва']
-const encodings: [name: string, titles: string[], encode: (text: string) => Buffer][] = [
+const encodings: [name: string, titles: string[], encode: (text: string) => Buffer, encoding?: string][] = [
   ['UTF-8', ['東京', 'Лев', 'Zoë'], (text) => Buffer.from(text)],
   ['UTF-8 with a mark', russian, (text) => Buffer.from(`\ufeff${text}`)],
   ['UTF-16LE', russian, (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['UTF-16BE', russian, (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-  ['UTF-16 without a mark', russian, (text) => Buffer.from(text, 'utf16le')],
-  ['Windows-1251', russian, (text) => encode(text, 'windows-1251')],
-  ['Windows-1251 with short words', ['Лев', 'Ян', 'Ия'], (text) => encode(text, 'windows-1251')],
-  ['Windows-1252', ['Zoë', 'Müller', 'café'], (text) => encode(text, 'windows-1252')],
-  [
-    'Windows-1252 that is valid UTF-8',
-    ['NESCAFÉ® Gold', 'Tea', 'Gruß“'],
-    (text) => encode(text, 'windows-1252'),
-  ],
-  [
-    'Windows-1252 that is partly valid UTF-8',
-    ['„Spaß“', 'Gruß“', 'Tee'],
-    (text) => encode(text, 'windows-1252'),
-  ],
-  ['Windows-1252 without ASCII letters', ['ÅÄÖ', 'ÉÈÀ', 'àéè'], (text) => encode(text, 'windows-1252')],
+  ['UTF-16 without a mark', russian, (text) => Buffer.from(text, 'utf16le'), 'utf-16le'],
+  ['a mark and another declared encoding', russian, (text) => Buffer.from(`\ufeff${text}`), 'windows-1251'],
+  ['Windows-1251', russian, (text) => encode(text, 'windows-1251'), 'windows-1251'],
+  ['Windows-1251 with single letters', ['М', 'Ж', 'М'], (text) => encode(text, 'windows-1251'), 'cp1251'],
+  ['Windows-1252', ['„Spaß“', 'NESCAFÉ®', '€ café'], (text) => encode(text, 'windows-1252'), 'windows-1252'],
 ]
 
 const header = ['id', 'title', 'timestamp', 'value']
@@ -70,10 +63,11 @@ const layouts: [name: string, text: string][] = [
 
 describe.each([
   ...encodings.map(
-    ([name, titles, bytes]) => [name, titles, bytes(csv([header, ...rowsOf(titles)]))] as const,
+    ([name, titles, bytes, encoding]) =>
+      [name, titles, bytes(csv([header, ...rowsOf(titles)])), encoding] as const,
   ),
-  ...layouts.map(([name, text]) => [name, russian, Buffer.from(text)] as const),
-])('a table with %s', (_, titles, bytes) => {
+  ...layouts.map(([name, text]) => [name, russian, Buffer.from(text), undefined] as const),
+])('a table with %s', (_, titles, bytes, encoding) => {
   const expected = rowsOf(titles).map(([id, title, timestamp, value]) => ({
     id,
     title,
@@ -82,83 +76,108 @@ describe.each([
   }))
 
   test('is read by pipelines', async () => {
-    const read = await project({ 'a.csv': bytes }).read({ path: 'a.csv' })
+    const read = await project({ 'a.csv': bytes }).read({ path: 'a.csv', encoding })
     expect(read.rejected).toEqual([])
     expect(read.rows).toMatchObject(expected.map(({ id, title, value }) => ({ id, title, value })))
   })
 
   test('is imported into a graph', async () => {
     const device = await open()
-    const report = await device.import(join(folderWith({ 'a.csv': bytes }), 'a.csv'))
+    const report = await device.import(join(folderWith({ 'a.csv': bytes }), 'a.csv'), undefined, { encoding })
     expect(report).toMatchObject({ added: expected.length, problems: [] })
     for (const { id, title, value } of expected)
       expect(device.graph.get(id)).toMatchObject({ title, properties: { value } })
   })
 
   test('is read as a time series', () => {
-    expect(readSeries(bytes)).toMatchObject(expected.map(({ atMs, value }) => ({ atMs, value })))
+    expect(readSeries(bytes, { encoding })).toMatchObject(
+      expected.map(({ atMs, value }) => ({ atMs, value })),
+    )
   })
 })
 
-test.each(encodings)('the academy reads an entity file in %s', (_, [name], bytes) => {
+const unicode = encodings.filter((each) => each[3] === undefined)
+
+test.each(unicode)('the academy reads an entity file in %s', (_, [name], bytes) => {
   const file = bytes(JSON.stringify({ name: 'Garden', description: name }))
   expect(parseEntity('location', file, 'a.json')).toMatchObject({ description: name })
 })
 
-test.each(encodings.filter(([name]) => name.startsWith('UTF')))(
-  'the ledger reads lines in %s',
-  async (_, titles, bytes) => {
-    expect(await Array.fromAsync(readLines(ReadableStream.from([bytes(titles.join('\n'))])))).toEqual(titles)
-  },
-)
-
-test.each([
-  ['koi8-r', 'Анна Каренина, Москва, Петербург'],
-  ['ibm866', 'Анна Каренина, Москва, Петербург'],
-  ['windows-1253', 'Αθήνα, Θεσσαλονίκη, Πάτρα, Ηράκλειο'],
-  ['windows-1255', 'ירושלים, חיפה, אשדוד, נתניה, רחובות'],
-])('refuses %s instead of guessing', (encoding, text) => {
-  expect(() => decodeText(encode(text, encoding))).toThrow(/encoding is unknown/)
+test.each(unicode)('the ledger reads lines in %s', async (_, titles, bytes) => {
+  expect(await Array.fromAsync(readLines(ReadableStream.from([bytes(titles.join('\n'))])))).toEqual(titles)
 })
 
-test('refuses a double-byte code page, and UTF-8 mixed with another encoding', () => {
-  const shiftJis = Buffer.from('938c8b9e93732c91e58de3957b', 'hex')
-  expect(() => decodeText(shiftJis)).toThrow(/UTF-8/)
-  expect(() => decodeText(Buffer.concat([Buffer.from('Zoë,'), encode('café', 'latin1')]))).toThrow(/partly/)
+test('a stream gives the text or the refusal of its whole bytes, wherever its pieces end', async () => {
+  const random = seededRandom(1)
+  const pick = (list) => list[Math.floor(random() * list.length)]
+  const outcomes = new Set()
+  for (let round = 0; round < 2_000; round++) {
+    const text = Array.from({ length: pick([0, 1, 3, 8]) }, () =>
+      pick(['a', ';\n', 'М', 'Ж', 'ё', '№']),
+    ).join('')
+    const [bytes, actual] = pick([
+      [Buffer.from(text), 'utf-8'],
+      [Buffer.from(`\ufeff${text}`), 'marked'],
+      [Buffer.from(`\ufeff${text}`, 'utf16le'), 'marked'],
+      [encode(text, 'windows-1251'), 'windows-1251'],
+    ])
+    const declared = pick(['utf-8', 'windows-1251'])
+    const pieces = []
+    for (let start = 0; start < bytes.length; start += pieces.at(-1).length)
+      pieces.push(bytes.subarray(start, start + pick([1, 2, 5])))
+    const whole = await Promise.try(() => decodeText(bytes, declared)).catch(({ code }) => code)
+    const streamed = Array.fromAsync(decodeStream(Readable.from(pieces), declared))
+    expect(
+      await streamed.then(
+        (parts) => parts.join(''),
+        ({ code }) => code,
+      ),
+    ).toBe(whole)
+    // Bytes of a code page that are also valid UTF-8 cannot be told from it.
+    if (actual === 'windows-1251' && isUtf8(bytes) && !isAscii(bytes)) continue
+    expect(whole).toBe(isAscii(bytes) || [declared, 'marked'].includes(actual) ? text : 'file-invalid')
+    outcomes.add(whole === text)
+  }
+  expect(outcomes.size).toBe(2)
 })
 
-test('reads Western words between any quotation marks, and says that the code page is a guess', () => {
+test('names the cause of a refusal, and both remedies', () => {
+  const hint = expect.stringMatching(/Save it as UTF-8.*set encoding/)
+  const refusal = (message) => expect.objectContaining({ hint, message: expect.stringContaining(message) })
+  expect(() => decodeText(Buffer.from('id', 'utf16le'))).toThrow(refusal('not UTF-8'))
+  expect(() => decodeText(Buffer.from('Москва'), 'windows-1251')).toThrow(refusal('is UTF-8, but'))
+  expect(() => decodeText(Buffer.from('id'), 'ansi')).toThrow('no encoding "ansi"')
+})
+
+test('an API is read as UTF-8 or in its declared encoding, whatever its charset', async () => {
+  let body = Buffer.from('[{"city":"Köln"}]')
+  const url = await api((_, response) => {
+    response.writeHead(200, { 'content-type': 'application/json; charset=iso-8859-1' }).write(body)
+    return ''
+  })
+  const read = async (encoding?) => (await project().read({ connector: 'http', url, encoding })).rows
+  expect(await read()).toEqual([{ city: 'Köln' }])
+  body = encode(body.toString(), 'windows-1252')
+  await expect(read()).rejects.toThrow('not UTF-8')
+  expect(await read('windows-1252')).toEqual([{ city: 'Köln' }])
+})
+
+test('stored notes keep Western words between any quotation marks', () => {
   const words = 'Spaß süß Größe CAFÉ JOSÉ MENÜ PERÚ MALMÖ É café voilà ÅÄÖ æøå äöüß áéíóú àéèù'.split(' ')
   for (const word of words) {
     for (const form of ['„_“', '“_”', '«_»', '«\u00A0_\u00A0»', '„_“…', '“_…”', '‘_’']) {
       const text = `id;w\n1;${form.replace('_', word)}\n`
-      const notes: string[] = []
-      expect(decodeText(encode(text, 'windows-1252'), (note) => notes.push(note))).toBe(text)
-      expect(notes).toEqual([expect.stringContaining('windows-1252')])
+      expect(storedText(encode(text, 'windows-1252'))).toBe(text)
     }
   }
 })
 
-test('keeps short texts in UTF-8 and Windows-1251', () => {
+test('stored notes keep short texts in UTF-8 and Windows-1251', () => {
   const cyrillic = 'дед ешь пиво как Вика май район Йемен серйозно цех ООО'.split(' ')
-  for (const word of cyrillic) expect(decodeText(encode(word, 'windows-1251'))).toBe(word)
+  for (const word of cyrillic) expect(storedText(encode(word, 'windows-1251'))).toBe(word)
   const others =
     'Və Gəncə IAȘI THƠ Nguyễn HAWAIʻI TNFα 10kΩ CAFÉ KOŠ XLх app内 kɔ NESCAFɮ,é CAFE\u0301'.split(' ')
-  for (const word of [...cyrillic, ...others]) expect(decodeText(Buffer.from(word))).toBe(word)
-})
-
-test('judges a file alike wherever its pieces end', async () => {
-  const cases: [Buffer, string][] = [
-    [encode('CAFÉ® x', 'windows-1252'), 'windows-1252'],
-    [encode(`Spaß“${' '.repeat(70_000)}„Spaß“`, 'windows-1252'), 'windows-1252'],
-    [Buffer.from(`CAFɮ${' '.repeat(70_000)}é`), 'utf-8'],
-  ]
-  for (const [bytes, encoding] of cases) {
-    for (let length = 65_530; length <= 65_536; length++) {
-      const folder = folderWith({ 'a.txt': Buffer.concat([Buffer.alloc(length, ' '), bytes]) })
-      expect(await detectEncoding(join(folder, 'a.txt'))).toBe(encoding)
-    }
-  }
+  for (const word of [...cyrillic, ...others]) expect(storedText(Buffer.from(word))).toBe(word)
 })
 
 test('keeps the code page of an edited file that is also valid UTF-8', () => {
@@ -223,11 +242,12 @@ test.each([
   const refusal = { hint: expect.stringContaining('--encoding') }
   await expect(read({ path: 'a.csv' })).rejects.toMatchObject(refusal)
   expect((await read({ path: 'a.csv', encoding })).rows).toEqual([{ id: 'a', title }])
+  expect(() => readSeries(bytes)).toThrow(expect.objectContaining(refusal))
   await expect(redact([bytes])).rejects.toMatchObject(refusal)
   expect(await redact([bytes], encoding)).toBe(text)
 
   const device = await open()
-  const folder = folderWith({ 'a.csv': bytes, 'b.md': bytes, 'c.md': text })
+  const folder = folderWith({ 'a.csv': bytes, 'b.md': bytes, 'c.md': `\ufeff${text}` })
   const problem = { problem: refusal.hint }
   // The table is kept as a file, although its rows cannot be read.
   expect(await device.import(folder)).toMatchObject({ added: 2, problems: [problem, problem] })
@@ -244,28 +264,4 @@ test('exports and corrects a note that was stored in a wrong code page', async (
   expect(readFileSync(join(copy, 'a.md'))).toEqual(bytes)
   await device.import(folder, undefined, { encoding: 'windows-1250' })
   expect(device.graph.get('a')).toMatchObject({ text: 'Łódź\n' })
-})
-
-test('tells Western words from those of other code pages', () => {
-  const western =
-    '£5|£bn|20 m²|5 m³h|L’Oréal|Œuvre|cœur|Intel®Core|Škoda|L’HAŸ|dateÉchéance|¿Qué?|nº|it´s|Sales¹|µm|°C'
-  for (const text of western.split('|')) expect(decodeText(encode(text, 'windows-1252'))).toBe(text)
-  const others = {
-    'windows-1250': 'Wrocław Łukasz Michał Dąbrowa Żory Dvořák Bucureşti Česká Petrović',
-    'windows-1254': 'Eskişehir Muş',
-    macintosh: 'café Köln Bär it’s Genève Málaga',
-  }
-  for (const [encoding, words] of Object.entries(others))
-    for (const word of words.split(' '))
-      expect(() => decodeText(encode(word, encoding)), word).toThrow(/unknown/)
-})
-
-test('notices a wrong guess after the first piece, and keeps characters that span pieces', async () => {
-  const pieces = ['Kraków\n', 'Łódź\n'].map((text) => encode(text, 'windows-1250'))
-  const folder = folderWith({ a: Buffer.concat([pieces[0], Buffer.alloc(70_000, ' '), pieces[1]]) })
-  await expect(detectEncoding(join(folder, 'a'))).rejects.toThrow(/unknown/)
-  await expect(redact(pieces)).rejects.toThrow(/unknown/)
-  await expect(redact([Buffer.from('é\n'), pieces[0]])).rejects.toThrow(/utf-8/)
-  expect(await redact(Array.from(Buffer.from('Łódź'), (byte) => Buffer.of(byte)))).toBe('Łódź')
-  expect(await redact([encode('café', 'windows-1252')])).toBe('café')
 })

@@ -1,18 +1,18 @@
 // Sends the requests of the HTTP connector: credentials, redirects and retries.
-import { isUtf8 } from 'node:buffer'
 import { setTimeout } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { isRecord } from '../../data/json.ts'
 import { documentBytesMax } from '../../formats/format.ts'
 import { quotaDelayMs, retryAfterMs } from './rate-limit.ts'
 import { followRedirect, hasPublicHost, redirectStatuses } from './redirect.ts'
-import { decodeBytes } from '../../../shared/text/decode-bytes.ts'
+import { decodeText } from '../../../shared/text/encoding.ts'
 
 export interface ClientOptions {
   readonly url: string
   readonly token?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Record<string, unknown>
+  readonly encoding?: string
   readonly oauthUrl?: string
   readonly clientId?: string
   readonly clientSecret?: string
@@ -98,7 +98,11 @@ export class ApiClient {
       }
       let reply
       try {
-        reply = await this.#fetch(url, { headers, ...(post && { method: 'POST', body: post.body }) })
+        reply = await this.#fetch(
+          url,
+          { headers, ...(post && { method: 'POST', body: post.body }) },
+          !isWrite,
+        )
       } catch (error) {
         if (isWrite || Fault.is(error) || attempt >= attemptsMax) throw error
         await this.#wait(attempt)
@@ -159,7 +163,7 @@ export class ApiClient {
     return { status: body.statusCode ?? 0, headers: new Headers(headers), body }
   }
 
-  async #fetch(url: URL, init: RequestInit): Promise<Reply> {
+  async #fetch(url: URL, init: RequestInit, hasRecords = false): Promise<Reply> {
     const { status, headers, body } = await this.#respond(url, init)
     const chunks = []
     let size = 0
@@ -176,12 +180,10 @@ export class ApiClient {
       }
       chunks.push(chunk)
     }
-    const charset = /charset="?(iso-8859-\d+|windows-125\d|utf-16\w*)/i.exec(
-      headers.get('content-type') ?? '',
-    )
     const bytes = Buffer.concat(chunks)
     if (this.#options.isFile === true && status < 300) return { url, status, headers, text: '', bytes }
-    const text = decodeBytes(new TextDecoder(isUtf8(bytes) ? 'utf-8' : charset?.[1]), bytes)
+    // JSON has no charset (RFC 8259), and servers often name a wrong one. The text of other replies is only quoted.
+    const text = hasRecords && status < 300 ? decodeText(bytes, this.#options.encoding) : bytes.toString()
     return {
       url,
       status,

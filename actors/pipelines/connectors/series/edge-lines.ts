@@ -1,7 +1,7 @@
 // Reads the first and last rows of a text file, in a form that stays the same when the file is saved again.
 import { open } from 'node:fs/promises'
-import { decodeBytes } from '../../../shared/text/decode-bytes.ts'
-import { detectEncoding } from '../../../shared/text/encoding.ts'
+import { TextDecoder } from '@exodus/bytes/encoding.js'
+import { encodingOfFile } from '../../../shared/text/encoding.ts'
 
 export const headRows = 32
 const edgeBytes = 16_384
@@ -19,34 +19,18 @@ export async function firstLines(path: string): Promise<EdgeLines> {
   return { head: headOf(await readEdge(path, 'head', edgeBytes)), tail: [] }
 }
 
-/** The rows as they would be in UTF-8. @param given the encoding, which is detected by default */
+/** The rows as they would be in UTF-8. An edge may cut a character, so only the reader refuses invalid bytes. */
 export async function edgeLines(path: string, given: string | undefined): Promise<EdgeLines> {
   const [first, last] = [await readEdge(path, 'head', edgeBytes), await readEdge(path, 'tail', edgeBytes)]
-  // Detection would read all of a file in UTF-8.
-  const encoding = seemsUtf8(first) && seemsUtf8(last) ? 'utf-8' : await encodingOf(path, given)
+  const encoding = await encodingOfFile(path, given)
   if (encoding === 'utf-8') return { head: headOf(first), tail: tailOf(last) }
   // UTF-16 has up to twice the bytes, and a byte order mark.
   const inUtf8 = async (edge: 'head' | 'tail'): Promise<Buffer> =>
-    Buffer.from(decodeBytes(new TextDecoder(encoding), await readEdge(path, edge, 2 * edgeBytes + 2)))
+    Buffer.from(new TextDecoder(encoding).decode(await readEdge(path, edge, 2 * edgeBytes + 2)))
   return {
     head: headOf((await inUtf8('head')).subarray(0, edgeBytes)),
     tail: tailOf((await inUtf8('tail')).subarray(-edgeBytes)),
     unconvertedHead: headOf(first),
-  }
-}
-
-/** An edge may cut a character. */
-function seemsUtf8(bytes: Buffer): boolean {
-  const text = bytes.toString()
-  return !/[\0\uFFFD]/.test(bytes.length < edgeBytes ? text : text.slice(3, -1))
-}
-
-async function encodingOf(path: string, given: string | undefined): Promise<string> {
-  try {
-    return new TextDecoder(given ?? (await detectEncoding(path))).encoding
-  } catch {
-    // The reader of the file names the problem.
-    return 'utf-8'
   }
 }
 

@@ -240,6 +240,9 @@ const inEncoding = {
   'windows-1252': (text) => Buffer.from(text.replaceAll('Š', '\x8A').replaceAll('€', '\x80'), 'latin1'),
   'UTF-16': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
 }
+/** Its byte order mark overrides the encoding of the other files. */
+const marked = (text) => `\uFEFF${text}`
+const western = { encoding: 'windows-1252' }
 const sales = (count, padding = '') =>
   `id;name\n${Array.from({ length: count }, (_, row) => `${row};Škoda für ${row} €${padding}\n`).join('')}`
 
@@ -252,8 +255,8 @@ test.for(
   'a file in %s and its copy in UTF-8 count once: %i rows with %i more letters',
   async ([encoding, count, letters]) => {
     const text = sales(count, ' grün'.repeat(letters / 5))
-    const { read } = project({ 's_1.csv': inEncoding[encoding](text), 's_2.csv': text })
-    const { rows, logs } = await read(series)
+    const { read } = project({ 's_1.csv': inEncoding[encoding](text), 's_2.csv': marked(text) })
+    const { rows, logs } = await read({ ...series, ...western })
     expect(rows).toHaveLength(count)
     expect(logs.join()).toContain('is counted once: s_2.csv of s_1.csv')
   },
@@ -262,8 +265,8 @@ test.for(
 test.for(Object.keys(inEncoding))(
   'a file that begins with the rows of one in %s alerts',
   async (encoding) => {
-    const { run } = project({ 's_1.csv': inEncoding[encoding](sales(50)), 's_2.csv': sales(80) })
-    const { anomalies } = await run(report(series, 'FROM a'))
+    const { run } = project({ 's_1.csv': inEncoding[encoding](sales(50)), 's_2.csv': marked(sales(80)) })
+    const { anomalies } = await run(report({ ...series, ...western }, 'FROM a'))
     expect(anomalies).toEqual([expect.stringContaining('s_2.csv begins with rows of s_1.csv')])
   },
 )
@@ -276,11 +279,11 @@ test.for(Object.keys(inEncoding))(
       's_2.csv': inEncoding[encoding](sales(0)),
     })
     const tasks = {
-      a: { read: { ...named, cursor: 'id' }, allowEmpty: true },
+      a: { read: { ...named, ...western, cursor: 'id' }, allowEmpty: true },
       load: { inputs: ['a'], write: { path: 'out.sqlite', table: 't', mode: 'append' } },
     }
     const runs = [await run({ tasks })]
-    put('s_1 (1).csv', sales(3))
+    put('s_1 (1).csv', marked(sales(3)))
     runs.push(await run({ tasks }))
     rmSync(path('s_1.csv'))
     runs.push(await run({ tasks }))

@@ -1,5 +1,5 @@
 // Recognizes Windows-1252 text whose bytes are also valid in UTF-8 or look like Windows-1251.
-import { decodeBytes } from './decode-bytes.ts'
+import { TextDecoder } from '@exodus/bytes/encoding.js'
 
 const windows1252 = new TextDecoder('windows-1252')
 const mark = '[…’“”–—™®»\u00A0]'
@@ -28,7 +28,7 @@ export class Utf8Evidence {
       if (this.genuine >= enough) break
       const start = index + this.#tail.length
       const before = text.slice(Math.max(0, start - 2), start)
-      const western = before + decodeBytes(windows1252, Buffer.from(character))
+      const western = before + windows1252.decode(Buffer.from(character))
       if (likelyEnding.test(western)) this.#accidental++
       else if (possibleEnding.test(western) && !/[^\p{ASCII}\uFFFD]$/u.test(before)) this.#doubtful++
       else this.genuine++

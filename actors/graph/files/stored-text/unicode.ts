@@ -1,4 +1,4 @@
-// Recognizes a file by its first bytes. It also runs in the browser.
+// Recognizes a file by its first bytes.
 
 /** The encoding that a byte order mark announces, or UTF-16 without one. */
 export function unicodeEncoding(head: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
