@@ -35,7 +35,10 @@ export const toParquet =
 
 if (import.meta.main) {
   const [peer, folder, name] = process.argv.slice(2) as [string, string, keyof typeof readers]
-  const tasks = { a: { read: { path: name } }, b: { inputs: ['a'], write: { path: 'out.parquet' } } }
+  const tasks = {
+    a: { read: { path: name, ...(name === 'windows.csv' && { encoding: 'windows-1252' }) } },
+    b: { inputs: ['a'], write: { path: 'out.parquet' } },
+  }
   // A server loads its code once, so that is measured apart.
   await duckdb('SELECT 1')
   if (peer === 'troupe') await runTasks(folder, { a: { sql: 'SELECT 1' } })

@@ -171,6 +171,7 @@ const specKeys: readonly string[] = [
   'filtersMessages',
   'start',
   'folders',
+  'checkState',
   'stop',
   'commands',
   'routes',

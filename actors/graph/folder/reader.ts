@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { getBOMEncoding } from '@exodus/bytes/encoding.js'
 import { Fault } from 'troupe'
 import { isLogseqFolder } from '../files/listing.ts'
 import { conflictName, fileHash, fileOf, place, sourceOf } from '../files/node-file.ts'
@@ -200,8 +201,8 @@ export class FolderReader {
       const bytes = size > graphTextLengthMax ? undefined : readFileSync(path)
       const stored = bytes && this.#storable(file, bytes, last)
       try {
-        if (bytes === undefined || stored === undefined)
-          throw new Error(`it has more than ${graphTextLengthMax} bytes`)
+        if (bytes === undefined) throw new Error(`it has more than ${graphTextLengthMax} bytes`)
+        if (stored === undefined) throw new Error('it is not text')
         const source = markdownSource(file, stored, isLogseq)
         putOf(source, warn)
         if (stored !== bytes) warn('the text is saved again as UTF-8')
@@ -222,15 +223,17 @@ export class FolderReader {
 
   /**
    * The graph writes new notes as UTF-8, so a declared encoding applies only to the other files. Without one, a file
-   * keeps the encoding in which its note is stored, because that is how the graph has written it.
+   * keeps the encoding in which its note is stored, because that is how the graph has written it. Undefined for a
+   * binary file that has never been a note.
    */
-  #storable(file: string, bytes: Buffer, last: FileSource | undefined): Buffer {
+  #storable(file: string, bytes: Buffer, last: FileSource | undefined): Buffer | undefined {
     const { graph, encoding } = this.#parts
     const { documents } = graph.index
     const row = last === undefined ? documents.named(idOf(file)) : undefined
     const note = last ?? (row && sourceOf(documents.state(row.name)))
     const stored = note === undefined || note.put !== undefined ? undefined : bytesOf(note)
     if (stored?.equals(bytes) === true) return bytes
+    if (stored === undefined && bytes.includes(0) && getBOMEncoding(bytes) === null) return undefined
     const declared = isUtf8(bytes) ? undefined : (encoding() ?? (stored && storedEncoding(stored)))
     return storableBytes(bytes, decodeText(bytes, declared))
   }

@@ -195,20 +195,20 @@ test('an edit never lands in another note from the same template, and aliases ad
 })
 
 test('a rename changes nothing but the links, in any code page', async () => {
-  const polish = (name: string) => Buffer.from(`Za\xbf\xf3\xb3\xe6 g\xea\x9cl\xb9 [[${name}]]\n`, 'latin1')
+  const russian = (name: string) => Buffer.from(`\xcc\xee\xf1\xea\xe2\xe0 [[${name}]]\n`, 'latin1')
   const listed = (name: string) =>
     `---\nl:\n  - "[[${name}]]" # keep this\n---\n[it][ref]\n\n[ref]: ${name}.md\n`
   const { a, right, converge } = await linkedPair(
     {
       'Old.md': 'x',
-      'pl.md': polish('Old'),
+      'ru.md': russian('Old'),
       'l.md': listed('Old'),
     },
-    'windows-1252',
+    'windows-1251',
   )
   renameNode(a.graph, 'Old', 'New')
   expect(await converge()).toMatchObject({ 'l.md': listed('New') })
-  expect(fs.readFileSync(join(right, 'pl.md'))).toEqual(polish('New'))
+  expect(fs.readFileSync(join(right, 'ru.md'))).toEqual(russian('New'))
 })
 
 test('reports a note that does not decode, keeps its node, and reads it once it has an encoding', async () => {
