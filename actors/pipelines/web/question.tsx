@@ -30,7 +30,7 @@ export function Question({ project, source, fault, onAnswer }: QuestionProps): R
   if (answers.length === 0) return null
   return (
     <Stack>
-      {asksEncoding && <p>Which encoding has this file? Choose one to see its first rows.</p>}
+      {asksEncoding && <p>Which encoding does this file have? Choose one to see its first rows.</p>}
       <Row>
         {answers.map((answer) => (
           <Button

@@ -52,7 +52,8 @@ function decoderOf(encoding: string): (bytes: Uint8Array, stream: boolean) => st
       if (!(error instanceof TypeError)) throw error
     }
     if (text !== undefined && !text.includes('\0')) return text
-    throw undecodable(`not ${encoding === 'utf-8' ? 'UTF-8' : encoding} text`, encoding)
+    const cause = text === undefined ? '' : ': it has null characters'
+    throw undecodable(`not ${encoding === 'utf-8' ? 'UTF-8' : encoding} text${cause}`, encoding)
   }
 }
 
