@@ -37,11 +37,9 @@ export async function undecodableSources(
 
 async function problemOf(file: string, encoding: string | undefined): Promise<string | undefined> {
   const bytes = createReadStream(file)
+  const content = (/\.gz$/i.test(file) ? bytes.compose(createGunzip()) : bytes) as AsyncIterable<Buffer>
   try {
-    for await (const _ of decodeStream(
-      /\.gz$/i.test(file) ? bytes.compose(createGunzip()) : bytes,
-      encoding,
-    ));
+    for await (const _ of decodeStream(content, encoding));
     return undefined
   } catch (error) {
     // A file that is damaged or gone is no matter of its encoding.
