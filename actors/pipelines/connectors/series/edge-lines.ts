@@ -1,6 +1,6 @@
 // Reads the first and last rows of a text file, in a form that stays the same when the file is saved again.
 import { open } from 'node:fs/promises'
-import { TextDecoder } from '@exodus/bytes/encoding.js'
+import { getBOMEncoding, TextDecoder } from '@exodus/bytes/encoding.js'
 import { encodingOfFile } from '../../../shared/text/encoding.ts'
 
 export const headRows = 32
@@ -23,7 +23,8 @@ export async function firstLines(path: string): Promise<EdgeLines> {
 export async function edgeLines(path: string, given: string | undefined): Promise<EdgeLines> {
   const [first, last] = [await readEdge(path, 'head', edgeBytes), await readEdge(path, 'tail', edgeBytes)]
   const encoding = await encodingOfFile(path, given)
-  if (encoding === 'utf-8') return { head: headOf(first), tail: tailOf(last) }
+  if (encoding === 'utf-8' && getBOMEncoding(first) === null)
+    return { head: headOf(first), tail: tailOf(last) }
   // UTF-16 has up to twice the bytes, and a byte order mark.
   const inUtf8 = async (edge: 'head' | 'tail'): Promise<Buffer> =>
     Buffer.from(new TextDecoder(encoding).decode(await readEdge(path, edge, 2 * edgeBytes + 2)))
