@@ -231,12 +231,11 @@ test('reports a stored cursor that is in the future', async () => {
   expect(logs).toEqual([expect.stringContaining('in the future')])
 })
 
-test('warns when new rows replace the earlier ones', async () => {
+test('refuses new rows that would replace the earlier ones', async () => {
   const { run } = project({ 'a.csv': 'id\n1' })
   const tasks = {
     a: { read: { path: 'a.csv', cursor: 'id' } },
     b: { inputs: ['a'], write: { path: 'out.db', table: 't', mode: 'replace' } },
   }
-  await run({ tasks })
-  expect((await run({ tasks })).warnings).toEqual([expect.stringContaining('replaces its target')])
+  await expect(run({ tasks })).rejects.toThrow('Each run would replace the target')
 })
