@@ -40,6 +40,7 @@ import { brokenRetryMs } from './features/patterns/code-id.ts'
 import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
 import { WorkHold } from './features/work-hold.ts'
 import { hostCodec } from './journal/host-codec.ts'
+import { addSystemResources } from './platform/resources/system-resources.ts'
 import type { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
@@ -132,6 +133,7 @@ export class Node implements AsyncDisposable {
   #closing: () => void = () => {}
 
   constructor(options: NodeOptions, contracts: NodeContracts) {
+    addSystemResources()
     this.name = options.name ?? 'local'
     this.#options = options
     this.#contracts = contracts

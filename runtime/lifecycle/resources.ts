@@ -4,17 +4,7 @@ import { isThenable } from '../thenable.ts'
 import { runHook } from './hook.ts'
 import { ResourceOwner } from './resource-owner.ts'
 import { disposeStream, hasNodeDisposer, isOpeningFile } from './stream-disposal.ts'
-import { disposeProgram, followProgram, isProgram } from './program-disposal.ts'
-import {
-  acceptedDuring,
-  disposeServer,
-  disposeWebSocketServer,
-  followServer,
-  isServer,
-  isWebSocketServer,
-} from './server-disposal.ts'
 import type { Cell } from '../cell.ts'
-import type { Socket } from 'node:net'
 import type { Flush, Guard } from './stream-disposal.ts'
 
 /** The first of these methods that a resource has disposes it. */
@@ -25,6 +15,16 @@ const flushShare = 0.9
 
 /** The owners of an incarnation's resources, by the object that `self.resources` returns. */
 const ownersOf = new WeakMap<object, Map<string, ResourceOwner>>()
+
+/** Resources of the operating system that need more than a call of their disposer. */
+export interface ResourceKind {
+  /** Called as any resource begins to open. The returned function gets that resource. */
+  follow(opening: Promise<unknown> | undefined): (resource: unknown) => void
+  /** Undefined if the resource is of another kind. @param flush undefined in a kill */
+  dispose(resource: unknown, flush: Flush | undefined, guard: Guard): Promise<void> | undefined
+}
+
+export const resourceKinds: Set<ResourceKind> = new Set()
 
 type Opened = readonly [owner: ResourceOwner, resource: unknown]
 
@@ -51,16 +51,16 @@ export async function openResources(cell: Cell): Promise<void> {
 
 function openResource(cell: Cell, owner: ResourceOwner, open: () => unknown): unknown {
   const result = runAs(cell, owner, open)
-  if (!isThenable(result)) return onceOpen(result, [])
-  const opening = Promise.resolve(result)
-  const accepted = acceptedDuring(opening)
-  return opening.then((resource) => onceOpen(resource, accepted))
+  const opening = isThenable(result) ? Promise.resolve(result) : undefined
+  const followers = Array.from(resourceKinds, (kind) => kind.follow(opening))
+  const opened = (resource: unknown): unknown => {
+    for (const follow of followers) follow(resource)
+    return onceOpen(resource)
+  }
+  return opening === undefined ? opened(result) : opening.then(opened)
 }
 
-/** @param accepted the connections that servers have accepted while the resource was opening */
-function onceOpen(resource: unknown, accepted: readonly Socket[]): unknown {
-  if (isServer(resource)) followServer(resource, accepted)
-  if (isProgram(resource)) followProgram(resource)
+function onceOpen(resource: unknown): unknown {
   if (!isOpeningFile(resource)) return resource
   return new Promise((resolve, reject) => {
     const done = (): void => {
@@ -144,9 +144,11 @@ async function dispose(cell: Cell, opened: readonly Opened[], dueMs: number | un
 /** Undefined unless the resource is of a kind whose own disposer would lose data or leave something running. */
 function disposeKnown(resource: unknown, flush: Flush | undefined, guard: Guard): Promise<void> | undefined {
   if (hasNodeDisposer(resource)) return disposeStream(resource, flush, guard)
-  if (isServer(resource)) return disposeServer(resource, flush, guard)
-  if (isWebSocketServer(resource)) return disposeWebSocketServer(resource, flush, guard)
-  return isProgram(resource) ? disposeProgram(resource, flush) : undefined
+  for (const kind of resourceKinds) {
+    const disposal = kind.dispose(resource, flush, guard)
+    if (disposal !== undefined) return disposal
+  }
+  return undefined
 }
 
 function flushOf(cell: Cell, { name }: ResourceOwner, limitMs: number, killed: Promise<void>): Flush {

@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process'
 import { Fault } from '../../../runtime/fault.ts'
 import { withoutInspect } from './debug-address.ts'
-import { Programs } from '../../platform/orphaned-programs.ts'
+import { Programs } from '../../platform/resources/orphaned-programs.ts'
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import type { FileWatcher } from './file-watcher.ts'

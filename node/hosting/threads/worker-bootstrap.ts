@@ -15,7 +15,8 @@ import { lineInStack } from '../../../runtime/diagnostics/stack-head.ts'
 import { hangMonitorOf } from '../entities/hang-monitor.ts'
 import { restorePinnedCode } from '../../platform/modules/pinned-code.ts'
 import { runningCulprit, storedWorkOf } from './recovery/culprit.ts'
-import { programObservers } from '../../../runtime/lifecycle/program-disposal.ts'
+import { programObservers } from '../../platform/resources/program-disposal.ts'
+import { addSystemResources } from '../../platform/resources/system-resources.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -47,6 +48,7 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   process.on('unhandledRejection', (reason) => {
     if (!containRejection(reason) && !inside.containUnowned(reason)) throw reason
   })
+  addSystemResources()
   restorePinnedCode()
   registerModuleHooks()
   forwardImportedFiles()

@@ -1,5 +1,5 @@
 // Kills the child processes that are actors' resources, when their thread or process ends without disposing them.
-import { programObservers } from '../../runtime/lifecycle/program-disposal.ts'
+import { programObservers } from './program-disposal.ts'
 
 /** The programs of one thread or process. */
 export class Programs {

@@ -1,6 +1,6 @@
 // Ends a resource that is a child process. Node's own disposer sends a signal and does not wait.
 import type { ChildProcess } from 'node:child_process'
-import type { Flush } from './stream-disposal.ts'
+import type { Flush } from '../../../runtime/lifecycle/stream-disposal.ts'
 
 export type ProgramObserver = (pid: number, isRunning: boolean) => void
 

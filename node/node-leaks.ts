@@ -1,11 +1,11 @@
 // Connects the recovery from leaks to a node's threads and heap monitor.
-import { memoryBudget } from '../../../platform/memory-budget.ts'
-import { actorBytesOf } from '../actor-memory.ts'
-import { LeakRecovery } from './leak-recovery.ts'
-import { replaceWorker } from './worker-replacement.ts'
-import type { Node } from '../../../node.ts'
-import type { SystemClock } from '../../../platform/system/system-clock.ts'
-import type { HeapMonitor } from '../heap-monitor.ts'
+import { memoryBudget } from './platform/memory-budget.ts'
+import { actorBytesOf } from './hosting/threads/actor-memory.ts'
+import { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
+import { replaceWorker } from './hosting/threads/recovery/worker-replacement.ts'
+import type { Node } from './node.ts'
+import type { SystemClock } from './platform/system/system-clock.ts'
+import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
 
 export function leakRecoveryOf(node: Node, monitor: HeapMonitor, clock: SystemClock): LeakRecovery {
   const heldBytes = async (thread: number): Promise<number> =>
