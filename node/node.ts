@@ -12,7 +12,7 @@ import { checkStopTimeout, stopTimeoutMsDefault } from './cluster/shutdown/budge
 import { Shutdown } from './cluster/shutdown/shutdown.ts'
 import { Fault } from '../runtime/fault.ts'
 import { ThreadCoordinator } from './hosting/threads/thread-coordinator.ts'
-import { LazyQueries } from './features/queries/lazy-queries.ts'
+import { LazyQueries } from './features/queries/index.ts'
 import { MirroredJournal } from './cluster/mirrors/mirrored-journal.ts'
 import { NodeLog } from './platform/logging/node-log.ts'
 import { Operator } from './features/operator.ts'

@@ -9,7 +9,7 @@ const late = 'test/node/features/queries/replica-reads/late-records.integration.
 export const copyReadMutants: readonly Mutant[] = [
   {
     name: 'a node outside a replica set gets a grant',
-    file: 'node/features/queries/replica-reads/copy-grants.ts',
+    file: 'node/features/queries/freshness/copy-grants.ts',
     find: 'if (!keys.every((key) => mirrors.sets.has(key, reader))) continue',
     plant: '',
     tests: [copies],
@@ -25,7 +25,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a copy is granted before it is matched',
-    file: 'node/features/queries/replica-reads/copy-grants.ts',
+    file: 'node/features/queries/freshness/copy-grants.ts',
     find: 'if (!isMatched) continue',
     plant: 'if (!isMatched) lacksMatches = true',
     tests: [copies],
@@ -33,7 +33,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'an entity that only the copy has is granted',
-    file: 'node/features/queries/replica-reads/copy-grants.ts',
+    file: 'node/features/queries/freshness/copy-grants.ts',
     find: 'if (!extraTypes.has(type)) signatures',
     plant: 'signatures',
     tests: [copies],
@@ -41,7 +41,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a copy is read although its release indexes differently',
-    file: 'node/features/queries/replica-reads/held-copies.ts',
+    file: 'node/features/queries/freshness/held-copies.ts',
     find: 'owner.signatureOf(type) === signatureOf(type)',
     plant: 'owner.signatureOf(type) !== undefined',
     tests: [copies],
@@ -49,7 +49,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a replica stores the rows of another release',
-    file: 'node/features/queries/replica-reads/committed-rows.ts',
+    file: 'node/features/queries/freshness/committed-rows.ts',
     find: 'if (signature === signatureOf(typeOf(path)))',
     plant: "if (signature !== '')",
     tests: [copies],
@@ -57,7 +57,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: "a row keeps the owner's offset",
-    file: 'node/features/queries/replica-reads/committed-rows.ts',
+    file: 'node/features/queries/freshness/committed-rows.ts',
     find: 'seq % numberingSpan',
     plant: 'seq',
     tests: [copies],
@@ -89,7 +89,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a read lease covers a shard without records',
-    file: 'node/features/queries/replica-reads/held-copies.ts',
+    file: 'node/features/queries/freshness/held-copies.ts',
     find: ' || !layout.haveRecords(type, paths)',
     plant: '',
     tests: [leases],
@@ -97,7 +97,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a read lease never ends',
-    file: 'node/features/queries/replica-reads/mirrored-owner.ts',
+    file: 'node/features/queries/freshness/mirrored-owner.ts',
     find: '< readLeaseMs',
     plant: '< Infinity',
     tests: [leases],
@@ -113,7 +113,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: "a new owner's query shows an inherited record at once",
-    file: 'node/features/queries/owner-queries.ts',
+    file: 'node/features/queries/backends/owner-queries.ts',
     find: 'inherited.beforeShowing({ type, paths }, timeoutMs)',
     plant: 'inherited.beforeShowing({ type, paths: [] }, timeoutMs)',
     tests: [inherited],
@@ -121,7 +121,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: "a new owner's memory shows an inherited record at once",
-    file: 'node/features/queries/replica-reads/held-copies.ts',
+    file: 'node/features/queries/freshness/held-copies.ts',
     find: 'inherited.areCommitted(scope) === false',
     plant: 'inherited.areCommitted(scope) === undefined',
     tests: [inherited],
@@ -137,7 +137,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a handoff forgets the uncommitted records',
-    file: 'node/cluster/mirrors/failover/inherited-records.ts',
+    file: 'node/cluster/mirrors/commit-status/inherited-records.ts',
     find: 'for (const id of ids) this.add(unit.key, id)',
     plant: '',
     tests: [inherited],
@@ -153,7 +153,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a baseline covers a write in flight',
-    file: 'node/cluster/mirrors/catch-up/committed-shards.ts',
+    file: 'node/cluster/mirrors/commit-status/committed-shards.ts',
     find: 'keys.filter((key) => !inFlight.has(key))',
     plant: 'keys',
     tests: [inherited],
@@ -161,7 +161,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: 'a baseline covers an inherited record',
-    file: 'node/cluster/mirrors/catch-up/committed-shards.ts',
+    file: 'node/cluster/mirrors/commit-status/committed-shards.ts',
     find: 'if (shared.size === 0) return committed',
     plant: 'if (shared.size >= 0) return committed',
     tests: [inherited],
@@ -169,7 +169,7 @@ export const copyReadMutants: readonly Mutant[] = [
   },
   {
     name: "a new owner's list lacks a record that it is syncing",
-    file: 'node/cluster/mirrors/failover/inherited-records.ts',
+    file: 'node/cluster/mirrors/commit-status/inherited-records.ts',
     find: 'this.#addLate(units)',
     plant: 'this.#addLate([])',
     tests: [late],

@@ -264,19 +264,19 @@ export const machineMutants: readonly Mutant[] = [
 export const readMutants: readonly Mutant[] = [
   {
     name: 'a mirror shows a record that is not committed',
-    file: 'node/features/queries/replica-reads/held-copies.ts',
+    file: 'node/features/queries/freshness/held-copies.ts',
     find: 'waiting = waiting.filter((member) => this.#unconfirmed(read, member, end).length > 0)',
     plant: 'waiting = []',
   },
   {
     name: 'an owner shows its record before the mirrors have it',
-    file: 'node/features/queries/replica-reads/own-records.ts',
+    file: 'node/features/queries/freshness/own-records.ts',
     find: 'if (from >= end || paths?.includes(id) === false) continue',
     plant: 'if (from >= 0) continue',
   },
   {
     name: 'a read lease confirms the records that arrive during it',
-    file: 'node/features/queries/replica-reads/held-copies.ts',
+    file: 'node/features/queries/freshness/held-copies.ts',
     find: '!owner.hasArrivals(type, paths, end) && ',
     plant: '',
   },

@@ -31,6 +31,21 @@ const nodeRank = (path: string) =>
 
 const rank = (order: string[], name = '') => order.findIndex((names) => names.split(' ').includes(name))
 
+const queryFolder = 'node/features/queries/'
+/** From the picture in the manual, highest first. The wiring is directly in the folder. */
+const queryLayers = [
+  .../```text\n(.*?)```/s.exec(readText('docs/internals/queries.md'))![1]!.matchAll(/^  (\w+)\/ /gm),
+].map(([, name]) => name)
+
+function queryLayerProblem(path: string, target: string): string | undefined {
+  if (!target.startsWith(queryFolder)) return undefined
+  const placeOf = (file: string): number => queryLayers.indexOf(file.slice(queryFolder.length).split('/')[0])
+  if (path.startsWith(queryFolder))
+    return placeOf(target) < placeOf(path) ? 'the import goes up inside queries/' : undefined
+  const isOpen = /^(index\.ts|plan\/|indexes\/)/.test(target.slice(queryFolder.length))
+  return isOpen && !path.startsWith('node/features/changes/') ? undefined : 'the import reaches into queries/'
+}
+
 /** Type imports and lazy imports count like any other. */
 export function layers(files: readonly SourceFile[]): string[] {
   return files.flatMap((file) => {
@@ -54,7 +69,7 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
   }
   if (target.startsWith('runtime/cluster/') && from[1] !== 'cluster') return 'the kernel imports the cluster'
   const goesUp = from[0] === 'node' && nodeRank(target) > nodeRank(path)
-  return goesUp ? 'the import goes up inside node/' : undefined
+  return goesUp ? 'the import goes up inside node/' : queryLayerProblem(path, target)
 }
 
 /** Lazy imports do not count. Actors of a family may refer to each other's types. */

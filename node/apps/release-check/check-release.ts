@@ -12,7 +12,7 @@ import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../journal/
 import { familyNames } from '../../platform/modules/families.ts'
 import { isActive } from '../../features/workflows/history.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
-import { canAnswerMeanwhile, chooseTable } from '../../features/queries/versions/table-choice.ts'
+import { canAnswerMeanwhile, chooseTable } from '../../features/queries/indexes/versions/table-choice.ts'
 import { TypeFindings } from './findings.ts'
 import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
@@ -28,7 +28,7 @@ import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { History } from '../../features/workflows/history.ts'
 import type { IndexDatabase } from '../../features/queries/indexes/index-database.ts'
 import type { IndexRow } from '../../features/queries/indexes/index-table.ts'
-import type { TableChoice } from '../../features/queries/versions/table-choice.ts'
+import type { TableChoice } from '../../features/queries/indexes/versions/table-choice.ts'
 import type { Problem, ReleaseFinding } from './findings.ts'
 
 const checkedAtOnce = 32

@@ -18,7 +18,7 @@ import { PostgresJournal } from '../../stores/postgres/journal/postgres-journal.
 import { newestCopy, openSource } from '../../stores/postgres/store-transfer/source.ts'
 import { supportedVersion } from '../../stores/postgres/schema.ts'
 import { parseStoreUrl } from '../../store-options.ts'
-import { SqliteDatabase } from '../../features/queries/sqlite/sqlite-database.ts'
+import { SqliteDatabase } from '../../features/queries/indexes/sqlite/sqlite-database.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { CheckedStore } from './check-release.ts'

@@ -3,9 +3,9 @@
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
-import { typeIn } from '../mirrors/uncommitted-records.ts'
+import { typeIn } from '../mirrors/commit-status/uncommitted-records.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { InheritedRecords } from '../mirrors/failover/inherited-records.ts'
+import type { InheritedRecords } from '../mirrors/commit-status/inherited-records.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 const pageRecords = 256

@@ -1,7 +1,7 @@
 // A journal wrapper that acknowledges a record only after the node's mirrors have stored it.
 import { Fault } from '../../../runtime/fault.ts'
 import { PendingAppends } from '../../journal/pending-appends.ts'
-import { UncommittedRecords } from './uncommitted-records.ts'
+import { UncommittedRecords } from './commit-status/uncommitted-records.ts'
 import type {
   Append,
   Claim,

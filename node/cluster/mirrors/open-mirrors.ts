@@ -1,6 +1,6 @@
 // Connects a node's mirrors to its journal, the council and its peers.
 import { Erasures } from './erasure/erasures.ts'
-import { parseHandoffNotes } from './failover/handoff-notes.ts'
+import { parseHandoffNotes } from './commit-status/handoff-notes.ts'
 import { isReadable } from './failover/damaged-copies.ts'
 import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { Fault } from '../../../runtime/fault.ts'

@@ -14,7 +14,7 @@ import type { MoveDestination } from '../../../runtime/handler-api.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { EntityManager } from '../../hosting/entities/entity-manager.ts'
 import type { ListedTypes } from '../../hosting/entities/listed-types.ts'
-import type { LazyQueries } from '../queries/lazy-queries.ts'
+import type { LazyQueries } from '../queries/index.ts'
 import type { Query } from '../../../runtime/contracts/query.ts'
 import type { EventSources } from './subscription-hub.ts'
 

@@ -1,8 +1,8 @@
 // Tracks the queries and entities that a live value was computed from, and wakes it when a write can affect them.
-import { PlanMatcher } from '../queries/plan-matcher.ts'
+import { PlanMatcher } from '../queries/plan/plan-matcher.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
-import type { QueryAccess } from '../queries/queries.ts'
-import type { QueryPlan } from '../queries/query-plan.ts'
+import type { QueryAccess } from '../queries/plan/query-access.ts'
+import type { QueryPlan } from '../queries/plan/query-plan.ts'
 import type { LiveQuery } from './query-waker.ts'
 
 /** Each returns a function that removes the listener. */
@@ -39,7 +39,9 @@ export class Dependencies {
     const missed: ReadonlySet<string>[] = []
     const query: LiveQuery = { matcher: new PlanMatcher(plan), paths: undefined, missed }
     this.#removers?.push(this.#sources.listenToQuery(type, query, () => this.wake()))
-    const result = await run((paths) => (query.paths = paths)).finally(() => (query.missed = undefined))
+    const result = await run((paths, end) => Object.assign(query, { paths, end })).finally(
+      () => (query.missed = undefined),
+    )
     if (missed.some((changed) => query.paths?.isDisjointFrom(changed) !== true)) this.wake()
     return result
   }

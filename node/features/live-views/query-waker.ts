@@ -1,10 +1,11 @@
 // Wakes the live queries of one type that a write can affect: those that had the entity, and those that match it now.
-import { queryRowsMax } from '../queries/query-plan.ts'
+import { queryRowsMax, comparePlaces } from '../queries/plan/query-plan.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
-import { MatchedRow, MatcherSet } from '../queries/plan-matcher.ts'
-import type { PlanMatcher } from '../queries/plan-matcher.ts'
+import { MatchedRow, MatcherSet, placeOf } from '../queries/plan/plan-matcher.ts'
+import type { PlanMatcher } from '../queries/plan/plan-matcher.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
 import type { ChangeMonitor } from './change-monitor.ts'
+import type { Place } from '../queries/plan/query-plan.ts'
 
 /** The least time between two runs of a live query. */
 export const liveQueryIntervalMsMin = 100
@@ -13,6 +14,8 @@ export interface LiveQuery {
   readonly matcher: PlanMatcher
   /** The matching entities that its result depends on. Undefined if any may, as before its first result. */
   paths: ReadonlySet<string> | undefined
+  /** Set for a full page: other entities do not affect it from a place after this one. */
+  end?: Place | undefined
   /** Set while it runs, to collect what changes meanwhile. */
   missed: ReadonlySet<string>[] | undefined
 }
@@ -52,8 +55,9 @@ export class QueryWaker {
   }
 
   #noted(paths: readonly string[] | undefined): void {
-    // Running a single query costs no more than reading the rows.
-    if (paths === undefined || this.#queries.size === 1) return this.#wakeAll()
+    // Running a single query costs no more than reading the rows, unless most writes are beyond its page.
+    const isSingle = this.#queries.size === 1 && this.#queries.keys().every(({ end }) => end === undefined)
+    if (paths === undefined || isSingle) return this.#wakeAll()
     for (const path of paths) this.#changed.add(path)
     if (!this.#isRunning) void this.#run()
   }
@@ -85,7 +89,9 @@ export class QueryWaker {
     const matched = rows.map(
       ({ key, fields }) => new MatchedRow(entityPath({ name: this.#type }, key), fields),
     )
-    const including = new Set(matched.flatMap((row) => this.#matchers.including(row)))
+    const including = new Set(
+      matched.flatMap((row) => this.#matchers.including(row).filter((query) => !isBeyondEnd(query, row))),
+    )
     for (const [query, wake] of this.#queries) {
       const { paths, missed } = query
       if (including.has(query)) wake()
@@ -97,4 +103,8 @@ export class QueryWaker {
   #wakeAll(): void {
     for (const wake of this.#queries.values()) wake()
   }
+}
+
+function isBeyondEnd({ matcher: { plan }, end }: LiveQuery, row: MatchedRow): boolean {
+  return end !== undefined && comparePlaces(plan, placeOf(plan, row), end) > 0
 }

@@ -1,11 +1,10 @@
 // Keeps the current records of the entities that reads get, and the states that they replay to, until they are written.
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
-import { typeOf } from '../queries/freshness/change-follower.ts'
+import { typeOf } from '../queries/indexes/entity-write.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
-import type { FollowedTypes } from '../queries/freshness/change-follower.ts'
-import type { LazyQueries } from '../queries/lazy-queries.ts'
+import type { FollowedTypes, LazyQueries } from '../queries/index.ts'
 
 /** Estimated bytes of the records that a node keeps for the `get` of reads. The oldest of the largest type go first. */
 export const cachedRecordBytesMax = 33_554_432

@@ -14,9 +14,9 @@ import type {
   RecordTail,
   RowWrite,
   SqlIndex,
-  SqlValue,
   Upsert,
 } from '../../features/queries/indexes/index-database.ts'
+import type { SqlValue } from '../../features/queries/plan/index-items.ts'
 import type { Database } from './database.ts'
 
 const positionsAtOnce = 20_000
@@ -27,6 +27,15 @@ const options = { lane: 'index', retryMs: 0 } as const
 
 export class PostgresIndexDatabase implements IndexDatabase {
   readonly policy: IndexDatabase['policy'] = sharedTablesPolicy
+  /** A number's key is the byte 2 and the bits of its double: all of them inverted if it is negative, else only the sign. */
+  readonly integerOf = (key: string): string => `(
+    select case when bits = 0 then 0 when shift between 0 and 52 and digits & ((1::bigint << shift) - 1) = 0
+      then sign * (digits >> shift) end::float8
+    from (select ('x' || encode(substr(${key}, 2), 'hex'))::bit(64)::bigint as stored
+      where substr(${key}, 1, 1) = decode('02', 'hex') offset 0) a,
+    lateral (select case when stored < 0 then 1 else -1 end as sign,
+      case when stored < 0 then stored else ~stored end & 9223372036854775807 as bits) b,
+    lateral (select (1075 - (bits >> 52))::int as shift, bits & 4503599627370495 | 4503599627370496 as digits) c)`
   readonly prefix: string
   readonly columnTypes: IndexDatabase['columnTypes'] = {
     path: 'text collate "C"',

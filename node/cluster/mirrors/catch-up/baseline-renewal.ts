@@ -3,7 +3,7 @@
 import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
 import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
 import { wantedCopiesOf } from '../ownership.ts'
-import { MatchedCopies } from './matched-copies.ts'
+import { MatchedCopies } from '../commit-status/matched-copies.ts'
 import type { ComparisonDeps } from './shard-comparison.ts'
 
 /** Baselines are renewed after this many local records, and after this time if there were fewer. */

@@ -2,7 +2,7 @@
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
-import type { ShardEpoch } from '../failover/late-records.ts'
+import type { ShardEpoch } from '../commit-status/late-records.ts'
 import type { ReplicaVersion } from '../resume-point.ts'
 
 /** Records or heads that one page examines. */

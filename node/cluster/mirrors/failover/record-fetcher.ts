@@ -17,7 +17,7 @@ import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.
 import { findInAncestors } from '../../../../runtime/path.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
-import type { InheritedRecords } from './inherited-records.ts'
+import type { InheritedRecords } from '../commit-status/inherited-records.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { ReplicaQuery } from './replica-query.ts'
 import type { ReplicaSet } from '../../../../runtime/cluster/state/replica-set.ts'

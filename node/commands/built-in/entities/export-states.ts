@@ -6,7 +6,7 @@ import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { option, text } from '../../framework/parameters.ts'
 import type { Command } from '../../framework/define.ts'
-import type { EntityChange } from '../../../features/queries/entity-changes.ts'
+import type { EntityChange } from '../../../features/changes/entity-changes.ts'
 
 export const exportStates: Command<
   { readonly type: string; readonly after: string | undefined; readonly since: string | undefined },

@@ -1,14 +1,13 @@
 // Answers the queries of a node in a cluster: from its cached results after a check, and otherwise from a `ClusterSource`.
 import { entityPath } from '../../../../runtime/entity-key.ts'
-import { ClusterCache } from '../freshness/cluster-cache.ts'
-import { copyResult, queryText } from '../query-text.ts'
-import { resultKey } from '../result-cache.ts'
-import { SharedReads } from '../shared-reads.ts'
+import { ClusterCache } from '../cache/cluster-cache.ts'
+import { copyResult, queryText, resultKey } from '../plan/query-text.ts'
+import { SharedReads } from './shared-reads.ts'
 import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
-import type { ChangeFollower } from '../freshness/change-follower.ts'
-import type { ClusterResult } from '../freshness/cluster-cache.ts'
-import type { QueryAccess } from '../queries.ts'
-import type { QueryPlan } from '../query-plan.ts'
+import type { ChangeFollower } from '../cache/change-follower.ts'
+import type { ClusterResult } from '../cache/cluster-cache.ts'
+import type { QueryAccess } from '../plan/query-access.ts'
+import type { QueryPlan } from '../plan/query-plan.ts'
 import type { BackendContext, QueryBackend } from './query-backend.ts'
 
 /** How long a cache waits for the rows of changed entities before it drops what they may affect. */

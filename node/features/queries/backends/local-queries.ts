@@ -1,18 +1,17 @@
 // Answers queries from this node's own records: from memory if it can, and otherwise from its table.
 //
 // On a node without a cluster, that is all. In an embedded cluster, the caller chooses the shards and confirms the read.
-import { answerJoin } from '../freshness/join-answers.ts'
-import { JournalCache } from '../freshness/journal-cache.ts'
-import { copyResult, queryText } from '../query-text.ts'
-import { textKey } from '../result-cache.ts'
-import { SharedReads } from '../shared-reads.ts'
+import { answerJoin } from '../cache/join-answers.ts'
+import { JournalCache } from '../cache/journal-cache.ts'
+import { copyResult, queryText, textKey } from '../plan/query-text.ts'
+import { SharedReads } from './shared-reads.ts'
 import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { EntityIndex } from '../indexes/entity-index.ts'
 import type { Matches } from '../indexes/index-reader.ts'
 import type { IndexRelease } from '../indexes/index-signature.ts'
-import type { QueryAccess } from '../queries.ts'
-import type { QueryPlan } from '../query-plan.ts'
-import type { ShardSet } from '../shard-set.ts'
+import type { QueryAccess } from '../plan/query-access.ts'
+import type { QueryPlan } from '../plan/query-plan.ts'
+import type { ShardSet } from '../plan/shard-set.ts'
 import type { BackendContext } from './query-backend.ts'
 
 interface CachedType {
@@ -81,10 +80,10 @@ export class LocalQueries {
     const cache = this.cacheOf(type)
     if (cache === undefined)
       return { ...(await this.#context.readLocal({ type, plan, shards: shards.list })), isFromTable: true }
-    const { rows, total, tallies, counted, fields, types, hasNoRows, isFromTable, backlog } =
+    const { rows, skipped, total, tallies, counted, fields, types, hasNoRows, isFromTable, backlog } =
       await cache.find(plan, shards)
     const release = this.#types.get(type)?.release
-    return { rows, total, tallies, counted, fields, types, hasNoRows, isFromTable, backlog, release }
+    return { rows, skipped, total, tallies, counted, fields, types, hasNoRows, isFromTable, backlog, release }
   }
 
   /** Like `find`, but the callers of equal queries share a read. */

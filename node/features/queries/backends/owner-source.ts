@@ -1,7 +1,7 @@
 // In an embedded cluster, a query's rows come from the owners of the shards.
-import { clusterResult } from '../freshness/cluster-cache.ts'
-import { isConclusive } from '../queries.ts'
-import type { OwnerQueries } from '../owner-queries.ts'
+import { clusterResult } from '../cache/cluster-cache.ts'
+import { isConclusive } from '../indexes/match-checks.ts'
+import type { OwnerQueries } from './owner-queries.ts'
 import type { ClusterSource } from './cluster-queries.ts'
 
 export function ownerSource(owners: OwnerQueries): ClusterSource {

@@ -2,13 +2,13 @@
 import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { Host } from '../../../../runtime/cell.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
-import type { ChangeFollower, FollowedTypes } from '../freshness/change-follower.ts'
-import type { RecordDecoder } from '../freshness/record-writes.ts'
+import type { ChangeFollower, FollowedTypes } from '../cache/change-follower.ts'
+import type { RecordDecoder } from '../indexes/record-writes.ts'
 import type { Matches } from '../indexes/index-reader.ts'
 import type { Indexes } from '../indexes/indexes.ts'
-import type { QueryAccess } from '../queries.ts'
-import type { QueryPlan, ShardQuery } from '../query-plan.ts'
-import type { RowBudget } from '../freshness/row-budget.ts'
+import type { QueryAccess } from '../plan/query-access.ts'
+import type { QueryPlan, ShardQuery } from '../plan/query-plan.ts'
+import type { RowBudget } from '../cache/row-budget.ts'
 
 export interface QueryBackend {
   readonly follower: ChangeFollower

@@ -2,14 +2,14 @@
 //
 // Any other query, and any read that cannot be confirmed, goes to `ClusterQueries`.
 import { entityPath } from '../../../../runtime/entity-key.ts'
-import { queryValuesMax } from '../query-plan.ts'
+import { queryValuesMax } from '../plan/query-plan.ts'
 import { ClusterQueries } from './cluster-queries.ts'
 import { ownerSource } from './owner-source.ts'
 import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { OwnerFollower } from '../freshness/owner-follower.ts'
-import type { OwnerQueries } from '../owner-queries.ts'
-import type { QueryAccess } from '../queries.ts'
-import type { CopyReader } from '../replica-reads/copy-reader.ts'
+import type { OwnerQueries } from './owner-queries.ts'
+import type { QueryAccess } from '../plan/query-access.ts'
+import type { CopyReader } from './copy-reader.ts'
 import type { LocalQueries } from './local-queries.ts'
 import type { BackendContext, QueryBackend } from './query-backend.ts'
 

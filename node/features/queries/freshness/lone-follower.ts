@@ -1,6 +1,6 @@
 // Follows the writes of a node without a cluster, from the records that its journal has in memory.
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
-import type { ChangeFollower, FollowedTypes } from './change-follower.ts'
+import type { ChangeFollower, FollowedTypes } from '../cache/change-follower.ts'
 
 export class LoneFollower implements ChangeFollower {
   readonly #types: FollowedTypes

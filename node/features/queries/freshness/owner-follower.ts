@@ -2,19 +2,20 @@
 //
 // All cursors and caches belong to one shard layout. When the layout changes or a check fails, they are all dropped.
 // A check of an owner whose mirror this node is also confirms the reads from its copy; see `HeldCopies`.
-import { HeldCopies } from '../replica-reads/held-copies.ts'
-import { typeOf } from './change-follower.ts'
-import { writesOf } from './record-writes.ts'
+import { HeldCopies } from './held-copies.ts'
+import { typeOf } from '../indexes/entity-write.ts'
+import { writesOf } from '../indexes/record-writes.ts'
 import { ShardLayout } from './shard-layout.ts'
 import { SharedCheck } from './shared-check.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
-import type { CommittedRow, CommittedRows } from '../replica-reads/committed-rows.ts'
-import type { CopyAnswer, CopyGrants, CopyRequest } from '../replica-reads/copy-grants.ts'
-import type { ChangeFollower, CheckResult, FollowedTypes, ReadScope } from './change-follower.ts'
-import type { ChangedRecord, RecordDecoder } from './record-writes.ts'
+import type { CommittedRow, CommittedRows } from './committed-rows.ts'
+import type { CopyAnswer, CopyGrants, CopyRequest } from './copy-grants.ts'
+import type { ChangeFollower, FollowedTypes, ReadScope } from '../cache/change-follower.ts'
+import type { CheckResult } from '../indexes/entity-write.ts'
+import type { ChangedRecord, RecordDecoder } from '../indexes/record-writes.ts'
 
 /** Reading more of the journal for a check costs more than refilling the caches. */
 const scanned = { records: 2_000, bytes: 4_194_304 }

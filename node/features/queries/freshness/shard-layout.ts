@@ -5,7 +5,7 @@
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { holdersOf, inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
-import { ShardSet } from '../shard-set.ts'
+import { ShardSet } from '../plan/shard-set.ts'
 import type { ShardGroups } from '../../../../runtime/cluster/placement/shard-of.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 

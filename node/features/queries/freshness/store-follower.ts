@@ -1,10 +1,10 @@
 // Follows the writes of all nodes in a shared store, where one statement sees every acknowledged record.
-import { writesOf } from './record-writes.ts'
+import { writesOf } from '../indexes/record-writes.ts'
 import { SharedCheck } from './shared-check.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { RecordTail } from '../indexes/index-database.ts'
-import type { ChangeFollower, FollowedTypes, ReadScope } from './change-follower.ts'
-import type { RecordDecoder } from './record-writes.ts'
+import type { ChangeFollower, FollowedTypes, ReadScope } from '../cache/change-follower.ts'
+import type { RecordDecoder } from '../indexes/record-writes.ts'
 
 export class StoreFollower implements ChangeFollower {
   readonly #types: FollowedTypes

@@ -3,24 +3,23 @@ import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { countedBacklogMost } from './index-table.ts'
-import { indexFieldsMax } from '../query-sql.ts'
-import { ResultCache } from '../result-cache.ts'
-import { withNewRow } from '../new-rows.ts'
+import { indexFieldsMax } from '../plan/query-sql.ts'
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
 import { decodeFields, encodeFields, withoutFields } from './row-data.ts'
 import { computeFields, indexingProblem, keyOf, replayedAtOnce } from './stored-states.ts'
-import { TableBuild } from '../versions/table-build.ts'
+import { TableBuild } from './versions/table-build.ts'
+import { resultAfter, writeEffect } from '../plan/write-effect.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Change } from './index-database.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
-import type { Found } from '../find-matches.ts'
-import type { EntityWrite } from '../freshness/change-follower.ts'
+import type { EntityWrite } from './entity-write.ts'
 import type { DirtyRow, IndexRow, IndexTable } from './index-table.ts'
 import type { ComputedFields, IndexStore } from './stored-states.ts'
-import type { BuildPace } from '../versions/build-pace.ts'
+import type { BuildPace } from './versions/build-pace.ts'
 import type { Random } from '../../../../runtime/contracts/random.ts'
+import type { TableResults } from './table-results.ts'
 
 /** A bug in `index` may fail every entity. */
 const problemsLogged = 100
@@ -34,6 +33,7 @@ export interface EntityIndexDeps extends IndexStore {
   readonly pace: BuildPace
   warn(message: string): void
   dropCachedResults(type: string): void
+  newResultCache(): TableResults
 }
 
 /** Which table an `EntityIndex` maintains: its definition's own, or that of the previous release. */
@@ -89,7 +89,7 @@ export class EntityIndex {
   tableVersion = 0
   /** Rises at `leaveTable`. */
   tablesLeft = 0
-  readonly results: ResultCache<Found & { readonly shards: readonly number[] }> | undefined
+  readonly results: TableResults | undefined
   readonly #deps: EntityIndexDeps
   readonly #source: TableSource
   readonly #mutex = new Mutex()
@@ -113,7 +113,7 @@ export class EntityIndex {
     this.#source = source
     this.definition = definition
     this.#deps = deps
-    this.results = source.keepsResults === true ? new ResultCache() : undefined
+    this.results = source.keepsResults === true ? deps.newResultCache() : undefined
   }
 
   /** Whether the table is known to have had every stored entity once. */
@@ -359,7 +359,9 @@ export class EntityIndex {
           results.changed(id, [(old?.dirty ?? 0) < 0 ? null : before, fields], compared)
         else
           results.dropMatching(id, fields, compared, (found, plan) =>
-            found.shards.includes(shardOf(id)) ? withNewRow(found, plan, { id, fields, data }) : found,
+            found.shards.includes(shardOf(id))
+              ? resultAfter(found, writeEffect(plan, found, { kind: 'new', id, fields, data }))
+              : found,
           )
       }
     })

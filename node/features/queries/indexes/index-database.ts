@@ -1,11 +1,10 @@
 // What indexes need from SQLite or PostgreSQL.
 import type { StoredRecord } from '../../../../runtime/durable/state/replay.ts'
-import type { Item } from './index-items.ts'
+import type { Item, SqlValue } from '../plan/index-items.ts'
 import type { IndexPolicy } from './index-policy.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
-import type { ChangedRecord } from '../freshness/record-writes.ts'
+import type { ChangedRecord } from './record-writes.ts'
 
-export type SqlValue = string | number | Uint8Array | null
 export type ColumnType = 'text' | 'bigint' | 'bytea'
 
 /** Many rows for one `insert … on conflict`, in which the table is called `t`. */
@@ -68,6 +67,8 @@ export interface IndexDatabase {
   readonly prefix: string
   /** The definitions of a column of paths, which sorts by bytes, and of a column of sort keys. */
   readonly columnTypes: { readonly path: string; readonly key: string }
+  /** Writes the value of a sort key as a double if that is a safe integer, and otherwise null. */
+  readonly integerOf: (key: string) => string
   /** Parameters are `$1`, `$2` and so on. */
   all<Row>(sql: string, values?: readonly SqlValue[], options?: ReadOptions): Promise<Row[]>
   hasTable(name: string): Promise<boolean>

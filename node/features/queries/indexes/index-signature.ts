@@ -1,12 +1,11 @@
 // Decides which releases can share the table of an index.
-import { parse, tokenizer } from 'acorn'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { comparedFields, indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts'
+import { withoutFormatting } from '../../changes/code-text.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 
 /** Changes when the layout of the tables or of sort keys does, which rebuilds every index. */
 const format = 3
-const syntax = { ecmaVersion: 'latest', sourceType: 'module' } as const
 
 /** The fields that are known before any entity exists, because the initial state has them. */
 export function initialFields(definition: ActorDefinition): string[] {
@@ -50,23 +49,4 @@ export interface IndexRelease {
 export function indexRelease(definition: ActorDefinition): IndexRelease {
   const code = digestOf(indexSignature(definition) + withoutFormatting(String(definition.spec.index)))
   return { code, initialFields: initialFields(definition) }
-}
-
-/** A function's syntax tree, which has no comments, spaces, optional punctuation or style of quotes. */
-export function withoutFormatting(text: string): string {
-  const readings = [
-    () => parse(`(${text})`, syntax),
-    () => parse(`({${text}})`, syntax),
-    () => Array.from(tokenizer(text, syntax), ({ start, end }) => text.slice(start, end)),
-  ]
-  for (const read of readings) {
-    try {
-      return JSON.stringify(read(), (key, value: unknown) =>
-        key === 'start' || key === 'end' || key === 'raw' || typeof value === 'bigint' ? undefined : value,
-      )
-    } catch {
-      // A method is no expression, and a bound function has no source.
-    }
-  }
-  return text
 }

@@ -1,10 +1,10 @@
 // The SQL table of one index: a row for each stored entity, with a column and an SQL index for each field.
-import { missingKey, sortKey, typeOfKey } from '../sort-key.ts'
+import { missingKey, sortKey, typeOfKey } from '../plan/sort-key.ts'
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { itemsOf, wordsPlace } from './index-items.ts'
-import { columnOf, indexFieldsMax } from '../query-sql.ts'
-import { allShards } from '../shard-owners.ts'
-import type { TableLayout } from './index-items.ts'
+import { itemsOf, wordsPlace } from '../plan/index-items.ts'
+import { columnOf, indexFieldsMax } from '../plan/query-sql.ts'
+import { allShards } from '../../changes/shard-owners.ts'
+import type { TableLayout } from '../plan/index-items.ts'
 import type { Change, IndexDatabase, SqlIndex, Upsert } from './index-database.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { timeLeftText } from '../../../../node/features/queries/versions/build-progress.ts'
+import { timeLeftText } from '../../../../node/features/queries/indexes/versions/build-progress.ts'
 
 test.each([
   [{ waiting: 130_000, isListing: false }, ', about 2 min left'],

@@ -1,6 +1,6 @@
 // Whether a condition fits its field does not depend on how the entities are spread over nodes.
 import { expect, test } from 'vitest'
-import { runQuery } from '../../../../node/features/queries/queries.ts'
+import { runQuery } from '../../../../node/features/queries/backends/run-query.ts'
 
 function queryNodesHolding(...held: string[][]) {
   const parts = held.map((types) => ({ rows: [], total: 0, fields: ['tags'], types: [types], backlog: null }))

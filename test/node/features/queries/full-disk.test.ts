@@ -3,7 +3,7 @@ import { mkdtempDisposableSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { SqliteFile } from '../../../../node/features/queries/sqlite/sqlite-file.ts'
+import { SqliteFile } from '../../../../node/features/queries/indexes/sqlite/sqlite-file.ts'
 
 test('starts again in memory, and leaves no values in the file', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-index-'))

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, test, vi } from 'vitest'
 import { defineEntity, startNode } from 'troupe'
-import { SqliteThread } from '../../../../node/features/queries/sqlite/sqlite-thread.ts'
+import { SqliteThread } from '../../../../node/features/queries/indexes/sqlite/sqlite-thread.ts'
 
 const order = defineEntity('order', {
   state: () => ({ total: 0 }),

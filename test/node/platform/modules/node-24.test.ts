@@ -6,7 +6,7 @@ test('encodes keys and bytes alike without the Uint8Array methods that Node.js 2
   const script = `
     const { entityPath, decodeKey } = await import('${root}runtime/entity-key.ts')
     const { toExactJson, fromExactJson } = await import('${root}transports/codec/exact-json.ts')
-    const { sortKey } = await import('${root}node/features/queries/sort-key.ts')
+    const { sortKey } = await import('${root}node/features/queries/plan/sort-key.ts')
     const paths = ['acme/x', '', 'ÿ?'.repeat(50) + 'a'].map((key) => entityPath({ name: 'e' }, key))
     const json = toExactJson(Uint8Array.of(1, 255, 254).subarray(1))
     console.log(paths, paths.map((path) => decodeKey(path.slice(2))), json, fromExactJson(json), sortKey(-300n))`

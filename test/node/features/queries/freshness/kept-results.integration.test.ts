@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineEntity, startNode } from 'troupe'
-import { MatchFinder } from '../../../../../node/features/queries/find-matches.ts'
+import { MatchFinder } from '../../../../../node/features/queries/indexes/find-matches.ts'
 import { EntityIndex } from '../../../../../node/features/queries/indexes/entity-index.ts'
 
 const patient = { timeoutMs: 60_000 }

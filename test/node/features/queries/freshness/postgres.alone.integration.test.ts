@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { startNode } from 'troupe'
 import { Database } from '../../../../../node/stores/postgres/database.ts'
 import { storeConnectionsMax } from '../../../../../node/stores/postgres/lanes.ts'
-import { UnstoredWrites } from '../../../../../node/features/queries/freshness/unstored-writes.ts'
-import { ResultCache } from '../../../../../node/features/queries/result-cache.ts'
+import { UnstoredWrites } from '../../../../../node/features/queries/indexes/unstored-writes.ts'
+import { ResultCache } from '../../../../../node/features/queries/cache/result-cache.ts'
 import {
   connectionFindings,
   storeConnectionFindings,

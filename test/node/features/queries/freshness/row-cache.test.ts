@@ -1,15 +1,15 @@
 // The row cache against a table whose reads and checks interleave with writes in a seeded order.
 import { expect, test } from 'vitest'
 import { BodyCodec } from '../../../../../node/journal/commit-codec.ts'
-import { aggregate } from '../../../../../node/features/queries/aggregates.ts'
-import { RowCache } from '../../../../../node/features/queries/freshness/row-cache.ts'
-import { RowMemory } from '../../../../../node/features/queries/freshness/row-memory.ts'
-import { meetsConditions, placeOf } from '../../../../../node/features/queries/plan-matcher.ts'
-import { planQuery } from '../../../../../node/features/queries/query-plan.ts'
+import { aggregate } from '../../../../../node/features/queries/plan/aggregates.ts'
+import { RowCache } from '../../../../../node/features/queries/cache/row-cache.ts'
+import { RowMemory } from '../../../../../node/features/queries/cache/row-memory.ts'
+import { meetsConditions, placeOf } from '../../../../../node/features/queries/plan/plan-matcher.ts'
+import { planQuery } from '../../../../../node/features/queries/plan/query-plan.ts'
 import { encodeFields } from '../../../../../node/features/queries/indexes/row-data.ts'
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
 import { card } from './cards-app.ts'
-import { RowBudget } from '../../../../../node/features/queries/freshness/row-budget.ts'
+import { RowBudget } from '../../../../../node/features/queries/cache/row-budget.ts'
 
 const codec = new BodyCodec(() => expect.unreachable())
 

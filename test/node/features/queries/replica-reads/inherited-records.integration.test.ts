@@ -1,7 +1,7 @@
 // A new owner may have a record that its predecessor never acknowledged. Once a read has shown it, it must not be lost.
 import { describe, expect, test, vi } from 'vitest'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
-import { planQuery } from '../../../../../node/features/queries/query-plan.ts'
+import { planQuery } from '../../../../../node/features/queries/plan/query-plan.ts'
 import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
 import { journalOf, keys, ShelfCluster } from './shelf-cluster.ts'
 

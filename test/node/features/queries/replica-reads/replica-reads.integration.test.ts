@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { clusterFinalize } from '../../../../../node/commands/built-in/cluster/releases/cluster-finalize.ts'
 import { readLeaseMs, ReadLeases } from '../../../../../node/cluster/mirrors/in-sync/read-leases.ts'
-import { SqliteFile } from '../../../../../node/features/queries/sqlite/sqlite-file.ts'
+import { SqliteFile } from '../../../../../node/features/queries/indexes/sqlite/sqlite-file.ts'
 import { numberingSpan } from '../../../../../runtime/contracts/journal.ts'
 import { journalOf, keys, ShelfCluster } from './shelf-cluster.ts'
 

@@ -1,7 +1,7 @@
 // Keeps new tables from being filled, as if they had millions of entities.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { onTestFinished, vi } from 'vitest'
-import { TableBuild } from '../../../../../node/features/queries/versions/table-build.ts'
+import { TableBuild } from '../../../../../node/features/queries/indexes/versions/table-build.ts'
 
 /** @returns a function that lets the builds go on */
 export function holdBuilds() {

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vite
 import { PostgresIndexDatabase } from '../../../../../node/stores/postgres/index-database.ts'
 import { EntityIndex } from '../../../../../node/features/queries/indexes/entity-index.ts'
 import { StoreFollower } from '../../../../../node/features/queries/freshness/store-follower.ts'
-import { SharedReads } from '../../../../../node/features/queries/shared-reads.ts'
+import { SharedReads } from '../../../../../node/features/queries/backends/shared-reads.ts'
 import { postgresBin, startPostgres } from '../../../../support/postgres.ts'
 import { playReordered } from './reordered-store.ts'
 

@@ -1,0 +1,160 @@
+// What other folders use of queries. Loads the code of indexes when the first one is used, so that other nodes pay nothing for it.
+import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { findUnindexed, indexShards } from './indexes/handoff-indexes.ts'
+import type { ChangedPathsRequest, EntityChange } from '../changes/entity-changes.ts'
+import type { IndexDatabase } from './indexes/index-database.ts'
+import type { Backlog } from './indexes/entity-index.ts'
+import type { EntityPage, ShardWalk, WalkRequest } from '../changes/entity-walk.ts'
+import type { QueryAccess } from './plan/query-access.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
+import type { Indexer, IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
+import type { NodeQueries, NodeQueriesDeps } from './node-queries.ts'
+import type { TenureQuery } from './backends/owner-queries.ts'
+import type { ShardQuery } from './plan/query-plan.ts'
+import type { CommittedRow } from './freshness/committed-rows.ts'
+import type { WritesRequest } from './freshness/owner-follower.ts'
+
+export type { FollowedTypes } from './cache/change-follower.ts'
+
+const progressWaitMs = 1_000
+
+export class LazyQueries implements Indexer {
+  /** Set by the test kit, because an import takes real time that a simulated clock cannot wait for. */
+  static preloaded: typeof NodeQueries | undefined = undefined
+  readonly #deps: () => NodeQueriesDeps
+  #loading: Promise<NodeQueries> | undefined = undefined
+  #loaded: NodeQueries | undefined = undefined
+  #isClosed = false
+
+  constructor(deps: () => NodeQueriesDeps) {
+    this.#deps = deps
+  }
+
+  /** Starts to maintain the index of an entity type, if it has one. */
+  add(definition: ActorDefinition): void {
+    if (definition.spec.index === undefined || this.#isClosed) return
+    void this.#load().then(({ indexes }) => indexes?.of(definition))
+  }
+
+  serve(cluster: Cluster): void {
+    const { peerRpc, shardHandoff, councilClient } = cluster
+    const memberEnded = (): void => this.#loaded?.indexes?.memberEnded()
+    councilClient.directory.watch(({ type }) => {
+      if (type === 'member-ended') memberEnded()
+    }, memberEnded)
+    shardHandoff.findUnindexed = async (shards) =>
+      this.#loaded?.indexes?.database.policy.indexesOtherShards === true
+        ? await findUnindexed(cluster, this.#deps().host.clock, shards)
+        : []
+    const methods: Readonly<
+      Record<string, (queries: NodeQueries, request: never, member: number) => unknown>
+    > = {
+      query: (queries, request: ShardQuery) => queries.readOwn(request),
+      tenureQuery: (queries, request: TenureQuery) => queries.owners()?.readTenure(request) ?? null,
+      writes: (queries, request: WritesRequest, member) =>
+        queries.owners()?.follower.answer(request, member) ?? null,
+      committedRows: (queries, rows: readonly CommittedRow[]) => queries.receive(rows),
+      indexShards: ({ indexes }, shards: readonly number[]) =>
+        indexes === undefined || indexShards(cluster, indexes, shards),
+      walk: ({ walk }, request: ShardWalk) => walk.ownPage(request),
+      changedPaths: ({ changes }, request: ChangedPathsRequest) => changes.ownPaths(request),
+    }
+    for (const [name, method] of Object.entries(methods)) {
+      const serve = async (request: unknown, member: number): Promise<unknown> =>
+        await method(this.#loaded ?? (await this.#load()), request as never, member)
+      peerRpc.extraMethods.set(name, rpcMethod('trusted', anyInput, serve))
+    }
+  }
+
+  /** What a cache of entities needs to learn of writes. */
+  following(): Promise<Pick<NodeQueries, 'followed' | 'follower' | 'recordsInCopy'>> {
+    return this.#load()
+  }
+
+  /** See `EntityChanges.since`. */
+  async *changes(type: string, since: string): AsyncGenerator<EntityChange> {
+    yield* (await this.#load()).changes.since(type, since)
+  }
+
+  /** The pages of a type's stored entities, active or not. @throws {Fault} those of `EntityWalk.page` */
+  async *walk(request: WalkRequest): AsyncGenerator<EntityPage> {
+    const { walk } = await this.#load()
+    for (let after: string | undefined | null = request.after; after !== null;) {
+      const page: EntityPage = await walk.page({ ...request, after })
+      yield page
+      after = page.next
+    }
+  }
+
+  /** The database of the indexes once their tables are open; undefined if no type has one. */
+  async database(): Promise<IndexDatabase | undefined> {
+    const { indexes } = (await this.#loading) ?? {}
+    await indexes?.backlogs()
+    return indexes?.database
+  }
+
+  /** Repairs damage in the file of the indexes. `pace` is awaited after each page of rows. */
+  async check(pace: () => unknown): Promise<void> {
+    await this.#loaded?.indexes?.check(pace)
+  }
+
+  async backlogs(): Promise<(Backlog & { readonly type: string })[]> {
+    return (await this.#loaded?.indexes?.backlogs().catch(() => [])) ?? []
+  }
+
+  /** A line of progress for each type whose index this node is building. Does not wait for a database that is blocked. */
+  async builds(): Promise<ReadonlyMap<string, string>> {
+    const reading = this.#loaded?.indexes?.builds().catch(() => undefined)
+    const builds = reading && (await within(this.#deps().host.clock, { ms: progressWaitMs }, reading))
+    return builds === undefined || builds === expired ? new Map() : builds
+  }
+
+  /** On a shared store, call before joining: the nodes of the previous release answer exact queries meanwhile. */
+  async rebuild(definitions: readonly ActorDefinition[]): Promise<void> {
+    for (const definition of definitions.filter(({ spec }) => spec.index !== undefined))
+      await (await this.#load()).indexes?.rebuild(definition)
+  }
+
+  /** On a lone node, call before it becomes ready. The background work reports a failure, which must not prevent the start. */
+  async resume(definitions: readonly ActorDefinition[]): Promise<void> {
+    if (this.#deps().folder === undefined) return
+    for (const definition of definitions.filter(
+      ({ spec }) => spec.index !== undefined && spec.indexVersion !== undefined,
+    ))
+      await (await this.#load()).indexes?.resume(definition).catch(() => undefined)
+  }
+
+  /** @param scope a second `where` that must hold too */
+  query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
+    return (
+      this.#loaded?.query(type, query, access) ??
+      this.#load().then((loaded) => loaded.query(type, query, access))
+    )
+  }
+
+  update(update: IndexUpdate, version: number): void {
+    this.#loaded?.update(update, version)
+  }
+
+  async erase(paths: readonly string[]): Promise<void> {
+    // Without files, only a running index can hold values.
+    const { folder, database } = this.#deps()
+    if ((folder ?? database ?? this.#loading) !== undefined) await (await this.#load()).indexes?.erase(paths)
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await (await this.#loading)?.close()
+  }
+
+  #load(): Promise<NodeQueries> {
+    if (this.#loading !== undefined) return this.#loading
+    const { preloaded } = LazyQueries
+    const loading =
+      preloaded === undefined ? import('./node-queries.ts') : Promise.resolve({ NodeQueries: preloaded })
+    this.#loading = loading.then(({ NodeQueries: Loaded }) => (this.#loaded = new Loaded(this.#deps())))
+    return this.#loading
+  }
+}
