@@ -131,12 +131,12 @@ export async function openNode(
   return node
 }
 
+function labelled<T extends Pick<ClusterOptions, 'labels'>>(given: T): T {
+  return { ...given, labels: [...(given.labels ?? []), holdingLabel] }
+}
+
 function holding(options: NodeOptions, isForCommand: boolean): NodeOptions {
   const { cluster, store } = options
-  const labelled = <T extends Pick<ClusterOptions, 'labels'>>(given: T): T => ({
-    ...given,
-    labels: [...(given.labels ?? []), holdingLabel],
-  })
   return {
     ...options,
     holdWork: true,

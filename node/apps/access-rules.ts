@@ -15,7 +15,7 @@ export interface AccessContext {
 
 export interface QueryContext extends AccessContext {
   /** For finding entities, such as the caller's teams. No access rule applies to it. */
-  readonly query: Self['query']
+  readonly query: OmitThisParameter<Self['query']>
 }
 
 export interface AccessAttempt extends AccessContext {
