@@ -134,6 +134,7 @@ export type {
   Where,
 } from './runtime/contracts/query.ts'
 export { defineRead } from './node/apps/app-read.ts'
+export type { Sql } from './runtime/contracts/sql.ts'
 export type { ReadContext, ReadSpec } from './node/apps/app-read.ts'
 export type { Enlisted, Transact, TransactOptions } from './runtime/actor.ts'
 export type { AppMove } from './node/platform/modules/loadable-app.ts'

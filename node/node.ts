@@ -42,6 +42,7 @@ import { WorkHold } from './features/work-hold.ts'
 import { hostCodec } from './journal/host-codec.ts'
 import { addSystemResources } from './platform/resources/system-resources.ts'
 import type { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
+import { LazySql } from './features/sql/index.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -109,7 +110,10 @@ export class Node implements AsyncDisposable {
     folder: this.#contracts.journalUpkeep?.folder,
     database: this.#contracts.indexDatabase,
     cluster: () => this.#cluster,
+    coordinator: () => this.#coordinator,
   }))
+  /** @internal */
+  readonly sql: LazySql = new LazySql(this)
   /** A cluster and `troupe serve` give it a default. @internal */
   stopTimeoutMs: number | undefined
   /** Only a service with lasting storage has it. @internal */
@@ -554,6 +558,7 @@ export class Node implements AsyncDisposable {
     this.#services.close()
     this.runtime.close()
     await this.projections.close()
+    await this.sql.close()
     await this.queries.close()
     // Close the journal last, because actors may write while stopping.
     await this.#contracts.journal?.close()

@@ -11,6 +11,7 @@ const options: Record<keyof ActorDefinition['spec'], true> = {
   checksEvents: true,
   hasBuiltInHandlers: true,
   child: true,
+  columns: true,
   concurrency: true,
   connections: true,
   creates: true,

@@ -3,6 +3,7 @@ import { hidingNested } from './faults/nested-faults.ts'
 import { copyData } from './durable/state/copy-data.ts'
 import { Fault } from './fault.ts'
 import { escapeText } from './faults/escape.ts'
+import { tablesOf } from './sql-tables.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorSpec, Definition, Handlers, Interceptor, Overflow, Self } from './actor.ts'
 import type { DirectiveRule } from './supervision.ts'
@@ -358,6 +359,7 @@ function checkIndex(name: string, spec: ActorSpec<unknown[], unknown, unknown, u
   for (const part of ['orders', 'carries', 'search'] as const)
     if (spec[part] !== undefined && spec.index === undefined) refuse(name, `${part} requires index`)
   checkList(name, 'carries', carries, 'string')
+  if (spec.columns !== undefined) tablesOf({ name, spec })
   const isOrder = (order: unknown): boolean =>
     Array.isArray(order) &&
     order.length >= 2 &&

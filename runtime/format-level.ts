@@ -13,6 +13,8 @@ export const newestFormatLevel = 10
 export const formatLevels = {
   idSecrets: 10,
   statePatches: 10,
+  sql: 10,
+  entityImports: 10,
   roomAttributeRequests: 10,
   markedCreations: 10,
   storedDeadLetters: 10,

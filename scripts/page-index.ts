@@ -12,7 +12,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Build',
     'build/',
-    'building entities timers transactions workflows queries live reads rooms access errors simulation testing releases',
+    'building entities timers transactions workflows queries live reads sql rooms access errors simulation testing releases',
   ],
   ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [

@@ -10,6 +10,8 @@ import { planQuery, queryInvalid, queryTimeoutMsDefault } from '../features/quer
 import { defineCommand } from './app-command.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import { ReadMemory } from './read-memory.ts'
+import { sqlTag } from '../features/sql/template.ts'
+import { loadedApps } from './app.ts'
 import type { Loans } from '../features/live-views/replica-pool.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 import type { Definition, Indexed } from '../../runtime/actor.ts'
@@ -19,8 +21,9 @@ import type { Parameter, ParameterTable } from '../commands/framework/parameters
 import type { HttpBinding, Role } from '../commands/framework/signature.ts'
 import type { Dependencies } from '../features/live-views/dependencies.ts'
 import type { AppCommand, AppCommandContext } from './app-command.ts'
+import type { Sql } from '../../runtime/contracts/sql.ts'
 
-/** Calls of `query` and `get` in one run of a read. */
+/** Calls of `query`, `get` and `sql` in one run of a read. */
 export const readCallsMax = 256
 /** Rows and groups that the queries of one run of a read return together. */
 export const readRowsMax = 10_000
@@ -30,6 +33,8 @@ export interface ReadContext {
   readonly caller: Caller
   /** As `node.query`. */
   query<F>(this: void, definition: Indexed<F>, query?: Query<NoInfer<F>>): Promise<QueryResult<F>>
+  /** One `SELECT` over the entity types of this app. It sees every acknowledged write, and every transaction whole. */
+  readonly sql: Sql
   /** An entity's committed state, without activating it. Undefined if it has stored none. */
   get<A extends [] | [key: string], S, H, B>(
     this: void,
@@ -101,7 +106,7 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
 
 function readContext(
   name: string,
-  { node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
+  { app, node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
   loans: Loans,
   memory: ReadMemory,
 ): ReadContext {
@@ -110,7 +115,7 @@ function readContext(
     if ((used.calls += calls) <= readCallsMax && (used.rows += rows) <= readRowsMax) return
     throw new Fault(
       'query-too-large',
-      `Cannot run "${name}": a read may make ${readCallsMax} calls of query and get, for ${readRowsMax} rows`,
+      `Cannot run "${name}": a read may make ${readCallsMax} calls of query, get and sql, for ${readRowsMax} rows`,
       {
         hint: 'Fetch many entities in one query with "keys", or return a page at a time.',
       },
@@ -134,6 +139,23 @@ function readContext(
       memory.hold(result)
       return result as never
     },
+    sql: sqlTag(async (statement, values) => {
+      count(1, 0)
+      const own = loadedApps(node.definitions).find((one) => one.name === app.name)
+      const { rows } = await node.sql.run({
+        text: statement,
+        values,
+        definitions: (own?.entities ?? [])
+          .map(({ definition }) => compiled(definition))
+          .filter(({ isDurable }) => isDurable),
+        rowsMax: readRowsMax,
+        isOperator: false,
+        uses: (definition) => watched?.dependencies.entity(definition.name),
+      })
+      count(0, rows.length)
+      memory.hold(rows)
+      return rows
+    }),
     async get(definition, key) {
       const path = entityPath(definition, key)
       count(1, 0)

@@ -76,7 +76,7 @@ async function commandsIn(
 }
 
 /** These only read. Their risk is high because they show stored data, which is audited. */
-const auditedReads = new Set(['export', 'stuck ls'])
+const auditedReads = new Set(['export', 'sql', 'stuck ls'])
 
 /** An app may declare a lower risk for a change that needs no audit. */
 function mayChange(command: Command): boolean {

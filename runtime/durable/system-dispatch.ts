@@ -12,6 +12,7 @@ import {
   onceName,
   pingName,
   convertName,
+  importName,
   releaseName,
   stuckName,
 } from './system-messages.ts'
@@ -23,6 +24,7 @@ import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
 import { expireKeys, isKeyExpiry, releaseKey, stageTimedExpiry } from './keys/key-expiry.ts'
 import { convert } from './state/convert.ts'
 import { entityUnknown } from './existence.ts'
+import { importState } from './state/import-state.ts'
 import type { Durable } from './durable.ts'
 import type { StuckRequest } from '../contracts/stuck.ts'
 import type { LockRequest } from './transaction/protocol.ts'
@@ -66,6 +68,9 @@ export function dispatchSystemMessage(
     case convertName:
       if (durable === undefined || envelope.call?.isUntrusted === true) break
       return convert(cell, durable, envelope)
+    case importName:
+      if (durable?.atomic === undefined || envelope.call?.isUntrusted === true) break
+      return importState(cell, durable, envelope)
     case releaseName:
       if (durable !== undefined && envelope.call?.isUntrusted !== true)
         for (const release of [envelope.payload].flat()) releaseKey(cell, durable, release)

@@ -18,6 +18,8 @@ export const stuckName = '$stuck'
 export const letterName = '$dead'
 /** Stores the converted state of an entity. */
 export const convertName = '$convert'
+/** Gives an entity a state from a file. */
+export const importName = '$import'
 /** A workflow will not repeat the ask with this key, so the key may expire. */
 export const releaseName = '$release'
 /** Answered by every actor, after the messages before it. With the payload `exists`, a missing entity refuses it. */

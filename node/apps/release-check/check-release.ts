@@ -203,6 +203,7 @@ class ReleaseCheck {
         ? { level: 'warning', claim: 'have a random index value until "troupe migrate" stores it' }
         : indexed,
     )
+    add(columnsProblem(definition, replay.state))
     add(viewProblem(definition, replay.state, entityKeyOf(id) ?? ''))
     const body = bodyOfWorkflow(definition)
     if (body === undefined) {

@@ -9,6 +9,8 @@ import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { indexFieldsMax } from '../../features/queries/plan/query-sql.ts'
 import { decodeFields, withoutFields } from '../../features/queries/indexes/row-data.ts'
+import { tablesOf } from '../../../runtime/sql-tables.ts'
+import { cellsOf } from '../../features/sql/rows.ts'
 import type { Viewer } from '../../../runtime/actor.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
@@ -117,6 +119,15 @@ export function indexProblem(
       : outdatedRow
   } catch (error) {
     return thrownProblem('fail in index', error)
+  }
+}
+
+export function columnsProblem(definition: ActorDefinition, state: unknown): Problem | undefined {
+  try {
+    if (definition.spec.columns !== undefined) cellsOf(tablesOf(definition), '', state)
+    return undefined
+  } catch (error) {
+    return { level: 'failure', claim: 'do not fit their SQL columns', detail: describeThrown(error).message }
   }
 }
 

@@ -58,6 +58,8 @@ import { scheduleLs, workflowCounts, workflowLs } from './workflows/list.ts'
 import { workflowActions, workflowShow } from './workflows/actions.ts'
 import { stuckActions, stuckLs } from './stuck/stuck.ts'
 import { exportStates } from './entities/export-states.ts'
+import { sql } from './entities/sql.ts'
+import { importStates } from './entities/import-states.ts'
 import { migrate } from './entities/migrate.ts'
 import { clusterShrink } from './cluster/cluster-shrink.ts'
 import type { Command } from '../framework/define.ts'
@@ -125,7 +127,9 @@ export const builtInCommands: readonly Command[] = [
   workflowShow,
   ...workflowActions,
   scheduleLs,
+  sql,
   exportStates,
+  importStates,
   migrate,
   stuckLs,
   ...stuckActions,

@@ -17,6 +17,7 @@ import type { NodeAudit } from '../../hosting/threads/message-counters.ts'
 import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
 import type { AnySignature } from './signature.ts'
 import type { AppMove, NameResolver } from '../../platform/modules/loadable-app.ts'
+import type { LazySql } from '../../features/sql/index.ts'
 
 export interface CommandContext {
   /** Aborted when the caller cancels. */
@@ -61,6 +62,7 @@ export interface CommandNode extends ThreadContext {
   readonly coordinator: ThreadCoordinator | undefined
   readonly entityManager: EntityManager
   readonly queries: LazyQueries
+  readonly sql: LazySql
   readonly projections: Projections
   readonly workHold: WorkHold | undefined
   readonly apps: {

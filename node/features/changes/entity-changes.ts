@@ -22,10 +22,21 @@ const rememberedPaths = 250_000
 export type EntityChange =
   /** Every entity follows, so the reader discards those that it has. */
   | { readonly reset: true }
-  | { readonly key: string; readonly state: unknown }
+  | { readonly key: string; readonly version?: number | undefined; readonly state: unknown }
   | { readonly key: string; readonly deleted: true }
   /** The last item. */
   | { readonly position: string }
+
+export interface FoundChanges {
+  /** Sorted. Undefined if any entity may have changed. */
+  readonly paths: readonly string[] | undefined
+  /** The members turn records into states in different ways, as during a rollout. */
+  readonly isMixed: boolean
+  /** Call after the states were read. */
+  position(): Promise<string>
+  /** The same if no state was read, without asking the members again. */
+  quietPosition(): string
+}
 
 export interface ChangedPathsRequest {
   readonly type: string
@@ -60,15 +71,28 @@ export class EntityChanges {
 
   /** @param since `start`, or an earlier position @throws {Fault} `position-invalid`, and those of the walk */
   async *since(type: string, since: string): AsyncGenerator<EntityChange> {
-    const { host } = this.#deps
-    this.#walk.definitionOf(type)
-    const before = parsePosition(since)
-    const { paths, tips } = await retryOn(host.clock, () => this.#scan(type, before), {})
+    const found = await this.find(type, since)
+    const { paths } = found
     if (paths === undefined) {
       yield { reset: true }
       yield* this.#read(type, undefined)
-    } else while (paths.length > 0) yield* this.#read(type, paths.splice(0, pageRecords))
-    yield { position: positionText(await Promise.all(tips.map((tip) => this.#anchored(type, tip)))) }
+    } else
+      for (let from = 0; from < paths.length; from += pageRecords)
+        yield* this.#read(type, paths.slice(from, from + pageRecords))
+    yield { position: await found.position() }
+  }
+
+  /** The first half of `since`, for a reader that walks the entities itself. */
+  async find(type: string, since: string): Promise<FoundChanges> {
+    this.#walk.definitionOf(type)
+    const before = parsePosition(since)
+    const { paths, tips } = await retryOn(this.#deps.host.clock, () => this.#scan(type, before), {})
+    return {
+      paths,
+      isMixed: new Set(tips.map(({ mark }) => mark.signature)).size > 1,
+      position: async () => positionText(await Promise.all(tips.map((tip) => this.#anchored(type, tip)))),
+      quietPosition: () => positionText(tips.map(({ mark }) => mark)),
+    }
   }
 
   async ownPaths({ type, from, marks = [] }: ChangedPathsRequest): Promise<ChangedPaths> {
@@ -145,10 +169,10 @@ export class EntityChanges {
     const missing = new Set(paths)
     for (let after: string | undefined | null; after !== null;) {
       const page: EntityPage = await this.#walk.page({ type, paths, after, withStates: true })
-      for (const { path, key, state, fault } of page.entities) {
+      for (const { path, key, state, fault, version } of page.entities) {
         if (fault !== undefined) throw Fault.from(fault)
         missing.delete(path)
-        yield { key, state }
+        yield { key, ...(version !== undefined && { version }), state }
       }
       after = page.next
     }

@@ -7,6 +7,7 @@ import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
+import { preparedTimer } from '../../../runtime/durable/transaction/protocol.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
@@ -14,6 +15,7 @@ import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
+import type { Prepared } from '../../../runtime/durable/transaction/protocol.ts'
 
 const readAtOnce = 32
 /** An owner's page ends before the state that would take it past this. */
@@ -26,6 +28,8 @@ export interface WalkRequest {
   /** Only these paths, which must be sorted. */
   readonly paths?: readonly string[] | undefined
   readonly withStates?: boolean
+  /** Names the transaction of each prepared entity, and lists such an entity even if it has no state yet. */
+  readonly withPrepared?: boolean
   readonly ignoresConversions?: boolean
 }
 
@@ -33,8 +37,12 @@ export interface WalkedEntity extends Pick<JournalHead, 'seq' | 'atMs'> {
   readonly path: string
   readonly key: string
   readonly state?: unknown
+  /** Of `state`. An owner with the previous release leaves it out. */
+  readonly version?: number
   /** Its stored state has an older shape than the owner's definition. */
   readonly needsConversion?: boolean
+  readonly prepared?: string
+  readonly hasNoState?: boolean
   /** Why its state cannot be read. */
   readonly fault?: FaultRecord
 }
@@ -158,7 +166,7 @@ async function walked(
   durability: Durability,
   definition: ActorDefinition,
   head: JournalHead,
-  { withStates = false, ignoresConversions = false }: WalkRequest,
+  { withStates = false, withPrepared = false, ignoresConversions = false }: WalkRequest,
 ): Promise<WalkedEntity[]> {
   const { id: path, seq, atMs } = head
   const listed = { path, key: entityKeyOf(path) ?? '', seq, atMs }
@@ -174,8 +182,20 @@ async function walked(
         hint: 'Retry.',
       })
     const needsConversion = replay.conversion !== 'none' && storesConversions(definition)
+    const prepared = withPrepared ? replay.deliveryState.timers.get(preparedTimer) : undefined
+    if (prepared !== undefined) {
+      const { id } = prepared.payload as Prepared
+      return [{ ...listed, seq: replay.seq, prepared: id, state: replay.state, hasNoState: !replay.hasData }]
+    }
     return replay.hasData
-      ? [{ ...listed, seq: replay.seq, needsConversion, ...(withStates && { state: replay.state }) }]
+      ? [
+          {
+            ...listed,
+            seq: replay.seq,
+            needsConversion,
+            ...(withStates && { state: replay.state, version: definition.version }),
+          },
+        ]
       : []
   } catch (error) {
     if (Fault.is(error) && hasTrait(error, 'storage')) throw error

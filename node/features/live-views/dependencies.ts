@@ -46,7 +46,7 @@ export class Dependencies {
     return result
   }
 
-  /** Call before reading the entity. */
+  /** Call before reading. @param path that of an entity, or a type for all of its entities */
   entity(path: string): void {
     this.#removers?.push(this.#sources.listenToEntity(path, () => this.wake()))
   }

@@ -2,6 +2,7 @@
 import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { findUnindexed, indexShards } from './indexes/handoff-indexes.ts'
+import { ownDecisions } from '../changes/whole-transactions.ts'
 import type { ChangedPathsRequest, EntityChange } from '../changes/entity-changes.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Backlog } from './indexes/entity-index.ts'
@@ -15,6 +16,8 @@ import type { TenureQuery } from './backends/owner-queries.ts'
 import type { ShardQuery } from './plan/query-plan.ts'
 import type { CommittedRow } from './freshness/committed-rows.ts'
 import type { WritesRequest } from './freshness/owner-follower.ts'
+import type { WholeDeps } from '../changes/whole-transactions.ts'
+import type { DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
 
 export type { FollowedTypes } from './cache/change-follower.ts'
 
@@ -58,6 +61,7 @@ export class LazyQueries implements Indexer {
       committedRows: (queries, rows: readonly CommittedRow[]) => queries.receive(rows),
       indexShards: ({ indexes }, shards: readonly number[]) =>
         indexes === undefined || indexShards(cluster, indexes, shards),
+      decisions: (_, request: DecisionsRequest) => ownDecisions(this.#deps(), request),
       walk: ({ walk }, request: ShardWalk) => walk.ownPage(request),
       changedPaths: ({ changes }, request: ChangedPathsRequest) => changes.ownPaths(request),
     }
@@ -71,6 +75,12 @@ export class LazyQueries implements Indexer {
   /** What a cache of entities needs to learn of writes. */
   following(): Promise<Pick<NodeQueries, 'followed' | 'follower' | 'recordsInCopy'>> {
     return this.#load()
+  }
+
+  /** What a copy of entities needs to follow them. */
+  async changeSources(): Promise<WholeDeps & Pick<NodeQueries, 'changes' | 'walk'>> {
+    const { changes, walk } = await this.#load()
+    return { ...this.#deps(), changes, walk }
   }
 
   /** See `EntityChanges.since`. */

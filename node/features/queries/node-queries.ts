@@ -33,9 +33,6 @@ import type { ChangeFollower } from './cache/change-follower.ts'
 import type { QuerySource } from './backends/run-query.ts'
 import type { QueryAccess } from './plan/query-access.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
-import type { Cluster } from '../../cluster/cluster.ts'
-import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
-import type { Host } from '../../../runtime/cell.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Matches } from './indexes/index-reader.ts'
 import type { CommittedRow } from './freshness/committed-rows.ts'
@@ -43,15 +40,13 @@ import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
 import type { Replica } from './freshness/owner-follower.ts'
 import type { IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type { QueryPlan, ShardQuery } from './plan/query-plan.ts'
+import type { WholeDeps } from '../changes/whole-transactions.ts'
 
-export interface NodeQueriesDeps {
-  readonly host: Host
-  readonly types: EntityTypeRegistry
+export interface NodeQueriesDeps extends WholeDeps {
   /** The journal's folder; undefined keeps the index in memory. */
   readonly folder: string | undefined
   /** The database of a shared store. */
   readonly database: IndexDatabase | undefined
-  cluster(): Cluster | undefined
 }
 
 export class NodeQueries {

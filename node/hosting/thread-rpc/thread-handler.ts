@@ -11,6 +11,7 @@ import { unfinishedWork } from '../threads/unfinished-work.ts'
 import { settingsTable } from '../threads/app-settings.ts'
 import { RootStopper } from '../threads/stop-order.ts'
 import { actorBytesOf } from '../threads/actor-memory.ts'
+import { decisionsOf } from '../../../runtime/durable/transaction/decisions.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../../transports/rpc/link-rpc.ts'
 import type { CommandRequest } from './command-protocol.ts'
@@ -63,6 +64,7 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
   const stopper = new RootStopper(endpoint)
   return threadTable({
     ping: () => null,
+    decisions: (request) => decisionsOf(endpoint.runtime.host).answer(request),
     spawn: (request) => rootHost.spawn(request),
     leave: (request) => mover.leave(request),
     arrive({ order, captured }) {

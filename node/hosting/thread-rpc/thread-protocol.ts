@@ -20,6 +20,7 @@ import type { ShardSelection } from '../shard-handoff/handoff-mail.ts'
 import type { PreflightReport } from '../root-moves/preflight.ts'
 import type { UnavailableUnits } from './unavailable.ts'
 import type { RemoteWatcher } from '../death-watch/watch-table.ts'
+import type { DecisionsAnswer, DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
 
 export interface ThreadMoveRequest {
   /** The source home. */
@@ -96,6 +97,8 @@ export interface ThreadCalls extends JournalCalls {
   'stop-roots': { readonly input: readonly string[]; readonly answer: null }
   /** Ends all actors. */
   stop: { readonly input: null; readonly answer: null }
+  /** See `Decisions.answer`. */
+  decisions: { readonly input: DecisionsRequest; readonly answer: DecisionsAnswer }
   /** Liveness probe. */
   ping: { readonly input: null; readonly answer: null }
   /** Main thread only: spawns a root on another node. */

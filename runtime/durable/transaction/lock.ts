@@ -29,6 +29,7 @@ import { seekHandler } from '../../messaging/unknown-message.ts'
 import { Reservation } from './reservation.ts'
 import { logFailure } from '../../diagnostics/log-failure.ts'
 import { Operation } from '../../diagnostics/operations.ts'
+import { decisionsOf } from './decisions.ts'
 import type { Fault } from '../../fault.ts'
 import type { Cell } from '../../cell.ts'
 import type { TimerChange } from '../../contracts/commit.ts'
@@ -89,6 +90,7 @@ export class Lock {
     else this.#phase = request.once === undefined ? 'granted' : 'checking-key'
     this.#lockedMs = owner.cell.host.clock.now()
     this.#expiresMs = this.#lockedMs + transactionMsMax + checkMs
+    if (request.decider === owner.cell.path) decisionsOf(owner.cell.host).undecided.add(request.id)
   }
 
   get description(): string {
@@ -115,6 +117,8 @@ export class Lock {
     await Promise.resolve()
     const turn = step.type === 'ask' ? this.#turnFor(step.name, envelope as Envelope) : undefined
     if (turn !== undefined) await turn
+    const held = step.type === 'decide' ? this.#heldFor(step.prepared) : undefined
+    if (held !== undefined) await held
     if (this.#isOver) throw this.#givenUp()
     let reply: unknown
     try {
@@ -147,6 +151,12 @@ export class Lock {
     const caller = once?.isLasting === true ? null : (metadata?.['caller'] ?? '')
     const step = { name, caller, lockedMs: this.#lockedMs }
     return this.#cell.host.shedder.steps.turnFor(this.#cell, envelope, step)
+  }
+
+  /** A reader may delay a decision that others must apply, so that it can see whole transactions. */
+  #heldFor(prepared: readonly string[]): Promise<unknown> | undefined {
+    const { host, path } = this.#cell
+    return prepared.length === 0 ? undefined : decisionsOf(host).heldFor([path, ...prepared])
   }
 
   #enter(phase: Phase): void {
@@ -233,6 +243,11 @@ export class Lock {
 
   #decide({ result, prepared }: Step & { type: 'decide' }): void {
     const { id } = this.request
+    const { host, path } = this.#cell
+    if (prepared.length > 0) {
+      decisionsOf(host).count(path)
+      decisionsOf(host).decided(id, [path, ...prepared])
+    }
     this.#stageKey(result)
     this.#commit(
       prepared.length === 0 ? [] : [this.#timer(`${decidedTimer} ${id}`, decidedTimer, { id, prepared })],
@@ -249,6 +264,7 @@ export class Lock {
   #commitPrepared(): void {
     const { prepared } = this.#owner
     if (prepared === undefined) throw this.#givenUp()
+    decisionsOf(this.#cell.host).count(this.#cell.path)
     this.#begin()
     ;(this.#durable.stage().timers ??= []).push({ key: preparedTimer })
     if (this.#origin === undefined) redoChange(this.#cell, this.#durable, prepared)
@@ -285,6 +301,8 @@ export class Lock {
 
   #release(): void {
     this.#enter('released')
+    if (this.request.decider === this.#cell.path)
+      decisionsOf(this.#cell.host).undecided.delete(this.request.id)
     this.#owner.lock = undefined
     this.#cell.host.timers.remove(this.#nextCheck)
     this.#durable.endCommitting()

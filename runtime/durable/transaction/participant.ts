@@ -8,6 +8,7 @@ import { decidedTimer, lockedName, lockName, preparedTimer, transactionAborted }
 import { askStep } from './send-step.ts'
 import { reservationOf } from './reservation.ts'
 import { bugDetails } from '../failure-kind.ts'
+import { decisionsOf } from './decisions.ts'
 import type { Cell } from '../../cell.ts'
 import type { Origin, Postponed } from '../../messaging/envelope.ts'
 import type { Durable } from '../durable.ts'
@@ -105,6 +106,7 @@ export class Participant implements TransactionParticipant, LockOwner {
   async #answer(step: StepMessage, envelope: Envelope): Promise<unknown> {
     const { durable, lock } = this
     const key = `${decidedTimer} ${step.id}`
+    if (step.type === 'finish') decisionsOf(this.cell.host).applied(step.id)
     if (step.type === 'finish') return durable.atomic?.appendAside([{ key }])
     if (step.type === 'flush') return await this.#flush()
     if (lock?.request.id === step.id) return await lock.take(step, envelope)

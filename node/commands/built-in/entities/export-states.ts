@@ -33,7 +33,7 @@ export const exportStates: Command<
         })
       for await (const change of node.queries.changes(type, since)) {
         signal.throwIfAborted()
-        yield 'state' in change ? { key: change.key, state: toExactJson(change.state, isRef) } : change
+        yield 'state' in change ? { ...change, state: toExactJson(change.state, isRef) } : change
       }
       return
     }
@@ -44,9 +44,9 @@ export const exportStates: Command<
     }
     for await (const { entities } of node.queries.walk(request)) {
       signal.throwIfAborted()
-      for (const { key, state, fault } of entities) {
+      for (const { key, version, state, fault } of entities) {
         if (fault !== undefined) throw Fault.from(fault)
-        yield { key, state: toExactJson(state, isRef) }
+        yield { key, ...(version !== undefined && { version }), state: toExactJson(state, isRef) }
       }
     }
   },

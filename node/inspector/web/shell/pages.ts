@@ -31,6 +31,7 @@ const builtIn: readonly PageEntry[] = [
   { id: 'latency', title: 'Latency', role: 'view', icon: iconPaths.latency, group: 'Monitor', shortcut: 'l' },
   { id: 'logs', title: 'Logs', role: 'view', icon: iconPaths.journal, group: 'Monitor' },
   { id: 'query', title: 'Entities', role: 'view', icon: iconPaths.query, group: 'Monitor', shortcut: 'q' },
+  { id: 'sql', title: 'SQL', role: 'operate', icon: iconPaths.query, group: 'Monitor' },
   { id: 'actors', title: 'Actors', role: 'view', icon: iconPaths.actors, group: 'Monitor', shortcut: 'a' },
   { id: 'actor', title: 'Actor', role: 'view', icon: iconPaths.actors },
   {

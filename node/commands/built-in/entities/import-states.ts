@@ -1,0 +1,155 @@
+// import: creates entities from the lines that `export` writes.
+import { importName } from '../../../../runtime/durable/system-messages.ts'
+import { Fault } from '../../../../runtime/fault.ts'
+import { escapeText } from '../../../../runtime/faults/escape.ts'
+import { formatLevels, requireFormatLevel } from '../../../../runtime/format-level.ts'
+import { refAt } from '../../../../runtime/messaging/ref.ts'
+import { retryOn } from '../../../../runtime/messaging/retry.ts'
+import { ExportReader } from '../../../journal/import-export/export-file.ts'
+import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
+import { defineCommand } from '../../framework/define.ts'
+import { file, flag, text } from '../../framework/parameters.ts'
+import { journalAccess } from '../journal/journal-access.ts'
+import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ImportOutcome } from '../../../../runtime/durable/state/import-state.ts'
+import type { MainContext } from '../../framework/context.ts'
+import type { Command } from '../../framework/define.ts'
+import type { ImportLine } from './import-lines.ts'
+
+/** Enough to share syncs, and few enough to leave room for live traffic. */
+const atOnce = { entities: 256, bytes: 4_194_304 }
+const timeoutMs = 30_000
+const refusalsListed = 10
+/** The file is read twice. Checking it takes about this share of the time. */
+const checkShare = 0.1
+
+export interface ImportInput {
+  readonly type: string
+  readonly file: string
+  readonly dryRun: boolean
+  readonly replace: boolean
+}
+
+export type ImportedStates = Record<ImportOutcome, number> & {
+  readonly isDryRun: boolean
+  /** In the file. */
+  entities: number
+  /** The first of those that are different or erased. */
+  readonly refused: { readonly line: number; readonly path: string; readonly reason: ImportOutcome }[]
+}
+
+export const importStates: Command<ImportInput, ImportedStates> = defineCommand({
+  name: 'import',
+  summary: 'Create entities of a type from lines of JSON, as "export" writes them.',
+  details:
+    'The whole file is checked first. No handler runs. An entity that has the same state is skipped, so running it again resumes it. The node reads the file from its own disk.',
+  risk: 'high',
+  role: 'admin',
+  parameters: {
+    type: text('an entity type without events'),
+    file: file('a line for each entity: {"key":"…","state":{…}}'),
+    dryRun: flag('only check the file'),
+    replace: flag('overwrite the entities that have another state'),
+  },
+  examples: ['import customer ./customers.jsonl --dry-run'],
+  view: {
+    counts: 'bytes',
+    isNo: ({ refused }) => refused.length > 0,
+    print: ({ isDryRun, entities, created, replaced, equal, different, erased, refused }, style) =>
+      [
+        isDryRun
+          ? `The file is valid, with ${entities} entities. Nothing was imported.`
+          : `${created} created, ${replaced} replaced, ${equal} already equal, ${different} different, ${erased} erased`,
+        ...refused.map(({ line, path, reason }) =>
+          style.paint('bad', style.safe(`line ${line}: ${path} is ${reason}`, 500)),
+        ),
+        ...(different > 0 ? ['Pass --replace to overwrite the entities that are different.'] : []),
+      ].join('\n'),
+  },
+  async run(input, context) {
+    const { node, disk = new SystemDurableDisk() } = context
+    requireFormatLevel(
+      { formatLevel: node.runtime.host.formatLevel() },
+      formatLevels.entityImports,
+      'import entities',
+    )
+    const definition = importedType(context, input.type)
+    const reader = await ExportReader.open(disk, input.file)
+    try {
+      return await importFile(reader, definition, input, context)
+    } finally {
+      await reader.close()
+    }
+  },
+})
+
+function importedType({ node }: MainContext, type: string): ActorDefinition {
+  const { register } = node.entityManager
+  const { definition } = register.get(type) ?? {}
+  const attempt = `Cannot import "${escapeText(type, 64)}"`
+  if (definition === undefined)
+    throw new Fault('definition-unknown', `${attempt}: this node has no entity type of that name`, {
+      hint: `The types are: ${register.names.join(', ') || 'none'}.`,
+    })
+  if (definition.isAtomic && definition.keepsState) return definition
+  throw new Fault(
+    'import-refused',
+    `${attempt}: only a type of defineEntity without events can be imported`,
+    {
+      hint: 'Send the entities a message that persists their first event.',
+    },
+  )
+}
+
+async function importFile(
+  reader: ExportReader,
+  definition: ActorDefinition,
+  { dryRun, replace }: ImportInput,
+  { node, signal, progress }: MainContext,
+): Promise<ImportedStates> {
+  const { ImportLines, lineRefused } = await import('./import-lines.ts')
+  const { host } = node.runtime
+  const lines = new ImportLines(host, journalAccess(node, 'import entities').codec, definition)
+  const counts = { created: 0, replaced: 0, equal: 0, different: 0, erased: 0 }
+  const result: ImportedStates = { isDryRun: dryRun, entities: 0, ...counts, refused: [] }
+  const firstLines = new Map<string, number>()
+  for await (const line of reader.lines()) {
+    signal.throwIfAborted()
+    const { path } = lines.parse(line) ?? {}
+    if (path === undefined) continue
+    if (firstLines.has(path)) throw lineRefused(line, `line ${firstLines.get(path)} has the same key`)
+    firstLines.set(path, line.number)
+    if (++result.entities % atOnce.entities === 0) progress?.(Math.floor(checkShare * line.end), reader.bytes)
+  }
+  firstLines.clear()
+  if (dryRun) return result
+
+  let [batch, bytes] = [[] as (ImportLine & { readonly line: number })[], 0]
+  const send = ({ path, body }: ImportLine): Promise<unknown> =>
+    retryOn(
+      host.clock,
+      () => refAt(host, path).startAsk(importName, { body, replaces: replace }, timeoutMs).promise,
+      { signal },
+    )
+  const flush = async (): Promise<void> => {
+    const outcomes = (await Promise.all(batch.map(send))) as ImportOutcome[]
+    for (const [at, { line, path }] of batch.entries()) {
+      const reason = outcomes[at] as ImportOutcome
+      result[reason]++
+      if ((reason === 'different' || reason === 'erased') && result.refused.length < refusalsListed)
+        result.refused.push({ line, path, reason })
+    }
+    ;[batch, bytes] = [[], 0]
+  }
+  for await (const line of reader.lines()) {
+    signal.throwIfAborted()
+    const parsed = lines.parse(line)
+    if (parsed === undefined) continue
+    bytes += parsed.body.length
+    if (batch.push({ ...parsed, line: line.number }) < atOnce.entities && bytes < atOnce.bytes) continue
+    await flush()
+    progress?.(Math.floor(checkShare * reader.bytes + (1 - checkShare) * line.end), reader.bytes)
+  }
+  await flush()
+  return result
+}

@@ -1,0 +1,127 @@
+// Repeats a read of some types until it has seen every transaction whole. A read passes if all of this holds:
+//
+// 1. No thread of any member has appended a part of a transaction to these types meanwhile, and none has restarted.
+// 2. Each entity that was read as prepared belongs to a transaction that is still undecided, so none is half applied.
+// 3. The council still lists the same members.
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { decisionsOf } from '../../../runtime/durable/transaction/decisions.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import type { DecisionsAnswer, DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
+import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
+import type { WalkDeps } from './entity-walk.ts'
+
+/** A hold lasts for twice the last read, within these bounds. A slower read gets none. */
+const leaseMs = { least: 250, most: 1_000 }
+const retryMsMost = 100
+
+export interface WholeDeps extends WalkDeps {
+  coordinator(): ThreadCoordinator | undefined
+}
+
+/** Reads what has changed. @returns the transaction of each prepared entity that it knows, by path */
+export type WholeRead = () => Promise<ReadonlyMap<string, string>>
+
+type Attempt =
+  | { readonly kind: 'whole' }
+  | { readonly kind: 'moved'; readonly tookMs: number; readonly restMs: number }
+  | { readonly kind: 'blocked'; readonly reason: string }
+
+/** The answers of this node's threads. */
+export function ownDecisions(
+  { host, ...deps }: WholeDeps,
+  request: DecisionsRequest,
+): Promise<DecisionsAnswer[]> {
+  const coordinator = deps.coordinator()
+  const workers =
+    coordinator?.workerPool.serving.map(({ id }) => coordinator.call(id, 'decisions', request)) ?? []
+  return Promise.all([decisionsOf(host).answer(request), ...workers])
+}
+
+/** @throws {Fault} `query-timeout`, and those of `read` that are no outage */
+export async function readWhole(
+  deps: WholeDeps,
+  types: readonly string[],
+  read: WholeRead,
+  timeoutMs: number,
+): Promise<void> {
+  const { clock, random } = deps.host
+  const untilMs = clock.now() + timeoutMs
+  let hold: DecisionsRequest['hold']
+  let hasRested = false
+  for (let failures = 0; ; failures++) {
+    const attempt = await attemptRead(deps, types, read, hold)
+    if (attempt.kind === 'whole') return
+    if (clock.now() >= untilMs) {
+      const reason = attempt.kind === 'blocked' ? attempt.reason : 'transactions kept changing them'
+      throw new Fault('query-timeout', `Cannot read ${types.join(', ')} within ${timeoutMs} ms: ${reason}`, {
+        hint: 'Retry. If it lasts, run "troupe doctor".',
+      })
+    }
+    // A hold follows an ordinary read at once, so that little is left to read under it.
+    const needsHold = hold === undefined && attempt.kind === 'moved' && attempt.tookMs < leaseMs.most
+    hold =
+      needsHold && (hasRested || attempt.restMs === 0)
+        ? {
+            id: randomId(random),
+            leaseMs: Math.min(leaseMs.most, Math.max(leaseMs.least, 2 * attempt.tookMs)),
+          }
+        : undefined
+    hasRested = needsHold && hold === undefined
+    const restMs =
+      hasRested && attempt.kind === 'moved' ? attempt.restMs : Math.min(2 ** failures, retryMsMost)
+    if (hold === undefined) await pause(clock, restMs)
+  }
+}
+
+async function attemptRead(
+  deps: WholeDeps,
+  types: readonly string[],
+  read: WholeRead,
+  hold: DecisionsRequest['hold'],
+): Promise<Attempt> {
+  const [cluster, { clock }] = [deps.cluster(), deps.host]
+  const members = (): number[] =>
+    cluster ? [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number) : [0]
+  const [asked, startMs] = [members(), clock.now()]
+  const askAll = async (request: DecisionsRequest): Promise<DecisionsAnswer[]> => {
+    const answers = asked.map((member) =>
+      cluster === undefined || member === cluster.member
+        ? ownDecisions(deps, request)
+        : (cluster.call(member, 'decisions', request) as Promise<DecisionsAnswer[]>),
+    )
+    return (await Promise.all(answers)).flat()
+  }
+  const release = { types, ...(hold && { release: hold.id }) }
+  try {
+    if (hold !== undefined) await askAll({ types, hold })
+    const before = await askAll({ types })
+    const prepared = await read()
+    const after = await askAll(release)
+    const undecided = new Set(after.flatMap((answer) => answer.undecided))
+    const [inDoubt] = prepared.entries().find(([, id]) => !undecided.has(id)) ?? []
+    const hasMoved = countsOf(before) !== countsOf(after)
+    if (hasMoved || (inDoubt !== undefined && before.some(({ isApplying }) => isApplying)))
+      return {
+        kind: 'moved',
+        tookMs: clock.now() - startMs,
+        restMs: Math.max(...after.map(({ restMs }) => restMs)),
+      }
+    if (inDoubt !== undefined)
+      return { kind: 'blocked', reason: `"${inDoubt}" is waiting for the outcome of a transaction` }
+    await cluster?.councilClient.council.read()
+    return members().join() === asked.join()
+      ? { kind: 'whole' }
+      : { kind: 'blocked', reason: 'the members are changing' }
+  } catch (error) {
+    if (hold !== undefined) void askAll(release).catch(() => undefined)
+    if (!Fault.is(error) || !mayRetry(error)) throw error
+    return { kind: 'blocked', reason: error.message }
+  }
+}
+
+function countsOf(answers: readonly DecisionsAnswer[]): string {
+  return answers.map(({ counts }) => counts).join(';')
+}

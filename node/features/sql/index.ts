@@ -1,0 +1,55 @@
+// What other folders use of SQL. Its code is loaded by the first statement, so that other nodes pay nothing for it.
+import { entityPath } from '../../../runtime/entity-key.ts'
+import { SystemClock } from '../../platform/system/system-clock.ts'
+import { liveHubOf } from '../live-views/live-hub.ts'
+import type { EngineLink, SqlResult } from './engine/protocol.ts'
+import type { NodeSql, Statement } from './node-sql.ts'
+
+type SqlNode = Parameters<typeof liveHubOf>[0]
+
+interface SqlModules {
+  readonly NodeSql: typeof NodeSql
+  startEngine(this: void, memoryMiB: number): EngineLink
+}
+
+export class LazySql {
+  /** Set by the test kit, for nodes with a simulated clock, which can wait neither for an import nor for a process. */
+  static simulated: SqlModules | undefined = undefined
+  readonly #node: SqlNode
+  #loading: Promise<NodeSql> | undefined = undefined
+
+  constructor(node: SqlNode) {
+    this.#node = node
+  }
+
+  /** See `NodeSql.run`. */
+  async run(statement: Statement): Promise<SqlResult> {
+    return await (await (this.#loading ??= this.#load())).run(statement)
+  }
+
+  async erase(paths: readonly string[]): Promise<void> {
+    ;(await this.#loading)?.erase(paths)
+  }
+
+  async close(): Promise<void> {
+    if (this.#loading !== undefined) (await this.#loading).close()
+  }
+
+  async #load(): Promise<NodeSql> {
+    const node = this.#node
+    const { clock } = node.runtime.host
+    const { NodeSql: Loaded, startEngine } = (clock instanceof SystemClock
+      ? undefined
+      : LazySql.simulated) ?? {
+      NodeSql: (await import('./node-sql.ts')).NodeSql,
+      startEngine: (await import('./engine/engine-process.ts')).startEngineProcess,
+    }
+    return new Loaded({
+      ...(await node.queries.changeSources()),
+      startEngine,
+      stateOf: (definition, key) =>
+        liveHubOf(node).read({ definition, key, path: entityPath(definition, key) }),
+      pace: () => new Promise<void>((resolve) => clock.later(resolve)),
+    })
+  }
+}

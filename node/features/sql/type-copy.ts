@@ -1,0 +1,165 @@
+// The tables of one entity type in the SQL engine, and the changes that they still lack.
+import { entityKeyOf } from '../../journal/walk.ts'
+import { describeThrown } from '../../../runtime/faults/thrown.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { hasTrait } from '../../../runtime/faults/declaration.ts'
+import { invariant } from '../../../runtime/invariant.ts'
+import { columnsOf, tablesOf } from '../../../runtime/sql-tables.ts'
+import { cellsOf } from './rows.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { Table } from '../../../runtime/sql-tables.ts'
+import type { EntityChanges, FoundChanges } from '../changes/entity-changes.ts'
+import type { EntityPage, EntityWalk, WalkedEntity } from '../changes/entity-walk.ts'
+import type { EngineClient } from './engine/engine-client.ts'
+import type { Cell, EngineCalls } from './engine/protocol.ts'
+
+const pathsPerPage = 256
+/** Changed entities whose rows wait for the end of a catch-up. More are applied at once, which no statement sees. */
+const bufferedEntitiesMost = 2_000
+
+export interface CopyDeps {
+  readonly changes: EntityChanges
+  readonly walk: EntityWalk
+  /** An entity's committed state in this node's shape, as a read's `get` has it. */
+  stateOf(
+    definition: ActorDefinition,
+    key: string,
+  ): Promise<{ readonly hasData: boolean; readonly state: unknown }>
+  /** Lets other work run after a page of a load. */
+  pace(): Promise<unknown>
+}
+
+export class TypeCopy {
+  readonly definition: ActorDefinition
+  /** Rises with each change of the rows. */
+  version = 0
+  /** The transaction of each entity that was last read as prepared, by path. */
+  readonly prepared: Map<string, string> = new Map()
+  /** Why an entity has no rows, by path. Its next change may repair it. */
+  readonly problems: Map<string, string> = new Map()
+  readonly #tables: readonly Table[]
+  readonly #engine: EngineClient
+  readonly #deps: CopyDeps
+  /** Undefined while the tables are incomplete. */
+  #position: string | undefined = undefined
+  /** The cells of each table, by key. Empty for an entity without rows. */
+  #buffered = new Map<string, Cell[][]>()
+
+  /** @throws {Fault} `definition-invalid` */
+  constructor(definition: ActorDefinition, engine: EngineClient, deps: CopyDeps) {
+    this.definition = definition
+    this.#tables = tablesOf(definition)
+    this.#engine = engine
+    this.#deps = deps
+  }
+
+  get isLoaded(): boolean {
+    return this.#position !== undefined
+  }
+
+  /** Fills the tables anew. No statement may use them meanwhile. */
+  async load(): Promise<void> {
+    invariant(!this.isLoaded, 'A complete copy was loaded again')
+    for (const known of [this.prepared, this.problems, this.#buffered]) known.clear()
+    const found = await this.#deps.changes.find(this.definition.name, 'start')
+    await this.#engine.call(
+      'define',
+      this.#tables.map((table) => ({ name: table.name, columns: columnsOf(table) })),
+    )
+    for await (const page of this.#pages(undefined)) {
+      await this.#take(page, found)
+      if (this.#buffered.size >= bufferedEntitiesMost || page.next === null) await this.flush(false)
+      await this.#deps.pace()
+    }
+    this.version++
+    this.#position = await found.position()
+  }
+
+  /** Reads the changes since the last call, for `flush`. If they cannot be listed, the copy must be loaded again. */
+  async catchUp(): Promise<void> {
+    if (this.#position === undefined) return
+    const found = await this.#deps.changes.find(this.definition.name, this.#position)
+    if (found.paths === undefined) return void (this.#position = undefined)
+    for (let from = 0; from < found.paths.length; from += pathsPerPage) {
+      const missing = new Set(found.paths.slice(from, from + pathsPerPage))
+      for await (const page of this.#pages([...missing])) {
+        await this.#take(page, found)
+        for (const { path } of page.entities) missing.delete(path)
+      }
+      for (const path of missing) this.#note({ path, key: entityKeyOf(path) }, false, undefined)
+      if (this.#buffered.size >= bufferedEntitiesMost) await this.flush()
+    }
+    this.#position = found.paths.length === 0 ? found.quietPosition() : await found.position()
+  }
+
+  /** Sends the buffered rows in this turn. A failure ends the engine. */
+  async flush(replaces = true): Promise<void> {
+    const buffered = this.#buffered
+    if (buffered.size === 0) return
+    this.#buffered = new Map()
+    const replaced = replaces ? [...buffered.keys()] : []
+    const parts: EngineCalls['apply']['input'] = this.#tables.map(({ name }, at) => ({
+      table: name,
+      replaced,
+      cells: [...buffered.values()].flatMap((tables) => tables[at] ?? []),
+    }))
+    await this.#engine.call('apply', parts)
+  }
+
+  async *#pages(paths: readonly string[] | undefined): AsyncGenerator<EntityPage> {
+    const request = { type: this.definition.name, paths, withStates: true, withPrepared: true }
+    for (let after: string | undefined | null; after !== null;) {
+      const page: EntityPage = await this.#deps.walk.page({ ...request, after })
+      yield page
+      after = page.next
+    }
+  }
+
+  /** During a rollout, an owner returns its own shape of a state, so this node replays the entity itself. */
+  async #take({ entities, versions }: EntityPage, { isMixed }: FoundChanges): Promise<void> {
+    const isForeign = isMixed || versions.some((version) => version !== this.definition.version)
+    const takeOwn = async (entity: WalkedEntity): Promise<void> => {
+      try {
+        const { hasData, state } = await this.#deps.stateOf(this.definition, entity.key)
+        this.#note(entity, hasData, state)
+      } catch (error) {
+        if (isPassing(error)) throw error
+        this.#note(entity, false, undefined, describeThrown(error).message)
+      }
+    }
+    if (isForeign) await Promise.all(entities.map(takeOwn))
+    else
+      for (const entity of entities)
+        this.#note(entity, entity.hasNoState !== true, entity.state, entity.fault?.message)
+  }
+
+  #note(
+    { path, key, prepared }: { path: string; key: string | undefined; prepared?: string | undefined },
+    hasState: boolean,
+    state: unknown,
+    problem?: string,
+  ): void {
+    if (key === undefined) return
+    this.version++
+    this.problems.delete(path)
+    if (prepared === undefined) this.prepared.delete(path)
+    else this.prepared.set(path, prepared)
+    this.#buffered.set(key, [])
+    try {
+      if (problem !== undefined) this.problems.set(path, problem)
+      else if (hasState) this.#buffered.set(key, cellsOf(this.#tables, key, state))
+    } catch (error) {
+      this.problems.set(path, describeThrown(error).message)
+    }
+  }
+}
+
+/** Anything but a fault of the entity's own records or code. */
+function isPassing(error: unknown): boolean {
+  return (
+    Fault.is(error) &&
+    !hasTrait(error, 'incompatible') &&
+    error.code !== 'event-failed' &&
+    error.code !== 'upgrade-failed'
+  )
+}

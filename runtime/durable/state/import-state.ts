@@ -1,0 +1,59 @@
+// Handles `$import`, with which `troupe import` gives an entity a state without running a handler.
+import { Fault } from '../../fault.ts'
+import { currentState } from './replay.ts'
+import type { Cell } from '../../cell.ts'
+import type { Envelope, Postponed } from '../../messaging/envelope.ts'
+import type { Durable } from '../durable.ts'
+
+export interface ImportRequest {
+  /** A commit with nothing but the state. */
+  readonly body: Uint8Array
+  readonly replaces: boolean
+}
+
+export type ImportOutcome = 'created' | 'replaced' | 'equal' | 'different' | 'erased'
+
+export async function importState(cell: Cell, durable: Durable, { payload, origin }: Envelope): Postponed {
+  try {
+    await durable.settle(false)
+    const outcome = await store(cell, durable, Object(payload) as ImportRequest)
+    if (outcome === undefined) return () => 'taken'
+    return () => {
+      origin?.settle(outcome)
+      // The start hooks of the next activation then see the state.
+      if (cell.accepted === 1) cell.host.passivateSoon(cell)
+      return 'taken'
+    }
+  } catch (error) {
+    return () => (
+      origin?.refuse(Fault.wrap(error, 'journal-failed', `Cannot import "${cell.path}"`)),
+      'taken'
+    )
+  }
+}
+
+/** Undefined if the incarnation has ended. */
+async function store(
+  cell: Cell,
+  durable: Durable,
+  { body, replaces }: ImportRequest,
+): Promise<ImportOutcome | undefined> {
+  const { definition, path: id, args } = cell
+  const { journal, codec } = durable.durability
+  const { state: given } = codec.decode(new Uint8Array(body))
+  if (given === undefined || !definition.keepsState)
+    throw new Fault('definition-differs', `Cannot import "${id}": its node has a definition with events`, {
+      hint: 'Finish the release on all nodes first.',
+    })
+  const state = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, given)
+  const exists = durable.stored.log.willHaveData !== false
+  if (exists && process.getBuiltinModule('node:util').isDeepStrictEqual(cell.state, state)) return 'equal'
+  if (exists && !replaces) return 'different'
+  // An erasure leaves a tombstone without a body, unlike `forget`.
+  const [last] = exists || durable.seq === 0 ? [] : await journal.read(id, durable.seq, 1)
+  if (last?.kind === 'end' && last.body.byteLength === 0) return 'erased'
+  if (cell.extras.durable !== durable) return undefined
+  durable.replaceState(state, undefined, ['(import)', null])
+  await durable.settle(false)
+  return exists ? 'replaced' : 'created'
+}

@@ -1,0 +1,66 @@
+// An app with SQL in its reads, which nodes can load.
+import { defineApp, defineEntity, defineRead } from 'troupe'
+
+interface Visit {
+  customer: string
+  start: Date
+  price: number
+}
+
+const set = (self: any, state: object): void => void Object.assign(self.state, state)
+
+export const customer = defineEntity('customer', {
+  state: () => ({
+    name: '',
+    points: 0n,
+    isActive: true,
+    since: new Date(0),
+    notes: null as unknown,
+    secret: '',
+  }),
+  columns: { secret: false },
+  on: { set, close: (self) => self.forget() },
+})
+
+export const calendar = defineEntity('calendar', {
+  state: () => ({ doctor: '', visits: [] as Visit[] }),
+  columns: { visits: [{ customer: 'string', start: 'date', price: 'number' }] },
+  on: { set, book: ({ state }, visit: Visit) => state.visits.push(visit) },
+})
+
+export const account = defineEntity('account', {
+  state: () => ({ balance: 0 }),
+  on: { add: ({ state }, amount: number) => (state.balance += amount) },
+})
+
+const anything: any = {
+  '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+}
+
+export const app = defineApp({
+  name: 'clinic',
+  entities: [customer, calendar, account],
+  commands: [
+    defineRead({
+      name: 'totals',
+      role: 'user',
+      input: anything,
+      run: ({ text }: any, { sql }) => sql`
+        select c.name, sum(v.price) as total from calendar_visits v join customer c on c._key = v.customer
+        ${text === undefined ? sql`` : sql`where contains(fold(c.name), fold(${text}))`}
+        group by c.name order by c.name collate de limit ${25}`,
+    }),
+    defineRead({
+      name: 'balance',
+      role: 'user',
+      run: (_, { sql }) => sql`select coalesce(sum(balance), 0) as sum from account`,
+    }),
+    defineRead({
+      name: 'statement',
+      role: 'user',
+      input: anything,
+      run: ({ parts, values = [] }: any, { sql }) =>
+        sql(Object.assign([...parts], { raw: parts }), ...values),
+    }),
+  ],
+})

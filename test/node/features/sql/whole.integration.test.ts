@@ -1,0 +1,68 @@
+// Under constant transfers, every sum over the accounts is 0: in one thread, with workers, and on three nodes with kills.
+import { expect, test } from 'vitest'
+import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import { account } from './clinic.ts'
+
+const load = [new URL('clinic.ts', import.meta.url).pathname]
+const sums = Number(process.env['TEST_RUNS'] ?? 40)
+
+/** @returns each sum with its time */
+async function run(seed: number, names: string[], threads: number): Promise<[number, number][]> {
+  await using cluster = new TestCluster({ seed, journal: 'disk' })
+  await cluster.startAll(names, { load, threads })
+  await cluster.through(cluster.appsStarted())
+  const { node } = cluster.node('a')
+  const sleep = (ms: number) =>
+    new Promise<void>((resolve) => void cluster.clock.alarm(cluster.clock.now() + ms, resolve))
+  const seen: [number, number][] = []
+  let [turn, transfers] = [0, 0]
+  const transfer = async (): Promise<void> => {
+    while (seen.length < sums) {
+      const refs = [turn++ % 13, 13 + ((turn * 7) % 11)].map((key) => node.entity(account, `k${key}`))
+      const move = async (from: any, to: any) => void (await from.ask('add', -5), await to.ask('add', 5))
+      await node.transact(refs, move).then(
+        () => transfers++,
+        () => sleep(50),
+      )
+      await sleep(1 + (turn % 3))
+    }
+  }
+  const add = async (): Promise<void> => {
+    for (let tries = 0; seen.length < sums; tries++) {
+      expect(tries).toBeLessThan(2 * sums)
+      if (names.length > 1 && tries === sums / 2) cluster.kill('c')
+      const rows = await (node.apps as any).call('balance', {}).catch((fault) => {
+        if (names.length === 1 || !/timeout|incomplete|unavailable/.test(fault.code)) throw fault
+      })
+      if (rows !== undefined) seen.push([rows[0].sum, cluster.clock.now()])
+      await sleep(7)
+    }
+  }
+  await (node.apps as any).describe('balance')
+  await cluster.through(Promise.all([add(), transfer(), transfer(), transfer()]), 3_600_000)
+  expect(transfers).toBeGreaterThan(sums)
+  return seen
+}
+
+test.each([
+  { names: ['a'], threads: 0 },
+  { names: ['a'], threads: 2 },
+  { names: ['a', 'b', 'c'], threads: 0 },
+])('no sum shows half a transfer on $names with $threads workers', async ({ names, threads }) => {
+  expect((await run(1, names, threads)).filter(([sum]) => sum !== 0)).toEqual([])
+})
+
+test('an erased entity leaves the copy of another node', async () => {
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const [a, b] = (await cluster.startAll(['a', 'b', 'c'], { load })).map(({ node }): any => node)
+  await cluster.through(cluster.appsStarted())
+  for (const name of ['balance', 'erase']) await a.apps.describe(name)
+  for (const key of ['one', 'two']) await cluster.through(a.entity(account, key).ask('add', 5))
+  expect(await cluster.through(b.apps.call('balance', {}))).toEqual([{ sum: 10 }])
+  await cluster.through(a.apps.call('erase', { actor: 'account/one' }))
+  expect(await cluster.through(b.apps.call('balance', {}))).toEqual([{ sum: 5 }])
+})
+
+test('a seed repeats exactly', async () => {
+  expect(await run(2, ['a'], 1)).toEqual(await run(2, ['a'], 1))
+})
