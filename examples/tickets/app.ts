@@ -1,5 +1,6 @@
 // The checkout, refunds, and who may do what.
-import { defineApp, defineCommand, defineQueue, defineWorkflow, Fault, param } from 'troupe'
+import { defineApp, defineCommand, defineQueue, defineRead, defineWorkflow, Fault, param } from 'troupe'
+import { z } from 'zod'
 import { org, seat, seatLabels, seatPrice, wallet } from './entities.ts'
 import { payment, cancelPayment, retention, webhook } from './payment.ts'
 import type { AccessRule } from 'troupe'
@@ -60,6 +61,26 @@ const refund = defineCommand({
   },
 })
 
+/** For staff: each organization's sales, and a search for the holders of seats. They need `@duckdb/node-api`. */
+const sales = defineRead({
+  name: 'sales report',
+  role: 'operate',
+  run: (_, { sql }) => sql<{ org: string; seats: number; buyers: number }>`
+    select org, count(*) as seats, count(distinct holder) as buyers
+    from seat where "order" <> '' group by org order by seats desc, org limit 100`,
+})
+
+const holders = defineRead({
+  name: 'holder search',
+  role: 'operate',
+  input: z.object({ text: z.string().max(100) }),
+  run: ({ text }, { sql }) => sql<{ holder: string; seat: string; credit: number }>`
+    select s.holder, s._key as seat, coalesce(w.credit, 0) as credit
+    from seat s left join wallet w on w._key = s.holder
+    where s."order" <> '' and contains(fold(s.holder), fold(${text}))
+    order by s.holder collate en, seat limit 25`,
+})
+
 const seatKeys = (order: string, labels: string[]): string[] =>
   labels.map((label) => `${orgOf(order)}/${label}`)
 const orgOf = (key: string): string => key.split('/')[0] ?? ''
@@ -70,7 +91,7 @@ const isMember: NonNullable<AccessRule['allows']> = async ({ caller, key, entity
 export const app = defineApp({
   name: 'tickets',
   entities: [org, seat, wallet, checkout, payment, waitingRoom],
-  commands: [refund, webhook],
+  commands: [refund, webhook, sales, holders],
   web: { dir: new URL('./dist', import.meta.url) },
   access: {
     org: [

@@ -8,6 +8,22 @@ const late = 'test/node/features/queries/replica-reads/late-records.integration.
 
 export const copyReadMutants: readonly Mutant[] = [
   {
+    name: 'a statement ignores the transactions that were applied during its catch-up',
+    file: 'node/features/changes/whole-transactions.ts',
+    find: 'countsOf(before) !== countsOf(after)',
+    plant: 'false',
+    tests: ['test/node/features/sql/whole.integration.test.ts'],
+    testName: 'half a transfer',
+  },
+  {
+    name: 'a statement ignores the prepared entities',
+    file: 'node/features/changes/whole-transactions.ts',
+    find: '!undecided.has(id)',
+    plant: 'false',
+    tests: ['test/node/features/sql/whole.integration.test.ts'],
+    testName: 'half a transfer',
+  },
+  {
     name: 'a node outside a replica set gets a grant',
     file: 'node/features/queries/freshness/copy-grants.ts',
     find: 'if (!keys.every((key) => mirrors.sets.has(key, reader))) continue',

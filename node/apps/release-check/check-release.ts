@@ -14,7 +14,14 @@ import { isActive } from '../../features/workflows/history.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { canAnswerMeanwhile, chooseTable } from '../../features/queries/indexes/versions/table-choice.ts'
 import { TypeFindings } from './findings.ts'
-import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
+import {
+  indexProblem,
+  loadProblem,
+  outdatedRow,
+  shapeProblems,
+  viewProblem,
+  columnsProblem,
+} from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../../runtime/definition-options.ts'

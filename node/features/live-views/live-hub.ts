@@ -75,7 +75,9 @@ export class LiveHub implements ChangeSources {
     this.#monitor = new ChangeMonitor(node)
     this.#cache = new RecordCache(node.queries)
     this.#records = new RecordClient(node, this.#monitor, this.#cache)
-    this.#replicas = new ReplicaPool(this.#monitor.clock, (entity) => this.#replicaOf(entity))
+    this.#replicas = new ReplicaPool(this.#monitor.clock, node.queries.caches, (entity) =>
+      this.#replicaOf(entity),
+    )
   }
 
   /** What an entity has committed, without activating it. */

@@ -6,8 +6,8 @@ import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
 import type { FollowedTypes, LazyQueries } from '../queries/index.ts'
 
-/** Estimated bytes of the records that a node keeps for the `get` of reads. The oldest of the largest type go first. */
-export const cachedRecordBytesMax = 33_554_432
+/** An entity with more bytes of records is not cached. */
+const entryBytesMost = 4_194_304
 const overheadBytes = 400
 /** An entity with this many bytes of records has its state in the `ReplicaPool` instead. */
 export const largeBytes = 32_768
@@ -107,7 +107,7 @@ export class RecordCache {
 
   #fill(cached: CachedType, entry: Entry, page: RecordPage): void {
     const bytes = page.records.reduce((sum, { body }) => sum + body.byteLength + overheadBytes, overheadBytes)
-    if (bytes > cachedRecordBytesMax / 8) return
+    if (bytes > entryBytesMost) return
     entry.page = copyOf(page)
     this.#grow(cached, entry, bytes)
   }
@@ -116,12 +116,20 @@ export class RecordCache {
     entry.bytes += bytes
     cached.bytes += bytes
     this.#bytes += bytes
-    if (this.#bytes <= cachedRecordBytesMax) return
-    const largest = this.#types.values().reduce((a, b) => (b.bytes > a.bytes ? b : a))
-    for (const oldest of largest.entries.keys()) {
-      if (this.#bytes <= cachedRecordBytesMax) break
-      this.#remove(largest, oldest)
-    }
+    this.#queries.caches.grew(this)
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The oldest entries of the largest type go first. */
+  shrink(bytesMax: number): void {
+    for (const cached of [...this.#types.values()].toSorted((a, b) => b.bytes - a.bytes))
+      for (const oldest of cached.entries.keys()) {
+        if (this.#bytes <= bytesMax) return
+        this.#remove(cached, oldest)
+      }
   }
 
   #remove(cached: CachedType, path: string): void {

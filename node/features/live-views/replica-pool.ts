@@ -7,9 +7,8 @@ import { largeBytes } from './record-cache.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AppClock } from '../../platform/app-clock.ts'
 import type { CommittedState, LiveEntity, StateReplica } from './state-replica.ts'
+import type { CachePool } from '../../platform/cache-pool.ts'
 
-/** Bytes of records behind all kept replicas. */
-const keptBytesMost = 33_554_432
 /** Updates by other reads that a read waits for, before it builds a replica of its own. */
 const triesMost = 3
 const idleMs = 30_000
@@ -28,14 +27,16 @@ export type Loans = (() => void)[]
 
 export class ReplicaPool {
   readonly #clock: AppClock
+  readonly #pool: CachePool
   readonly #open: (entity: LiveEntity) => StateReplica
   /** By path, the least recently advanced first. */
   readonly #kept = new Map<string, Kept>()
   readonly #updates = new Map<string, Promise<unknown>>()
   #bytes = 0
 
-  constructor(clock: AppClock, open: (entity: LiveEntity) => StateReplica) {
+  constructor(clock: AppClock, pool: CachePool, open: (entity: LiveEntity) => StateReplica) {
     this.#clock = clock
+    this.#pool = pool
     this.#open = open
   }
 
@@ -72,11 +73,17 @@ export class ReplicaPool {
     this.#remove(entity.path)
     this.#kept.set(entity.path, kept)
     this.#bytes += kept.bytes
-    for (const path of this.#kept.keys()) {
-      if (this.#bytes <= keptBytesMost) break
-      this.#remove(path)
-    }
+    this.#pool.grew(this)
     return kept
+  }
+
+  /** Of the records behind the kept replicas. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  shrink(bytesMax: number): void {
+    for (const path of this.#kept.keys()) if (this.#bytes > bytesMax) this.#remove(path)
   }
 
   #remove(path: string): void {

@@ -3,6 +3,9 @@ import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { findUnindexed, indexShards } from './indexes/handoff-indexes.ts'
 import { ownDecisions } from '../changes/whole-transactions.ts'
+import { CachePool } from '../../platform/cache-pool.ts'
+import { memoryBudget } from '../../platform/memory-budget.ts'
+import { SystemClock } from '../../platform/system/system-clock.ts'
 import type { ChangedPathsRequest, EntityChange } from '../changes/entity-changes.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Backlog } from './indexes/entity-index.ts'
@@ -29,10 +32,18 @@ export class LazyQueries implements Indexer {
   readonly #deps: () => NodeQueriesDeps
   #loading: Promise<NodeQueries> | undefined = undefined
   #loaded: NodeQueries | undefined = undefined
+  #caches: CachePool | undefined = undefined
   #isClosed = false
 
   constructor(deps: () => NodeQueriesDeps) {
     this.#deps = deps
+  }
+
+  /** A simulated node stays out of the process's budget, which would make one run depend on another. */
+  get caches(): CachePool {
+    return (this.#caches ??= new CachePool(
+      this.#deps().host.clock instanceof SystemClock ? memoryBudget : undefined,
+    ))
   }
 
   /** Starts to maintain the index of an entity type, if it has one. */
@@ -156,6 +167,7 @@ export class LazyQueries implements Indexer {
 
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#caches?.close()
     await (await this.#loading)?.close()
   }
 
@@ -164,7 +176,9 @@ export class LazyQueries implements Indexer {
     const { preloaded } = LazyQueries
     const loading =
       preloaded === undefined ? import('./node-queries.ts') : Promise.resolve({ NodeQueries: preloaded })
-    this.#loading = loading.then(({ NodeQueries: Loaded }) => (this.#loaded = new Loaded(this.#deps())))
+    this.#loading = loading.then(
+      ({ NodeQueries: Loaded }) => (this.#loaded = new Loaded(this.#deps(), this.caches)),
+    )
     return this.#loading
   }
 }

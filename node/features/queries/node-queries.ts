@@ -41,6 +41,7 @@ import type { Replica } from './freshness/owner-follower.ts'
 import type { IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type { QueryPlan, ShardQuery } from './plan/query-plan.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
+import type { CachePool } from '../../platform/cache-pool.ts'
 
 export interface NodeQueriesDeps extends WholeDeps {
   /** The journal's folder; undefined keeps the index in memory. */
@@ -66,7 +67,7 @@ export class NodeQueries {
   #replica: Replica | undefined = undefined
   #reader: CopyReader | undefined = undefined
 
-  constructor(deps: NodeQueriesDeps) {
+  constructor(deps: NodeQueriesDeps, caches: CachePool) {
     const { host, folder } = deps
     const { durability, clock } = host
     this.#deps = deps
@@ -83,7 +84,7 @@ export class NodeQueries {
       host,
       decoder: { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition },
       followed: this.followed,
-      budget: new RowBudget(),
+      budget: new RowBudget(caches),
       indexes: this.indexes,
       definitionOf: (type) => this.#definitionOf(type),
       run: (...query) => this.#run(...query),

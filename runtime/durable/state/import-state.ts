@@ -1,6 +1,6 @@
 // Handles `$import`, with which `troupe import` gives an entity a state without running a handler.
 import { Fault } from '../../fault.ts'
-import { currentState } from './replay.ts'
+import { currentState, isRewrite } from './replay.ts'
 import type { Cell } from '../../cell.ts'
 import type { Envelope, Postponed } from '../../messaging/envelope.ts'
 import type { Durable } from '../durable.ts'
@@ -11,7 +11,7 @@ export interface ImportRequest {
   readonly replaces: boolean
 }
 
-export type ImportOutcome = 'created' | 'replaced' | 'equal' | 'different' | 'erased'
+export type ImportOutcome = 'created' | 'replaced' | 'equal' | 'different' | 'deleted'
 
 export async function importState(cell: Cell, durable: Durable, { payload, origin }: Envelope): Postponed {
   try {
@@ -49,9 +49,9 @@ async function store(
   const exists = durable.stored.log.willHaveData !== false
   if (exists && process.getBuiltinModule('node:util').isDeepStrictEqual(cell.state, state)) return 'equal'
   if (exists && !replaces) return 'different'
-  // An erasure leaves a tombstone without a body, unlike `forget`.
+  // The tombstone of an erasure looks like that of `forget`, so neither entity is brought back.
   const [last] = exists || durable.seq === 0 ? [] : await journal.read(id, durable.seq, 1)
-  if (last?.kind === 'end' && last.body.byteLength === 0) return 'erased'
+  if (last !== undefined && last.kind !== 'commit' && !isRewrite(codec, last)) return 'deleted'
   if (cell.extras.durable !== durable) return undefined
   durable.replaceState(state, undefined, ['(import)', null])
   await durable.settle(false)

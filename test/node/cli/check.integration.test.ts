@@ -53,7 +53,7 @@ test('check finds what a release breaks, in the folder of a running service and 
     stdout: expect.stringContaining('✔ user   2 entities load'),
   })
   expect((await runCli(['export', 'cart', '--data', data])).stdout).toBe(
-    '{"key":"a","state":{"at":{"$date":"1970-01-01T00:00:00.000Z"}}}\n',
+    '{"key":"a","version":1,"state":{"at":{"$date":"1970-01-01T00:00:00.000Z"}}}\n',
   )
   for (const name of ['check', 'migrate'])
     expect((await runCli([name, '--app', good, '--data', data])).stdout).toContain(`own ${name}`)

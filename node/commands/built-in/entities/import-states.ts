@@ -34,7 +34,7 @@ export type ImportedStates = Record<ImportOutcome, number> & {
   readonly isDryRun: boolean
   /** In the file. */
   entities: number
-  /** The first of those that are different or erased. */
+  /** The first of those that are different or deleted. */
   readonly refused: { readonly line: number; readonly path: string; readonly reason: ImportOutcome }[]
 }
 
@@ -55,11 +55,11 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
   view: {
     counts: 'bytes',
     isNo: ({ refused }) => refused.length > 0,
-    print: ({ isDryRun, entities, created, replaced, equal, different, erased, refused }, style) =>
+    print: ({ isDryRun, entities, created, replaced, equal, different, deleted, refused }, style) =>
       [
         isDryRun
           ? `The file is valid, with ${entities} entities. Nothing was imported.`
-          : `${created} created, ${replaced} replaced, ${equal} already equal, ${different} different, ${erased} erased`,
+          : `${created} created, ${replaced} replaced, ${equal} already equal, ${different} different, ${deleted} deleted`,
         ...refused.map(({ line, path, reason }) =>
           style.paint('bad', style.safe(`line ${line}: ${path} is ${reason}`, 500)),
         ),
@@ -110,7 +110,7 @@ async function importFile(
   const { ImportLines, lineRefused } = await import('./import-lines.ts')
   const { host } = node.runtime
   const lines = new ImportLines(host, journalAccess(node, 'import entities').codec, definition)
-  const counts = { created: 0, replaced: 0, equal: 0, different: 0, erased: 0 }
+  const counts = { created: 0, replaced: 0, equal: 0, different: 0, deleted: 0 }
   const result: ImportedStates = { isDryRun: dryRun, entities: 0, ...counts, refused: [] }
   const firstLines = new Map<string, number>()
   for await (const line of reader.lines()) {
@@ -136,7 +136,7 @@ async function importFile(
     for (const [at, { line, path }] of batch.entries()) {
       const reason = outcomes[at] as ImportOutcome
       result[reason]++
-      if ((reason === 'different' || reason === 'erased') && result.refused.length < refusalsListed)
+      if ((reason === 'different' || reason === 'deleted') && result.refused.length < refusalsListed)
         result.refused.push({ line, path, reason })
     }
     ;[batch, bytes] = [[], 0]

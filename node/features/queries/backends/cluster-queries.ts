@@ -106,6 +106,7 @@ export class ClusterQueries implements QueryBackend {
     const { definitionOf, decoder, followed } = this.#context
     const definition = definitionOf(type)
     const cache = new ClusterCache({
+      pool: this.#context.budget.pool,
       definition,
       follower: this.follower,
       codec: decoder.codec,

@@ -13,6 +13,7 @@ import type { QueryPlan } from '../plan/query-plan.ts'
 import type { Cached } from './result-cache.ts'
 import type { ChangeFollower } from './change-follower.ts'
 import type { EntityWrite, WriteListener } from '../indexes/entity-write.ts'
+import type { CachePool } from '../../../platform/cache-pool.ts'
 
 /** Running so few queries again costs less than looking up the changed rows. */
 const rerunEntries = 2
@@ -27,12 +28,13 @@ export interface ClusterCacheDeps {
   readonly definition: ActorDefinition
   readonly follower: ChangeFollower
   readonly codec: CommitCodec
+  readonly pool?: CachePool
   /** The current fields of those of the entities that are in the index; undefined if the index is incomplete. */
   readRows(paths: readonly string[]): Promise<ReadonlyMap<string, IndexFields> | undefined>
 }
 
 export class ClusterCache implements WriteListener {
-  readonly results: ResultCache<ClusterResult> = new ResultCache()
+  readonly results: ResultCache<ClusterResult>
   readonly #deps: ClusterCacheDeps
   /** Changed entities whose new fields are not known, and that may therefore belong to any result without `keys`. */
   readonly #unread = new Set<string>()
@@ -40,6 +42,7 @@ export class ClusterCache implements WriteListener {
 
   constructor(deps: ClusterCacheDeps) {
     this.#deps = deps
+    this.results = new ResultCache(deps.pool)
   }
 
   written({ path, seq, fields }: EntityWrite): void {

@@ -75,7 +75,7 @@ interface Pending {
 }
 
 export class JournalCache implements IndexListener {
-  readonly results: ResultCache<ShardMatches> = new ResultCache()
+  readonly results: ResultCache<ShardMatches>
   readonly rows: RowCache
   readonly #deps: JournalCacheDeps
   /** The fields that actors have computed, which save decoding their records. */
@@ -95,6 +95,7 @@ export class JournalCache implements IndexListener {
   constructor(deps: JournalCacheDeps) {
     const { index, durability } = deps
     this.#deps = deps
+    this.results = new ResultCache(deps.budget?.pool)
     this.#stale = new StaleResults(deps.clock, index)
     this.rows = new RowCache({
       definition: index.definition,

@@ -9,6 +9,7 @@ import { invariant } from '../../../../runtime/invariant.ts'
 import { writeEffect } from '../plan/write-effect.ts'
 import type { IndexFields, QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { QueryPlan } from '../plan/query-plan.ts'
+import type { CachePool } from '../../../platform/cache-pool.ts'
 
 /** Estimated bytes of the cached query results of one entity type. The oldest go first. */
 export const cachedResultBytesMax = 8_388_608
@@ -63,6 +64,15 @@ export class ResultCache<Result extends Cached> {
   #bytes = 0
   #writing = 0
   #largeCounts = 0
+  readonly #pool: CachePool | undefined
+
+  constructor(pool?: CachePool) {
+    this.#pool = pool
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
 
   get isEmpty(): boolean {
     return this.#entries.size + this.#readings.size === 0
@@ -261,8 +271,13 @@ export class ResultCache<Result extends Cached> {
       if (result.counted === undefined) this.#largeCounts++
       this.#addDependent(entry)
     }
+    this.shrink(cachedResultBytesMax)
+    this.#pool?.grew(this)
+  }
+
+  shrink(bytesMax: number): void {
     for (const oldest of this.#entries.values()) {
-      if (this.#bytes <= cachedResultBytesMax) break
+      if (this.#bytes <= bytesMax) break
       this.#remove(oldest)
     }
   }

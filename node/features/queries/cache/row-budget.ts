@@ -1,28 +1,36 @@
-// Limits the index rows that a node keeps in memory for all of its types together.
-import { mainHeapMiB } from '../../../platform/worker-limits.ts'
+// Makes the index rows of all types one of the node's caches.
+import type { CachePool } from '../../../platform/cache-pool.ts'
+import type { BudgetedCache } from '../../../platform/memory-budget.ts'
 import type { RowMemory } from './row-memory.ts'
 
-/** Estimated bytes of the index rows in memory for all entity types together. With a small heap, it is a sixteenth of that. */
-export const allCachedRowBytesMax = 67_108_864
-
-export class RowBudget {
+export class RowBudget implements BudgetedCache {
   /** By type. */
   readonly memories: Map<string, RowMemory> = new Map()
-  readonly #bytesMax: number
+  readonly pool: CachePool
 
-  constructor(bytesMax: number = Math.min(allCachedRowBytesMax, (mainHeapMiB() * 2 ** 20) / 16)) {
-    this.#bytesMax = bytesMax
+  constructor(pool: CachePool) {
+    this.pool = pool
+  }
+
+  get bytes(): number {
+    let bytes = 0
+    for (const memory of this.memories.values()) bytes += memory.bytes
+    return bytes
+  }
+
+  /** Call after rows were added. */
+  enforce(): void {
+    this.pool.grew(this)
   }
 
   /** Evicts rows of the types that have the most. */
-  enforce(): void {
-    let excess = -this.#bytesMax
-    for (const { bytes } of this.memories.values()) excess += bytes
-    if (excess <= 0) return
+  shrink(bytesMax: number): void {
+    let excess = this.bytes - bytesMax
     for (const memory of [...this.memories.values()].toSorted((a, b) => b.bytes - a.bytes)) {
+      if (excess <= 0) return
       const before = memory.bytes
-      memory.evict(Math.max(before - excess, this.#bytesMax / this.memories.size))
-      if ((excess -= before - memory.bytes) <= 0) return
+      memory.evict(Math.max(before - excess, bytesMax / this.memories.size))
+      excess -= before - memory.bytes
     }
   }
 }

@@ -24,7 +24,7 @@ export default function Sql(): ReactNode {
   return (
     <Page title="SQL" description="One SELECT over all stored entities, in DuckDB's dialect">
       <Form submit="Run" disabled={statement.trim() === ''} onSubmit={run}>
-        <Field label="Statement" type="textarea" value={statement} onChange={setStatement} />
+        <Field label="Statement" rows={6} value={statement} onChange={setStatement} />
       </Form>
       {answer && <Result {...answer} />}
       <Loaded query={tables}>

@@ -21,7 +21,7 @@ test.skipIf(postgresBin() === undefined)('statements agree with PostgreSQL while
   const call = (name: string, input = {}): Promise<any> => (node.apps as any).call(name, input)
   const r = dice(7)
   const pick = (...texts: string[]): string => texts[r(texts.length)] as string
-  await call('sql', { statement: 'from account, customer, calendar' })
+  await call('sql', { statement: 'select 1 from account, customer, calendar' })
   const state = { isRunning: true, transfers: 0 }
   const transfers = [1, 2].map(async (step) => {
     for (let turn = 0; state.isRunning; turn += step, state.transfers++) {

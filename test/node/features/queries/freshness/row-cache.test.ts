@@ -10,6 +10,7 @@ import { encodeFields } from '../../../../../node/features/queries/indexes/row-d
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
 import { card } from './cards-app.ts'
 import { RowBudget } from '../../../../../node/features/queries/cache/row-budget.ts'
+import { CachePool } from '../../../../../node/platform/cache-pool.ts'
 
 const codec = new BodyCodec(() => expect.unreachable())
 
@@ -110,8 +111,8 @@ test('evicts unused rows one by one, and with them the completeness of their gro
   expect(memory.forgottenStamp).toBe(2)
 })
 
-test('the rows of all types share one budget, and a new type gets its share', () => {
-  const budget = new RowBudget(1_000_000)
+test('the rows of all types share one budget, and a new type gets its share', async () => {
+  const budget = new RowBudget(new CachePool(undefined, 1_000_000))
   for (let type = 0; type < 20; type++) {
     const memory = new RowMemory(0)
     budget.memories.set(`t${type}`, memory)
@@ -124,6 +125,7 @@ test('the rows of all types share one budget, and a new type gets its share', ()
         stamp: 1,
       })
       budget.enforce()
+      await Promise.resolve()
     }
     expect(budget.memories.values().reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThanOrEqual(1_000_000)
     expect(memory.bytes).toBeGreaterThan(900_000 / (type + 1))

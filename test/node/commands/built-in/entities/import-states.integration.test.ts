@@ -1,0 +1,107 @@
+// `import` is the inverse of `export`.
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { defineApp, defineEntity, startService } from 'troupe'
+import { connect } from 'troupe/client'
+import { toExactJson } from '../../../../../transports/codec/exact-json.ts'
+
+const person = defineEntity('person', {
+  version: 2,
+  state: () => ({ name: '', age: 0, more: null as unknown }),
+  upgrade: ({ years, ...old }: any) => ({ ...old, age: years }),
+  columns: { age: 'number' },
+  index: ({ name }) => ({ initial: name.charAt(0) }),
+  on: { get: ({ state }) => state, close: (self) => self.forget() },
+})
+const log = defineEntity('log', { state: () => ({}), events: { noted() {} }, on: {} })
+
+const folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-import-'))
+const file = join(folder.path, 'people.jsonl')
+let service: Awaited<ReturnType<typeof startService>>
+let client: any
+
+function load(lines: unknown[], options = {}) {
+  writeFileSync(
+    file,
+    lines.map((line) => (typeof line === 'string' ? line : JSON.stringify(line))).join('\n'),
+  )
+  return client.call('import', { type: 'person', file, ...options })
+}
+
+beforeAll(async () => {
+  const apps = [defineApp({ name: 'people', entities: [person, log] })]
+  service = await startService({
+    apps,
+    threads: 0,
+    data: join(folder.path, 'data'),
+    http: { listen: '127.0.0.1:0' },
+  })
+  client = connect(service.url, { token: service.token })
+})
+
+afterAll(async () => {
+  client.close()
+  await service.stop()
+  folder.remove()
+})
+
+test('what is imported is indexed, exported alike, and skipped the next time', async () => {
+  const values = [new Date(5), 2n ** 80n, new Set([1]), new Map([['a', 1]]), Uint8Array.of(1, 2)]
+  const more = toExactJson(values, () => false)
+  const lines = Array.from({ length: 600 }, (_, at) => ({
+    key: `p${1_000 + at}`,
+    version: 2,
+    state: { name: 'Ada', age: at, more },
+  }))
+  expect(await load(lines, { dryRun: true })).toMatchObject({ entities: 600, created: 0 })
+  expect(await load(lines.slice(0, 300))).toMatchObject({ created: 300 })
+  expect(await load(lines)).toMatchObject({ created: 300, equal: 300, refused: [] })
+  expect((await service.node.entity(person, 'p1000').ask('get')).more).toEqual(values)
+  expect((await service.node.query(person, { where: { initial: 'A' }, count: true, limit: 0 })).total).toBe(
+    600,
+  )
+  expect(
+    await Array.fromAsync(await (service.node.apps as any).stream('export', { type: 'person' })),
+  ).toEqual(lines)
+})
+
+test('another state needs --replace, an older one is upgraded, and an erased key stays erased', async () => {
+  await load(['old', 'erased', 'closed'].map((key) => ({ key, state: { name: 'Bo' } })))
+  await client.call('erase', { actor: 'person/erased' })
+  await service.node.entity(person, 'closed').ask('close')
+  const lines = ['old', 'erased', 'closed'].map((key) => ({
+    key,
+    version: 1,
+    state: { name: 'Bo', years: 7, more: null },
+  }))
+  expect((await load(lines)).refused).toEqual([
+    { line: 1, path: 'person/old', reason: 'different' },
+    { line: 2, path: 'person/erased', reason: 'deleted' },
+    { line: 3, path: 'person/closed', reason: 'deleted' },
+  ])
+  expect(await load(lines, { replace: true })).toMatchObject({ replaced: 1, deleted: 2 })
+  expect(await service.node.entity(person, 'old').ask('get')).toEqual({ name: 'Bo', age: 7, more: null })
+})
+
+test.each([
+  '{"key":',
+  { key: 'first', state: {} },
+  { key: 'k'.repeat(5_000), state: {} },
+  { key: 'b', deleted: true },
+  { key: 'b', state: [] },
+  { key: 'b', state: { age: 'old' } },
+  { key: 'b', state: { name: null } },
+  { key: 'b', version: 3, state: {} },
+])('a bad line is named, and nothing is imported: %#', async (line) => {
+  await expect(load([{ key: 'first', state: {} }, line])).rejects.toMatchObject({
+    code: 'import-refused',
+    details: { line: 2 },
+  })
+  expect((await service.node.query(person, { keys: ['first'] })).rows).toEqual([])
+})
+
+test('a type with events is refused', async () => {
+  await expect(load([], { type: 'log' })).rejects.toMatchObject({ code: 'import-refused' })
+})
