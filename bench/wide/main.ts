@@ -14,7 +14,7 @@ import type { Report, Workloads } from '../standalone.ts'
 
 const cli = join(import.meta.dirname, '../../dist/troupe.js')
 const token = 'bench-token-0123456789abcdef0123456789'
-const patiently = { timeoutMs: 600_000 }
+const patiently = { timeoutMs: 60_000 }
 /** The system counts CPU time in steps of 10 ms. */
 const measured = { cpuMs: 400, callsMost: 1_000 }
 
@@ -113,7 +113,7 @@ async function ordersOf(size: number, report: Report): Promise<void> {
     promisify(execFile)(process.execPath, [cli, ...words, '--url', url, '--token', token], {
       maxBuffer: 2 ** 30,
     })
-  await once('import', () => client.call('import', { type: 'order', file }, patiently))
+  await once('import', () => client.call('import', { type: 'order', file }))
   report({ peer: 'troupe', metric: `memory-${size}`, value: servers.memoryMiB, unit: 'MiB' })
   await peer.query(`create table o (key text primary key, customer text, status text, total int, placed int);
     ${['customer', 'status', 'total', 'placed'].map((field) => `create index on o (${field});`).join('')}`)
@@ -124,11 +124,11 @@ async function ordersOf(size: number, report: Report): Promise<void> {
     database,
   )
   await peer.query('vacuum analyze')
-  await client.query('order', { count: true, limit: 0, ...patiently }, patiently)
+  await client.query('order', { count: true, limit: 0, ...patiently })
   await once('export-cli', () => run('export', 'order'))
   await once('sql-load-cli', () => run('sql', 'select count(*) from "order"'))
+  const keyOf = (turn: number): string => `o${(turn * 104_729) % size}`
   const compare = async (name: string, ours: () => unknown, sql?: string): Promise<void> => {
-    const keyOf = (turn: number): string => `o${(turn * 104_729) % size}`
     note(
       name,
       'troupe',
@@ -145,10 +145,10 @@ async function ordersOf(size: number, report: Report): Promise<void> {
   }
   await compare('write', () => {})
   for (const [name, [query, sql]] of Object.entries(queries))
-    await compare(name, () => client.query('order', query, patiently), sql)
+    await compare(name, () => client.query('order', query), sql)
   const overHttp = async (): Promise<void> => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
-    const response = await fetch(`${url}/api/v1/commands/best%20customers`, {
+    const response = await fetch(`${url}/api/v1/commands/best/customers`, {
       method: 'POST',
       headers,
       body: '{}',

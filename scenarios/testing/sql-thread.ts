@@ -27,7 +27,7 @@ export function startSimulatedEngine(memoryMiB: number): EngineLink {
     send(method, input) {
       if (isClosed || thread !== own)
         return Promise.resolve({ id: 0, problem: 'ended', message: 'it was closed' })
-      own.port.postMessage({ engine, memoryMiB, request: { id: 0, method, input } })
+      own.port.postMessage({ engine, memoryMiB, request: { id: 0, method, input } }, [])
       if (real.wait(own.signal, 0, 0, hangMs) === 'timed-out') {
         thread = undefined
         throw new Error(`The SQL engine has not answered within ${hangMs / 1_000} s of real time`)
@@ -37,7 +37,7 @@ export function startSimulatedEngine(memoryMiB: number): EngineLink {
     },
     close() {
       isClosed = true
-      own.port.postMessage({ engine })
+      own.port.postMessage({ engine }, [])
     },
   }
 }

@@ -1,6 +1,6 @@
 // Every command's JSON output includes the data in its text output.
 import { expect, test } from 'vitest'
-import { defineCron, defineWorkflow } from '../../../index.ts'
+import { defineCron, defineEntity, defineWorkflow } from '../../../index.ts'
 import { item } from '../features/queries/item.ts'
 import { consoleCommands as commands } from '../../../node/console/console-commands.ts'
 import { openConsole } from './fixtures/test-console.ts'
@@ -64,6 +64,8 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   'stuck retry': ['stuck retry', { count: 0 }],
   'stuck discard': ['stuck discard clicks', { count: 0 }],
   export: ['export report', { key: 'a' }],
+  sql: ['sql', { columns: ['table', 'columns'] }],
+  import: ['import note items --dry-run', { entities: 1, isDryRun: true }],
   migrate: ['migrate report', { entities: 1, converted: 0 }],
   'schedule ls': ['schedule ls', { lines: [{ path: 'report/a' }] }],
   load: [
@@ -111,6 +113,12 @@ async function openBusyHarness(command: string): Promise<TestConsole> {
   await harness.node.definitions.load(ledgerFile)
   await depositOn(harness.node, 'bank/ada', 5)
   harness.node.entities(harness.node.definitions.get('counter'))
+  if (command === 'import') {
+    const file = await harness.durableDisk.open('items', 'create')
+    await file.write(Buffer.from('{"key":"a","state":{}}'), 0)
+  }
+  if (command === 'import' || command === 'sql')
+    harness.node.entities(defineEntity('note', { state: () => ({}), on: {} }))
   if (command === 'query') harness.node.entities(item)
   if (command.startsWith('workflow')) {
     const order = defineWorkflow('order', (flow) => flow.waitFor('review'))

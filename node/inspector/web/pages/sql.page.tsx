@@ -61,7 +61,10 @@ function Result({ columns, rows }: Answer): ReactNode {
         rows={[...rows.slice(0, shownRowsMost).entries()]}
         rowKey={([at]) => String(at)}
         empty="No rows"
-        columns={columns.map((title) => ({ title, cell: ([, row]) => fieldText(row[title]) }))}
+        columns={columns.map((title) => ({
+          title,
+          cell: ([, row]: [number, Answer['rows'][number]]) => fieldText(row[title]),
+        }))}
       />
     </Card>
   )

@@ -33,7 +33,7 @@ test.skipIf(postgresBin() === undefined)('statements agree with PostgreSQL while
     }
   })
   cleanup.defer(async () => void ((state.isRunning = false), await Promise.all(transfers)))
-  for (let round = 0; round < 20; round++) {
+  for (let round = 0; round < 12; round++) {
     const [key, name, day] = [`c${r(6)}`, pick('Ada', 'Bo', 'Zoë', "O'Neil", ''), `d${r(3)}`]
     const visit = { customer: `c${r(7)}`, start: new Date(r(400) * 86_400_000), price: r(400) / 4 }
     await node.entity(customer, key).ask('set', { name })

@@ -29,7 +29,7 @@ beforeAll(async () => {
     await set(`c${at}`, { name })
     await book(`c${at}`, at + 0.5)
   }
-  await client.call('sql', { statement: 'select count(*) from customer, calendar' }, { timeoutMs: 60_000 })
+  await client.call('sql', { statement: 'select count(*) from customer, calendar' })
 })
 
 afterAll(async () => {
@@ -131,7 +131,7 @@ test('a runaway statement ends, and the next one is answered', async () => {
     code: expect.stringMatching(/query-too-large|query-timeout/),
   })
   const statement = 'select count(*) as n from calendar'
-  expect((await client.call('sql', { statement }, { timeoutMs: 60_000 })).rows).toEqual([{ n: 1 }])
+  expect((await client.call('sql', { statement })).rows).toEqual([{ n: 1 }])
 })
 
 test('names that collide are refused', () => {

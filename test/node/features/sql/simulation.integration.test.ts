@@ -1,0 +1,52 @@
+// SQL inside `simulateApp`, through its faults: every sum is whole, and a seed repeats exactly.
+import { expect, test } from 'vitest'
+import { defineApp, defineCommand, defineRead, param } from 'troupe'
+import { simulateApp } from 'troupe/testing'
+import { account } from './clinic.ts'
+
+const transfer = defineCommand({
+  name: 'transfer',
+  summary: 'Move money between two accounts.',
+  role: 'user',
+  parameters: { from: param.text('an account'), to: param.text('another account') },
+  run: ({ from, to }, { node }) =>
+    node.transact([node.entity(account, from), node.entity(account, to)], async (one, other) => {
+      await one.ask('add', -5)
+      await other.ask('add', 5)
+    }),
+})
+const balance = defineRead({
+  name: 'balance',
+  role: 'user',
+  run: (_, { sql }) => sql`select coalesce(sum(balance), 0) as sum, sum(abs(balance)) as moved from account`,
+})
+const app = defineApp({ name: 'bank', entities: [account], commands: [transfer, balance] })
+
+async function sumsOf(from: number, seeds: number): Promise<{ sum: number }[]> {
+  const sums: { sum: number }[] = []
+  await simulateApp(app, {
+    from,
+    seeds,
+    async workload({ as, random, sleep }) {
+      const repeat = async (times: number, pauseMs: number, work: () => Promise<unknown>): Promise<void> => {
+        for (let turn = 0; turn < times; turn++)
+          await sleep(random.integer(pauseMs))
+            .then(work)
+            .catch(() => {})
+      }
+      const move = (user: string) => () =>
+        (as(user) as any).call('transfer', { from: `a${random.integer(6)}`, to: `b${random.integer(6)}` })
+      const add = async () => sums.push(...(await (as('cy') as any).call('balance', {})))
+      await Promise.all([repeat(100, 300, move('ada')), repeat(100, 300, move('bo')), repeat(40, 700, add)])
+    },
+  })
+  return sums
+}
+
+test('every sum is whole, and a seed repeats', async () => {
+  const seeds = Number(process.env['TEST_RUNS'] ?? 1)
+  const sums = await sumsOf(1, seeds)
+  expect(sums.length).toBeGreaterThan(20 * seeds)
+  expect(sums.filter(({ sum }) => sum !== 0)).toEqual([])
+  expect(await sumsOf(1, seeds)).toEqual(sums)
+})
