@@ -23,14 +23,16 @@ export function missingMemorySettings(
 
 /**
  * Replaces this process with one that has the settings, which keeps its id, its standard streams and its signals.
- * Returns if nothing is missing, or if the process would lose something: a channel to its parent, or a debugger.
+ * Returns if nothing is missing, or if the process would lose something: a channel to its parent, a debugger, or
+ * an inherited file that its settings name.
  */
 export function restartWithMemoryDefaults(): void {
   const { env, execArgv, execPath, argv, argv0 } = process
   const missing = missingMemorySettings(env, execArgv)
   if (missing.flags.length + Object.keys(missing.env).length === 0) return
   const isRestricted = /--inspect|--permission/.test([env['NODE_OPTIONS'], ...execArgv].join(' '))
-  if (process.platform === 'win32' || process.send !== undefined || isRestricted) return
+  const namesDescriptor = /\/(dev|proc\/self)\/fd\//.test([...argv, ...Object.values(env)].join(' '))
+  if (process.platform === 'win32' || namesDescriptor || process.send !== undefined || isRestricted) return
   process.execve?.(execPath, [argv0, ...missing.flags, ...execArgv, ...argv.slice(1)], {
     ...env,
     ...missing.env,

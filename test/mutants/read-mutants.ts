@@ -13,7 +13,7 @@ export const copyReadMutants: readonly Mutant[] = [
     find: 'countsOf(before) !== countsOf(after)',
     plant: 'false',
     tests: ['test/node/features/sql/whole.integration.test.ts'],
-    testName: 'half a transfer',
+    testName: 'is not shown',
   },
   {
     name: 'a statement ignores the prepared entities',
@@ -21,7 +21,7 @@ export const copyReadMutants: readonly Mutant[] = [
     find: '!undecided.has(id)',
     plant: 'false',
     tests: ['test/node/features/sql/whole.integration.test.ts'],
-    testName: 'half a transfer',
+    testName: 'is not shown',
   },
   {
     name: 'a node outside a replica set gets a grant',

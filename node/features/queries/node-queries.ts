@@ -28,6 +28,7 @@ import { OwnerQueries } from './backends/owner-queries.ts'
 import { BuildPace } from './indexes/versions/build-pace.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
 import { ResultCache } from './cache/result-cache.ts'
+import { invariant } from '../../../runtime/invariant.ts'
 import type { BackendContext, QueryBackend } from './backends/query-backend.ts'
 import type { ChangeFollower } from './cache/change-follower.ts'
 import type { QuerySource } from './backends/run-query.ts'
@@ -42,6 +43,7 @@ import type { IndexUpdate, Query, QueryResult } from '../../../runtime/contracts
 import type { QueryPlan, ShardQuery } from './plan/query-plan.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
 import type { CachePool } from '../../platform/cache-pool.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 
 export interface NodeQueriesDeps extends WholeDeps {
   /** The journal's folder; undefined keeps the index in memory. */
@@ -107,7 +109,12 @@ export class NodeQueries {
   /** Undefined outside an embedded cluster. */
   owners(): OwnerQueries | undefined {
     const cluster = this.#deps.cluster()
-    if (cluster === undefined || !(this.#backend instanceof LoneQueries)) return this.#owners
+    if (cluster !== undefined && this.#backend instanceof LoneQueries) this.#joined(cluster)
+    return this.#owners
+  }
+
+  #joined(cluster: Cluster): void {
+    invariant(this.#owners === undefined, 'A node joined a cluster twice')
     const { codec } = this.#context.decoder
     const { clock, durability } = this.#deps.host
     const { journal } = durability ?? {}
@@ -137,7 +144,6 @@ export class NodeQueries {
     this.#backend = new ReplicaQueries(this.#context, { owners, local, reader })
     this.#reader = reader
     this.#owners = owners
-    return owners
   }
 
   /** Takes the fields that a local entity has computed for a committed record. */

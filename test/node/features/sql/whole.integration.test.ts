@@ -1,7 +1,9 @@
 // Under constant transfers, every sum over the accounts is 0: in one thread, with workers, and on three nodes with kills.
 import { expect, test } from 'vitest'
+import { startTestNode } from 'troupe/testing'
+import { outOfContext } from '../../../../runtime/context.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { account } from './clinic.ts'
+import { account, app } from './clinic.ts'
 
 const load = [new URL('clinic.ts', import.meta.url).pathname]
 const sums = Number(process.env['TEST_RUNS'] ?? 40)
@@ -50,6 +52,55 @@ test.each([
   { names: ['a', 'b', 'c'], threads: 0 },
 ])('no sum shows half a transfer on $names with $threads workers', async ({ names, threads }) => {
   expect((await run(1, names, threads)).filter(([sum]) => sum !== 0)).toEqual([])
+})
+
+async function bank() {
+  const node: any = await startTestNode({ apps: [app] })
+  const move = async (from: any, to: any) => void (await from.ask('add', -5), await to.ask('add', 5))
+  const transfer = (...keys: string[]) =>
+    node.transact(
+      keys.map((key) => node.entity(account, key)),
+      move,
+    )
+  const sum = async (): Promise<number> => {
+    const rows = node.apps.call('balance', {})
+    await node.advance(3_000)
+    return (await rows)[0].sum
+  }
+  await node.apps.describe('balance')
+  await sum()
+  return { node, transfer, sum, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
+}
+
+test('half a transfer is not shown when it falls between the list of changes and their states', async () => {
+  await using opened = await bank()
+  const { node, transfer, sum } = opened
+  await transfer('a', 'b')
+  const { walk } = await node.queries.changeSources()
+  const page = walk.page.bind(walk)
+  let turns = 0
+  walk.page = async (request: unknown) => {
+    if (turns++ < 2) await outOfContext(() => transfer('a', `c${turns}`))
+    return await page(request)
+  }
+  expect(await sum()).toBe(0)
+  expect(turns).toBeGreaterThan(2)
+})
+
+test('half a transfer is not shown while one side is decided and the other only prepared', async () => {
+  await using opened = await bank()
+  const { node, transfer, sum } = opened
+  const { journal } = node.runtime.host.durability
+  const append = journal.append.bind(journal)
+  journal.append = (record: any, done: unknown) => {
+    if (record.id !== 'account/b' || record.seq !== 2) return append(record, done)
+    const late = { ...record, body: new Uint8Array(record.body) }
+    node.clock.alarm(node.clock.now() + 1_500, () => append(late, done))
+  }
+  const transferring = transfer('a', 'b')
+  await node.advance(10)
+  expect(await sum()).toBe(0)
+  await transferring
 })
 
 test('an erased entity leaves the copy of another node', async () => {
