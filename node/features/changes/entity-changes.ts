@@ -16,6 +16,7 @@ import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { EntityPage, EntityWalk, WalkDeps } from './entity-walk.ts'
 
 const pageRecords = 256
+const noSignature = '0'.repeat(16)
 /** With more changed entities than this, listing all needs less memory. */
 const rememberedPaths = 250_000
 
@@ -44,6 +45,8 @@ export interface ChangedPathsRequest {
   readonly from?: number
   /** Those of the reader's position. */
   readonly marks?: readonly Mark[]
+  /** The position is compared with no other process's, so it needs no signature. */
+  readonly isLocal?: boolean
 }
 
 interface ChangedPaths {
@@ -62,7 +65,7 @@ interface MemberTip extends Pick<ChangedPaths, 'continued'> {
 export class EntityChanges {
   readonly #deps: WalkDeps
   readonly #walk: EntityWalk
-  readonly #loads = new WeakMap<ActorDefinition, { loadId: string; signature: Promise<string> }>()
+  readonly #loads = new WeakMap<ActorDefinition, { loadId: string; signature?: Promise<string> }>()
 
   constructor(deps: WalkDeps, walk: EntityWalk) {
     this.#deps = deps
@@ -82,30 +85,34 @@ export class EntityChanges {
     yield { position: await found.position() }
   }
 
-  /** The first half of `since`, for a reader that walks the entities itself. */
-  async find(type: string, since: string): Promise<FoundChanges> {
+  /**
+   * The first half of `since`, for a reader that walks the entities itself.
+   * @param staysInProcess the position ends with this process. A signature takes time, which stands still on a test node
+   */
+  async find(type: string, since: string, staysInProcess: boolean = false): Promise<FoundChanges> {
+    const asked = { type, ...(staysInProcess && this.#deps.cluster() === undefined && { isLocal: true }) }
     this.#walk.definitionOf(type)
     const before = parsePosition(since)
-    const { paths, tips } = await retryOn(this.#deps.host.clock, () => this.#scan(type, before), {})
+    const { paths, tips } = await retryOn(this.#deps.host.clock, () => this.#scan(asked, before), {})
     return {
       paths,
       isMixed: new Set(tips.map(({ mark }) => mark.signature)).size > 1,
-      position: async () => positionText(await Promise.all(tips.map((tip) => this.#anchored(type, tip)))),
+      position: async () => positionText(await Promise.all(tips.map((tip) => this.#anchored(asked, tip)))),
       quietPosition: () => positionText(tips.map(({ mark }) => mark)),
     }
   }
 
-  async ownPaths({ type, from, marks = [] }: ChangedPathsRequest): Promise<ChangedPaths> {
+  async ownPaths({ type, from, marks = [], isLocal = false }: ChangedPathsRequest): Promise<ChangedPaths> {
     const { host, types } = this.#deps
     const { definition } = types.get(type) ?? {}
     const journal = host.durability?.journal
     if (definition === undefined || journal === undefined) return { paths: [] }
-    const load = this.#loads.get(definition) ?? {
-      loadId: randomUUID(),
-      signature: stateSignature(definition, host.clock),
-    }
+    const load = this.#loads.get(definition) ?? { loadId: randomUUID() }
     this.#loads.set(definition, load)
-    const own = { loadId: load.loadId, signature: await load.signature }
+    const signature = isLocal
+      ? noSignature
+      : await (load.signature ??= stateSignature(definition, host.clock))
+    const own = { loadId: load.loadId, signature }
     if (from !== undefined) {
       const { records, next } = await journal.feed(from, { countMax: pageRecords })
       return {
@@ -134,18 +141,21 @@ export class EntityChanges {
   }
 
   /** The states may be newer than the tip, so the anchor is taken after them. A member that has stopped gets none. */
-  async #anchored(type: string, { member, mark }: MemberTip): Promise<Mark> {
-    const now = await this.#ask(member, { type }).catch(() => undefined)
+  async #anchored(asked: ChangedPathsRequest, { member, mark }: MemberTip): Promise<Mark> {
+    const now = await this.#ask(member, asked).catch(() => undefined)
     return { ...mark, anchor: now?.mark?.loadId === mark.loadId ? now.mark.anchor : undefined }
   }
 
   /** Without `paths`, any entity may have changed. */
-  async #scan(type: string, marks: readonly Mark[]): Promise<{ paths?: string[]; tips: MemberTip[] }> {
+  async #scan(
+    asked: ChangedPathsRequest,
+    marks: readonly Mark[],
+  ): Promise<{ paths?: string[]; tips: MemberTip[] }> {
     const { host } = this.#deps
     const cluster = this.#deps.cluster()
     const members = cluster ? [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number) : [0]
     const all = await Promise.all(
-      Array.from(members, async (member) => ({ member, ...(await this.#ask(member, { type, marks })) })),
+      Array.from(members, async (member) => ({ member, ...(await this.#ask(member, { ...asked, marks })) })),
     )
     const tips = all.flatMap(({ member, mark, continued }) => (mark ? { member, mark, continued } : []))
     const scanned = journalsToScan(marks, tips, host.durability?.journal.isShared === true)
@@ -156,7 +166,7 @@ export class EntityChanges {
       let from = continued?.tip ?? 1
       if (from > mark.tip) return { tips }
       while (from < mark.tip) {
-        const page = await this.#ask(member, { type, from })
+        const page = await this.#ask(member, { ...asked, from })
         for (const path of page.paths) paths.add(path)
         if (page.mark?.loadId !== mark.loadId || paths.size > rememberedPaths) return { tips }
         from = page.mark.tip

@@ -61,7 +61,7 @@ export class TypeCopy {
   async load(): Promise<void> {
     invariant(!this.isLoaded, 'A complete copy was loaded again')
     for (const known of [this.prepared, this.problems, this.#buffered]) known.clear()
-    const found = await this.#deps.changes.find(this.definition.name, 'start')
+    const found = await this.#deps.changes.find(this.definition.name, 'start', true)
     await this.#engine.call(
       'define',
       this.#tables.map((table) => ({ name: table.name, columns: columnsOf(table) })),
@@ -78,7 +78,7 @@ export class TypeCopy {
   /** Reads the changes since the last call, for `flush`. If they cannot be listed, the copy must be loaded again. */
   async catchUp(): Promise<void> {
     if (this.#position === undefined) return
-    const found = await this.#deps.changes.find(this.definition.name, this.#position)
+    const found = await this.#deps.changes.find(this.definition.name, this.#position, true)
     if (found.paths === undefined) return void (this.#position = undefined)
     for (let from = 0; from < found.paths.length; from += pathsPerPage) {
       const missing = new Set(found.paths.slice(from, from + pathsPerPage))

@@ -103,6 +103,8 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   'stuck retry': [[{}, main]],
   'stuck discard': [[{}, main]],
   export: [[{ type: 'a' }, main]],
+  import: [[{ type: 'a', file: 'f' }, main]],
+  sql: [[{}, main]],
   migrate: [[{ type: 'a' }, main]],
   'schedule ls': [[{}, main]],
   load: [[{}, main]],

@@ -68,7 +68,8 @@ async function bank() {
     return (await rows)[0].sum
   }
   await node.apps.describe('balance')
-  await sum()
+  // A test node answers although its time stands still.
+  expect(await node.apps.call('balance', {})).toEqual([{ sum: 0 }])
   return { node, transfer, sum, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
 }
 
