@@ -1,4 +1,5 @@
 // Classes: their join codes, members and progress.
+import { forSpreadsheets, writeCsv } from '../../shared/text/write-csv.ts'
 import { randomInt } from 'node:crypto'
 import { fail, nameKey, quote } from '../text.ts'
 import { courseOf, workOf } from './course.ts'
@@ -116,13 +117,5 @@ export function progressCsv(world: World, schoolClass: SchoolClass): string {
     ...ids.map((id) => (lessons.includes(id) ? 'passed' : workOf(world, name, id) ? 'started' : '')),
   ]
   const rows = membersOf(world, schoolClass).map(rowOf)
-  const lines = [['learner', 'lessons passed', 'points', ...ids], ...rows].map((row) =>
-    row.map(csvCell).join(),
-  )
-  return `\uFEFF${lines.join('\r\n')}\r\n`
-}
-
-/** A leading quote keeps a spreadsheet from running the text as a formula. */
-function csvCell(text: string): string {
-  return `"${/^[=+\-@]/.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`
+  return writeCsv([['learner', 'lessons passed', 'points', ...ids], ...rows], forSpreadsheets)
 }

@@ -1,4 +1,5 @@
-// Writes usage as CSV, for the CLI and the inspector.
+// Writes usage as CSV.
+import { writeCsv } from '../../shared/text/write-csv.ts'
 import type { UsageRow } from './usage-archive.ts'
 
 const columns = [
@@ -13,16 +14,13 @@ const columns = [
   'estimatedUsd',
 ] as const
 
-/** A name that a spreadsheet would run as a formula gets an apostrophe. */
-function cell(value: string | number): string {
-  if (typeof value === 'number') return value.toFixed(9).replace(/\.?0+$/, '')
-  const text = /^[=+\-@\t\r]/.test(value) ? `'${value}` : value
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
-}
+/** Without an exponent, and without the noise of binary fractions. */
+const number = (value: number): string => value.toFixed(9).replace(/\.?0+$/, '')
 
 export function usageCsv(rows: readonly UsageRow[]): string {
   const names = rows.some(({ user }) => user) ? [...columns, 'user' as const] : columns
-  return [names.join(), ...rows.map((row) => names.map((column) => cell(row[column] ?? '')).join())].join(
-    '\n',
-  )
+  return writeCsv([names, ...rows.map((row) => names.map((name) => row[name]))], {
+    cast: { number },
+    eof: false,
+  })
 }

@@ -2,6 +2,7 @@
 import { useState } from 'react'
 import {
   Button,
+  call,
   Card,
   Chart,
   Field,
@@ -14,7 +15,6 @@ import {
   download,
   useCommand,
 } from 'troupe/inspector'
-import { usageCsv } from '../usage/csv.ts'
 import { formatUsd } from './format.ts'
 import type { UsageRow } from '../usage/usage-archive.ts'
 
@@ -74,7 +74,9 @@ export function Usage() {
             <Card
               title="Usage"
               flush
-              actions={<Button onClick={() => download('usage.csv', usageCsv(rows))}>Export CSV</Button>}
+              actions={
+                <Button onClick={() => exportUsage({ from: days[0], to: days.at(-1) })}>Export CSV</Button>
+              }
             >
               <Table
                 label="Usage"
@@ -110,4 +112,8 @@ function seriesOf(rows: readonly UsageRow[], group: Group, days: readonly string
     const byDay = Map.groupBy(members, ({ day }) => day)
     return { label, values: days.map((day) => sum(byDay.get(day))) }
   })
+}
+
+async function exportUsage(range: object): Promise<void> {
+  download('usage.csv', (await call<{ csv: string }>('gateway usage export', range)).csv)
 }

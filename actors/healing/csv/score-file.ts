@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs'
 import { AnomalyDetector } from '../analyze/detector.ts'
 import { errorText } from '../../shared/error-text.ts'
+import { writeCsv } from '../../shared/text/write-csv.ts'
 import { readSeries, seriesInvalid } from './series-file.ts'
 import type { CliContext } from 'troupe'
 import type { Point, SeriesOptions } from './series-file.ts'
@@ -41,8 +42,9 @@ export async function scoreFile(
     )
   const rows = scorePoints(points)
   if (isJson) return rows
-  const lines = rows.map((row) => `${quoted(row.timestamp)},${row.value ?? ''},${row.anomaly_score}\n`)
-  await new Promise((resolve) => stdout.write(`timestamp,value,anomaly_score\n${lines.join('')}`, resolve))
+  const cells = rows.map((row) => [row.timestamp, row.value, row.anomaly_score])
+  const text = writeCsv([['timestamp', 'value', 'anomaly_score'], ...cells])
+  await new Promise((resolve) => stdout.write(text, resolve))
   return undefined
 }
 
@@ -63,8 +65,4 @@ async function readBytes(source: AsyncIterable<Uint8Array>): Promise<Uint8Array>
 
 function isComplete({ atMs, value }: Point): boolean {
   return Number.isFinite(atMs) && Number.isFinite(value)
-}
-
-function quoted(text: string): string {
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -17,9 +17,14 @@ export function parseTime(text: string, order: DateOrder): number {
     return Date.parse(/(UTC|GMT|Z|\s[+-]\d{4})$/.test(text) ? text : `${text} UTC`)
   }
   if (first.length === 4) return dateMs(Number(first), Number(second), Number(third)) + timeMs(time)
-  const year = Number(third) + (third.length <= 2 ? 2_000 : 0)
+  const year = third.length <= 2 ? fullYear(Number(third)) : Number(third)
   const [day, month] = order === 'dmy' || separator === '.' ? [first, second] : [second, first]
   return dateMs(year, Number(month), Number(day)) + timeMs(time)
+}
+
+/** As `%y` of `strptime`, with which pipelines read it. */
+function fullYear(short: number): number {
+  return short + (short < 69 ? 2_000 : 1_900)
 }
 
 /** Unix seconds, milliseconds, microseconds or nanoseconds. */

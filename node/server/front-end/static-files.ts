@@ -2,44 +2,15 @@
 import { hash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
-import { extname, join, sep } from 'node:path'
+import { join, sep } from 'node:path'
 import { pipeline } from 'node:stream'
 import { promisify } from 'node:util'
 import { createGzip, gzip } from 'node:zlib'
+import { isUtf8MimeType, mime } from '@fastify/send'
 import type { Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 
-const compressible: Readonly<Record<string, string>> = {
-  '.html': 'text/html; charset=utf-8',
-  '.js': 'text/javascript; charset=utf-8',
-  '.mjs': 'text/javascript; charset=utf-8',
-  '.css': 'text/css; charset=utf-8',
-  '.txt': 'text/plain; charset=utf-8',
-  '.json': 'application/json',
-  '.map': 'application/json',
-  '.webmanifest': 'application/manifest+json',
-  '.xml': 'application/xml',
-  '.svg': 'image/svg+xml',
-  '.wasm': 'application/wasm',
-}
-const contentTypes: Readonly<Record<string, string>> = {
-  ...compressible,
-  '.png': 'image/png',
-  '.jpg': 'image/jpeg',
-  '.jpeg': 'image/jpeg',
-  '.gif': 'image/gif',
-  '.webp': 'image/webp',
-  '.avif': 'image/avif',
-  '.ico': 'image/x-icon',
-  '.woff': 'font/woff',
-  '.woff2': 'font/woff2',
-  '.ttf': 'font/ttf',
-  '.otf': 'font/otf',
-  '.mp3': 'audio/mpeg',
-  '.mp4': 'video/mp4',
-  '.webm': 'video/webm',
-  '.pdf': 'application/pdf',
-}
+const compressible = /^text\/|[/+](json|xml|javascript|wasm)$/
 
 export interface StaticFile {
   readonly path: string
@@ -109,16 +80,14 @@ export async function sendFile(
   if (headers['if-none-match'] === etag) return await reply.code(304).send()
   if (range !== undefined && range.start > range.end)
     return await reply.code(416).header('content-range', `bytes */${size}`).send()
-  reply.type(contentTypes[extname(path).toLowerCase()] ?? 'application/octet-stream')
+  const type = mime.getType(path) ?? 'application/octet-stream'
+  reply.type(isUtf8MimeType(type) ? `${type}; charset=utf-8` : type)
   if (range !== undefined) {
     const { start, end } = range
     reply.headers({ 'content-range': `bytes ${start}-${end}/${size}`, 'content-length': end - start + 1 })
     return await reply.code(206).send(file.read(range))
   }
-  if (
-    extname(path) in compressible &&
-    /\bgzip\b(?!;\s*q=0(?![.\d]*[1-9]))/.test(headers['accept-encoding'] ?? '')
-  )
+  if (compressible.test(type) && /\bgzip\b(?!;\s*q=0(?![.\d]*[1-9]))/.test(headers['accept-encoding'] ?? ''))
     return await reply.header('content-encoding', 'gzip').send(await file.compress())
   return await reply.header('content-length', size).send(file.read())
 }

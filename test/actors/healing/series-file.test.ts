@@ -39,3 +39,8 @@ test('scores do not depend on later points, gaps or the order of rows', () => {
   expect(scores(rows.toReversed())).toEqual(expected.toReversed())
   expect(scores([...rows, '61,NaN', '62,', ',5'])).toEqual([...expected, 0, 0, 0])
 })
+
+test('reads a year of two digits as pipelines do', () => {
+  const years = read('date,value\n31.12.99,1\n01.01.00,2\n01.01.68,3\n01.01.69,4')
+  expect(years.map(({ atMs }) => new Date(atMs).getUTCFullYear())).toEqual([1999, 2000, 2068, 1969])
+})

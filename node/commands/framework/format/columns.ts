@@ -1,4 +1,5 @@
 // Text tables whose columns map to fields of the data.
+import stringWidth from 'string-width'
 import type { Style, Tint } from './style.ts'
 
 /** One column of rows of type `R`. */
@@ -30,7 +31,7 @@ export function tableLines<R>(
   if (rows.length === 0) return []
   const cells = rows.map((row) => columns.map((column) => cellText(row, column, style)))
   const widths = columns.map(({ title }, at) =>
-    cells.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), title.length),
+    cells.reduce((widest, row) => Math.max(widest, stringWidth(row[at] ?? '')), stringWidth(title)),
   )
   const max = style.isTerminal ? style.columns - indent : Infinity
   const lay = (texts: readonly string[], tints: readonly (Tint | undefined)[]): string => {
@@ -38,15 +39,14 @@ export function tableLines<R>(
     let used = 0
     for (const [at, text] of texts.entries()) {
       const isLast = at === texts.length - 1
-      const width = widths[at] ?? 0
-      const padded =
-        columns[at]?.align === 'right' ? text.padStart(width) : isLast ? text : text.padEnd(width)
+      const padding = ' '.repeat((widths[at] ?? 0) - stringWidth(text))
+      const padded = columns[at]?.align === 'right' ? padding + text : isLast ? text : text + padding
       const whole = at === 0 ? padded : `${gap}${padded}`
       const room = max - used
       if (room <= 0) break
       const shown =
-        whole.length > room ? `${whole.slice(0, Math.max(0, room - 1))}${style.isUnicode ? '…' : '.'}` : whole
-      used += shown.length
+        stringWidth(whole) > room ? `${fitted(whole, room - 1)}${style.isUnicode ? '…' : '.'}` : whole
+      used += stringWidth(shown)
       const tint = tints[at]
       line += tint === undefined ? shown : style.paint(tint, shown)
     }
@@ -65,6 +65,12 @@ export function tableLines<R>(
       ),
     ),
   ]
+}
+
+function fitted(text: string, width: number): string {
+  const characters = Array.from(text).slice(0, width)
+  while (stringWidth(characters.join('')) > width) characters.pop()
+  return characters.join('')
 }
 
 function cellText<R>(row: R, column: Column<R>, style: Style): string {

@@ -48,3 +48,14 @@ describe.each(Object.entries({ onDisk, inMemory: memoryFile(basename(onDisk.path
     })
   },
 )
+
+test.each([
+  ['a.csv', 'text/csv; charset=utf-8'],
+  ['a.ICS', 'text/calendar; charset=utf-8'],
+  ['a.wav', 'audio/wav'],
+  ['a.mjs', 'application/javascript; charset=utf-8'],
+  ['a.unknown', 'application/octet-stream'],
+])('%s has the type %s', async (name, type) => {
+  const http = fastify().get('/', (_request, reply) => sendFile(reply, memoryFile(name, bytes)))
+  expect((await http.inject({ url: '/' })).headers['content-type']).toBe(type)
+})

@@ -52,3 +52,14 @@ test('colour does not count as width', () => {
   expect(painted.map((line) => line.replaceAll(/.\[\d+m/g, ''))).toEqual(plain)
   expect(painted[1]).not.toBe(plain[1])
 })
+
+test('measures and cuts wide characters by the columns that they take', () => {
+  const rows = [
+    { name: '東京都', count: 5 },
+    { name: 'Bern', count: 7 },
+  ]
+  expect(tableLines(rows, columns, style(false))).toEqual(['NAME    COUNT', '東京都      5', 'Bern        7'])
+  expect(tableLines([{ name: '東'.repeat(30), count: 1 }], columns, style(true, 40))[1]).toBe(
+    `${'東'.repeat(19)}…`,
+  )
+})
