@@ -127,7 +127,7 @@ export function stepLasting({ key, name, status, fault }: StepRecord): Fault {
     : `may have taken effect, and cannot be undone. ${fault?.message ?? 'Its last attempt was interrupted'}`
   const remedy = isLate
     ? 'Send "retry" to complete the run after all'
-    : 'Check its effect. Send "resume" with { result } to continue the run from that step'
+    : 'Check its effect. Send "resume" with { result } to continue the run from that step, which withdraws a cancellation'
   return new Fault('step-uncertain', `The step "${name}" ${problem}`, {
     hint: `${remedy}, or "resume" with { forget: true } to undo the other steps.`,
     details: { step: key, isLasting: true, isLate },

@@ -383,15 +383,15 @@ function checkedUpgrade(
   version: number,
   fresh: unknown,
 ): unknown {
-  const [had, wanted] = [fieldsOf(old), new Set(fieldsOf(fresh))]
+  // The upgrade may change the old state in place.
+  const shared = sharedPaths(old, fresh)
   const hadNaN = fieldWithNaN(old) !== undefined
   const state = spec.upgrade?.(old, version)
   if (state instanceof Promise) throw new TypeError('upgrade must not be async')
   // Events can still replace what an upgrade has made of their initial state.
   if (!keepsState) return state
   if (state === undefined && isRecord(old)) throw new TypeError('upgrade has returned nothing')
-  const kept = new Set(fieldsOf(state))
-  const lost = had.find((one) => wanted.has(one) && !kept.has(one))
+  const lost = shared.find((path) => isLost(path, state, fresh))?.join('.')
   if (lost !== undefined)
     throw new TypeError(
       `upgrade has left out "${escapeText(lost, 64)}", which would reset its stored value; return that field too`,
@@ -402,6 +402,28 @@ function checkedUpgrade(
       `upgrade has put NaN into "${escapeText(field, 64)}"; the stored state may lack a field that it reads`,
     )
   return state
+}
+
+/** The fields that both values have, at any depth, each before its own fields. */
+function sharedPaths(old: unknown, fresh: unknown): string[][] {
+  const had = new Set(fieldsOf(old))
+  return fieldsOf(fresh)
+    .filter((field) => had.has(field) && memberOf(old, field) !== undefined)
+    .flatMap((field) => [
+      [field],
+      ...sharedPaths(memberOf(old, field), memberOf(fresh, field)).map((path) => [field, ...path]),
+    ])
+}
+
+/** An upgrade may replace an object by a value of another kind, and may return `undefined` where `state()` has it. */
+function isLost([field = '', ...rest]: readonly string[], state: unknown, fresh: unknown): boolean {
+  const [value, initial] = [memberOf(state, field), memberOf(fresh, field)]
+  if (rest.length > 0) return isRecord(value) && isLost(rest, value, initial)
+  return value === undefined && (initial !== undefined || !fieldsOf(state).includes(field))
+}
+
+function memberOf(state: unknown, field: string): unknown {
+  return Reflect.get(Object(state) as object, field)
 }
 
 function fieldWithNaN(state: unknown): string | undefined {

@@ -55,7 +55,7 @@ const outages: Record<string, Setup> = {
     return (key) =>
       node.transact([node.entity(shop, key), node.entity(shop, 'other')], (one: any) => one.ask('go'))
   },
-  async 'waits for a fix'(node, isBad) {
+  async 'waits for a bug fix'(node, isBad) {
     const shop = entity({
       on: {
         go: (self: any) => self.after(1, 'due', undefined, { durable: true }),

@@ -290,10 +290,11 @@ test('a compensation outlasts an outage of another service, unless it is refused
   for (const key of ['kept', 'refused', 'deleted']) await t.node.entity(order, key).ask('start')
   await t.node.advance(30 * minute)
   const listed = async () => (await t.call('stuck ls')).items.map(({ path }) => path).toSorted()
-  expect([await listed(), bank.undone.length]).toEqual([['order/deleted', 'order/kept'], 3])
+  expect([await listed(), bank.undone.length]).toEqual([['order/deleted', 'order/kept', 'order/refused'], 3])
   await t.node.entity(order, 'deleted').ask('delete')
   bank.isDown = false
   await t.node.advance(2 * minute)
-  expect([await listed(), bank.undone.slice(3)]).toEqual([[], ['refund kept']])
+  // The refused compensation waits for an operator.
+  expect([await listed(), bank.undone.slice(3)]).toEqual([['order/refused'], ['refund kept']])
   expect((await t.node.entity(order, 'kept').ask('status')).fault?.code).toBe('order-rejected')
 })

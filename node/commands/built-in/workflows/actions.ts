@@ -10,7 +10,7 @@ import {
   whereOf,
   workflowTypes,
 } from './run-filter.ts'
-import { flag, json, option, optional, path, text } from '../../framework/parameters.ts'
+import { count, flag, json, option, optional, path, text } from '../../framework/parameters.ts'
 import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { lookupRef } from '../../../../runtime/messaging/ref.ts'
 import { plain } from '../../../platform/plain.ts'
@@ -37,6 +37,7 @@ const askOptions = { timeoutMs: 30_000 }
 interface Selection extends RunFilter {
   readonly run: string | undefined
   readonly dryRun: boolean
+  readonly atMost: number | undefined
 }
 
 export interface Acted extends WithUnindexed {
@@ -153,6 +154,9 @@ function action<I>(
       ...parameters,
       ...filterParameters,
       dryRun: flag('only count the runs'),
+      atMost: option(
+        count('do nothing if the filters select more runs', { min: 0, max: Number.MAX_SAFE_INTEGER }),
+      ),
     },
     examples: [
       `workflow ${message} order/o17${more}`,
@@ -205,6 +209,12 @@ async function act(
   const search = { where: selected, step, keys, access: unindexed }
   const total = await countRuns(node, name, search)
   if (dryRun) return { action: message, isDryRun: true, matched: total, ...unindexed.report }
+  if (total > (selection.atMost ?? total))
+    throw new Fault(
+      'runs-conflict',
+      `Cannot ${message} the runs: the filters now select ${total}, and not ${selection.atMost}`,
+      { hint: 'Nothing was changed. Look at the list again.' },
+    )
   const failures: string[] = []
   const statuses: Record<string, number> = {}
   let [matched, failed] = [0, 0]
@@ -229,7 +239,7 @@ async function act(
     'runs-conflict',
     `Cannot ${message} ${failed} of ${matched + failed} runs. ${failures[0]}`,
     {
-      hint: 'The others are done. Repeat the command once the cause is fixed, a signal with the same --id.',
+      hint: `The others are done. Repeat the command once the cause is fixed${message === 'signal' ? ', with the same --id, so that no run gets the signal twice' : ''}.`,
       details: { done: matched, failed, failures },
     },
   )

@@ -129,7 +129,7 @@ function StuckItems({
                   </Link>
                 ) : (
                   <Button danger={loss !== undefined} confirm={loss} onClick={() => act('retry', id, kind)}>
-                    Retry
+                    {kind === 'step' && loss !== undefined ? 'Abort the attempt' : 'Retry'}
                   </Button>
                 )}
                 {kind !== 'run' && kind !== 'step' && (

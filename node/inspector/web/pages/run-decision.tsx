@@ -22,6 +22,12 @@ const choices: Readonly<Record<Decision['kind'], Readonly<Partial<Record<Answer,
   unrecorded: { effect: 'Go on with this result', again: 'Run it again with the same key' },
 }
 
+/** A step that has taken effect and cannot be undone leaves no way to keep a cancellation whole. */
+const choicesIfCancelled: Readonly<Partial<Record<Answer, string>>> = {
+  effect: 'It took effect: withdraw the cancellation, and run the remaining steps',
+  none: 'Keep the cancellation: undo the earlier steps, whatever this one did',
+}
+
 const questions: Readonly<Record<Decision['kind'], string>> = {
   undoable: 'Did the step take effect?',
   lasting: 'Did the step take effect?',
@@ -29,10 +35,18 @@ const questions: Readonly<Record<Decision['kind'], string>> = {
   unrecorded: 'The step took effect, but its result is missing',
 }
 
-export function RunDecision({ run, decision }: { run: string; decision: Decision }): ReactNode {
+export function RunDecision({
+  run,
+  decision,
+  isCancelled,
+}: {
+  run: string
+  decision: Decision
+  isCancelled: boolean
+}): ReactNode {
   const { step, idempotencyKey, kind, mayRetry } = decision
   const [answer, setAnswer] = useState('')
-  const options = Object.entries(choices[kind])
+  const options = Object.entries(isCancelled && kind === 'lasting' ? choicesIfCancelled : choices[kind])
     .filter(([value]) => value !== 'again' || mayRetry || kind === 'unrecorded')
     .map(([value, label]) => ({ value, label }))
   const decide = async ({ result = '' }: { result?: string }): Promise<void> => {

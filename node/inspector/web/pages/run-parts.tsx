@@ -66,7 +66,7 @@ export function RunActions({
   hidden?: readonly string[]
 }): ReactNode {
   const act = async (name: string): Promise<void> => {
-    const acted = await call<Acted>(`workflow ${name}`, selection)
+    const acted = await call<Acted>(`workflow ${name}`, { ...selection, atMost: count })
     toast(outcomeText(acted))
   }
   return actions

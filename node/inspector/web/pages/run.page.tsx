@@ -95,7 +95,14 @@ function Details({ path, run }: { path: string; run: ShownRun }): ReactNode {
           {Array.isArray(stack) && <pre>{stack.join('\n')}</pre>}
         </Notice>
       )}
-      {run.decision && <RunDecision key={run.decision.idempotencyKey} run={path} decision={run.decision} />}
+      {run.decision && (
+        <RunDecision
+          key={run.decision.idempotencyKey}
+          run={path}
+          decision={run.decision}
+          isCancelled={run.isCancelled === true}
+        />
+      )}
       <Card title={steps.length > stepsShown ? `The last ${stepsShown} of ${steps.length} steps` : 'Steps'}>
         {startedMs !== undefined && (
           <div className="run-step muted">

@@ -36,11 +36,23 @@ test.each([
 
 test('an upgrade must return each field that the stored state and state() share', async () => {
   const initial = { balance: 0, name: '' }
-  for (const upgrade of [() => ({ name: 'Ada' }), (old) => delete old.balance && old])
+  for (const upgrade of [
+    () => ({ name: 'Ada' }),
+    (old) => delete old.balance && old,
+    (old) => ({ balance: old.balanse }),
+  ])
     await expect(load(initial, { version: 2, upgrade })).rejects.toMatchObject({
       code: 'upgrade-failed',
       message: expect.stringContaining('left out "balance"'),
     })
   const upgrade = ({ balance }) => ({ balance })
   expect((await load(initial, { version: 2, upgrade })).state).toEqual({ balance: 500, name: '' })
+})
+
+test('an upgrade must return the nested fields too, unless it replaces their object', async () => {
+  const initial = { balance: 0, stats: { seen: 0, liked: 0 } }
+  const upgraded = (stats) => load(initial, { version: 2, upgrade: (old) => ({ ...old, stats }) })
+  await expect(upgraded({ liked: 0 })).rejects.toThrow('left out "stats.seen"')
+  expect((await upgraded({ seen: 1, liked: 0 })).failures).toEqual([])
+  expect((await upgraded(null)).state).toEqual({ balance: 500, stats: null })
 })

@@ -62,7 +62,7 @@ async function withDisks() {
     const jobs: (() => Promise<void>)[] = []
     const log = { warn: (line) => lines.push(line), error: (line) => lines.push(line) }
     const [clock, { signal }] = [new AppClock(node.runtime.host.clock), new AbortController()]
-    const app = { clock, signal, log, every: (_ms, _name, job) => jobs.push(job) }
+    const app = { clock, signal, log, upkeep: (_ms, _name, job) => jobs.push(job) }
     await cluster.through(
       new Scrubber(app as never, journals.get(name)!.scrubbing, node.cluster!.mirrors).pass(),
     )

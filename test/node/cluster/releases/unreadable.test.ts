@@ -110,7 +110,9 @@ test('healing opens an incident', async () => {
   await using folder = await scratch()
   for (const version of [2, 1]) {
     await using loop = await startHealing({}, undefined, folder.path)
-    await release({ version }).add(loop.node)
+    const { apps, add } = release({ version })
+    await loop.node.apps.add(apps[0])
+    await add(loop.node)
     if (version === 1)
       await expect
         .poll(async () => JSON.stringify(await loop.call('healing incidents')))

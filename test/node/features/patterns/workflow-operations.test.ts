@@ -75,6 +75,9 @@ test('retries, signals and deletes the runs that match a filter', async () => {
   expect(await call('workflow retry', { type: 'order', status: 'failed', dryRun: true })).toMatchObject({
     matched: 2,
   })
+  await expect(call('workflow retry', { type: 'order', status: 'failed', atMost: 1 })).rejects.toThrow(
+    'now select 2',
+  )
   expect(await keys({ status: 'failed' })).toBe('31')
   for (const filter of [{ status: 'failed' }, { failing: true }]) {
     expect(await call('workflow retry', { type: 'order', ...filter })).toMatchObject({
