@@ -17,6 +17,7 @@ import { stashCurrent, unstashAll } from './messaging/stash.ts'
 import { cancelDurableTimer, startDurableTimer } from './durable/timers/durable-timer.ts'
 import { cancelTimer, checkTimer, startTimer } from './scheduling/actor-timer.ts'
 import { lastExit, unwatchCell, unwatchPredecessor, watchCell, watchRemote } from './lifecycle/watches.ts'
+import { observation, untraced } from './observer.ts'
 import { entityPath } from './entity-key.ts'
 import { noMetadata } from './messaging/call-message.ts'
 import { checkWritable, currentMessage, findActivity, workOf, readersOf } from './work/activities.ts'
@@ -35,6 +36,7 @@ import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
 import type { MoveDestination, ReplyId, Subscription, TaskOptions } from './handler-api.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { Log, NodeAccess, Ref, Self, SpawnOptions, StartOptions, TimerOptions } from './actor.ts'
+import type { TaskBody } from './observer.ts'
 import type { Cell } from './cell.ts'
 import type { TimerMessage, TimerSchedule } from './scheduling/actor-timer.ts'
 
@@ -48,13 +50,16 @@ export class ActorSelf implements Self {
 
   get state(): unknown {
     const cell = alive(this, this.#cell)
-    return cell.definition.isAtomic ? cell.atomic?.stateFor(currentMessage(cell)) : cell.state
+    const state = cell.definition.isAtomic ? cell.atomic?.stateFor(currentMessage(cell)) : cell.state
+    const tracer = observation.observer?.tracer
+    return tracer === undefined ? state : tracer.proxied(this, state)
   }
 
   set state(state: unknown) {
     const cell = writable(this, this.#cell, 'replace the state')
-    if (cell.atomic === undefined) cell.state = state
-    else cell.atomic.assignState(state)
+    if (cell.atomic === undefined) cell.state = untraced(state)
+    else cell.atomic.assignState(untraced(state))
+    observation.observer?.tracer?.replaced(this)
   }
 
   get ref(): Ref {
@@ -103,11 +108,14 @@ export class ActorSelf implements Self {
   }
 
   get transient(): unknown {
-    return roomOf(alive(this, this.#cell), 'transient').transient
+    const { transient } = roomOf(alive(this, this.#cell), 'transient')
+    observation.observer?.usedTransient(this, transient, false)
+    return transient
   }
 
   set transient(value: unknown) {
     roomOf(alive(this, this.#cell), 'transient').transient = value
+    observation.observer?.usedTransient(this, value, true)
   }
 
   broadcast(message: unknown, options?: BroadcastOptions): void {
@@ -149,6 +157,11 @@ export class ActorSelf implements Self {
   }
 
   task(run: (signal: AbortSignal) => unknown, options: TaskOptions = {}): string {
+    const start = (body: TaskBody): string => this.#startTask(body, untraced(options))
+    return observation.observer?.task(this, run, options, start) ?? start(run)
+  }
+
+  #startTask(run: TaskBody, options: TaskOptions): string {
     const cell = alive(this, this.#cell)
     if (!cell.definition.hasOutputGate) return startTask(cell, run, options)
     const { key = randomId(cell.host.random), context } = options
@@ -260,6 +273,7 @@ export class ActorSelf implements Self {
 
   cancel(key: string): boolean {
     const cell = alive(this, this.#cell)
+    observation.observer?.cancelled(this, key)
     if (cell.atomic?.isOpenFor(currentMessage(cell)) === true) {
       cell.atomic.onCommit(() => cancelTask(cell, key) || cancelTimer(cell, key), { type: 'cancel', key })
       const isVolatile =
@@ -310,6 +324,7 @@ export class ActorSelf implements Self {
 
   stash(): void {
     stashCurrent(writable(this, this.#cell, 'stash'))
+    observation.observer?.stashed(this)
   }
 
   unstash(): void {
@@ -340,11 +355,13 @@ export class ActorSelf implements Self {
   }
 
   persist(name: string, payload?: unknown): Promise<void> {
-    return persistEvent(writable(this, this.#cell, 'persist'), name, payload)
+    const cell = writable(this, this.#cell, 'persist')
+    return traced(this, () => persistEvent(cell, name, untraced(payload)))
   }
 
   persistAll(events: readonly (readonly [name: string, payload?: unknown])[]): Promise<void> {
-    return persistEvents(writable(this, this.#cell, 'persist'), events)
+    const cell = writable(this, this.#cell, 'persist')
+    return traced(this, () => persistEvents(cell, untraced(events)))
   }
 
   committed(): Promise<void> {
@@ -370,6 +387,7 @@ export class ActorSelf implements Self {
     // Any timer may replace a durable one.
     if (cell.definition.isDurable) checkWritable(cell, 'start a timer')
     const { host } = cell
+    message = untraced(message)
     if (cell.definition.isAtomic) message = copyData(message)
     if (host.isStrict) checkPayload(host, `start timer "${message.key}" of "${cell.path}"`, message.payload)
     const asGiven = options?.durable === true ? 'journal' : 'memory'
@@ -381,7 +399,19 @@ export class ActorSelf implements Self {
       unlessUndone(cell, () => startTimer(cell, message, time), { type: 'timer', message, time })
       cancelDurableTimer(cell, message.key)
     }
+    observation.observer?.timerStarted(this, {
+      ...message,
+      ...time,
+      isDurable: place !== 'memory',
+      catchesUp: options?.catchUp === 'each',
+      hasOwnKey: options?.key !== undefined,
+    })
   }
+}
+
+function traced<T>(self: ActorSelf, persist: () => T): T {
+  const tracer = observation.observer?.tracer
+  return tracer === undefined ? persist() : tracer.persisting(self, persist)
 }
 
 function roomOf({ definition, extrasIfAny, path }: Cell, option: 'connections' | 'transient'): RoomContext {

@@ -17,6 +17,7 @@ import { Envelope } from './envelope.ts'
 import { Fault } from '../fault.ts'
 import { NEVER_EXISTED } from '../lifecycle/exit.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
+import { observation, untraced } from '../observer.ts'
 import { makeOffer } from './offer.ts'
 import { freezeDeep } from './payload.ts'
 import { gateOf } from '../durable/gate-of.ts'
@@ -114,6 +115,8 @@ export class LocalRef implements Ref {
     const cause = host.current ?? contextMessage()
     if (cause === undefined && host.dropsResourceTells && runningResource()?.dropsTellTo(this) === true)
       return
+    const { observer } = observation
+    if (observer !== undefined) payload = untraced(payload)
     if (
       options !== undefined ||
       host.isStrict ||
@@ -125,6 +128,7 @@ export class LocalRef implements Ref {
       deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
     else if (this.#receivesCopies) this.#tellWithOptions(name, payload, cause, undefined)
     else this.#tellSlowPath(name, payload, cause?.to, undefined)
+    observer?.told(this, name, payload, options)
   }
 
   /**
@@ -157,6 +161,12 @@ export class LocalRef implements Ref {
   }
 
   ask(name: string, payload?: unknown, options?: AskOptions): Promise<never> {
+    const reply = this.#ask(name, untraced(payload), options)
+    observation.observer?.asked(this, name, payload, { options, reply })
+    return reply
+  }
+
+  #ask(name: string, payload: unknown, options: AskOptions | undefined): Promise<never> {
     const host = this.#host
     const cause = host.current ?? contextMessage()
     try {

@@ -37,7 +37,7 @@ export function placeOfTimer(
   return isDurable ? 'journal' : 'memory'
 }
 
-export function isDurableByDefault(cell: Cell, periodMs: number = Infinity): boolean {
+function isDurableByDefault(cell: Cell, periodMs: number = Infinity): boolean {
   return cell.definition.isAtomic && !isInStartHook(cell) && periodMs >= storedPeriodMs
 }
 

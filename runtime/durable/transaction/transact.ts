@@ -15,6 +15,7 @@ import { contextKeys, isRef, keepsKeys } from '../../messaging/ref.ts'
 import { retryKeySuffix, retryOn } from '../../messaging/retry.ts'
 import { gateOf } from '../gate-of.ts'
 import { isKey, keyCharactersMax } from '../system-messages.ts'
+import { observation } from '../../observer.ts'
 import { Coordinator, meteredAs } from './coordinator.ts'
 import { participantsMax, stepName, transactionInvalid } from './protocol.ts'
 import { payloadDigest } from '../keys/digest.ts'
@@ -60,7 +61,7 @@ async function transact(
   const holder = `${cause?.to.path ?? metadata?.['caller'] ?? 'a program'} on ${host.name}`
   const input = options.input === undefined ? undefined : payloadDigest(options.input)
   const releaseKey = claimCommandKey(idempotencyKey, refs)
-  const observed = bodyObserver.wrap?.(body) ?? body
+  const observed = observation.observer?.transaction(body) ?? body
   const asCaller = captureAppStores()
   const attempt = (): Promise<unknown> =>
     outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
@@ -114,6 +115,3 @@ function checked(entities: unknown, body: unknown, options: TransactOptions): Lo
     size === 0 ? usage : 'Use a workflow for more.',
   )
 }
-
-/** Lets a simulation see the asks of a body. `wrap` is called in the context of the transaction's caller. */
-export const bodyObserver: { wrap?: ((body: Body) => Body) | undefined } = {}

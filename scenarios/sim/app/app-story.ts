@@ -55,9 +55,9 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   }
 
   /** Call before the run. @returns a function that returns its messages afterwards */
-  record(detail: 'messages' | 'assignments'): () => Recording {
+  record(detail: 'messages' | 'assignments'): () => Promise<Recording> {
     this.#detail = detail
-    return () => this.#messages?.read() ?? emptyRecording
+    return async () => (await this.#messages?.read()) ?? emptyRecording
   }
 
   nodeOptions(isUpgraded: boolean): ClusterNodeOptions {
@@ -194,7 +194,10 @@ export class AppStory<A extends App, S> implements Story, Disposable {
       await skipper.sleepBesideSkips(limitMs)
       return `the ${name} has not ended after ${Math.round(limitMs / 1_000)} s; unanswered: ${users.unanswered.join(', ') || 'nothing'}. To pass more time, use skip.`
     }
-    const failure = await Promise.race([failureOf(name, run), timeOut()])
+    const failure = await Promise.race([
+      failureOf(name, run, (error) => this.#messages?.noteFailure(name, error)),
+      timeOut(),
+    ])
     if (failure === undefined) return true
     arena.flaw(failure)
     note(arena, `the ${name} fails`)

@@ -66,7 +66,7 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     using story = new AppStory(app, options, required)
     const read = story.record(detail)
     const outcome = await runSimulation(plan, story)
-    return { outcome, recording: read() }
+    return { outcome, recording: await read() }
   }
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(

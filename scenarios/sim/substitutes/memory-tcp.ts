@@ -16,6 +16,11 @@ export interface TcpLink {
   delayMs(): number
 }
 
+/** Node.js passes whole seconds to the system, and with 0 the system's delay stays: two hours on Linux. */
+function keepAliveDelayMs(delayMs: number): number {
+  return 1_000 * Math.floor(delayMs / 1_000) || 7_200_000
+}
+
 export function socketError(code: 'ECONNREFUSED' | 'ECONNRESET', address?: string): Error {
   const syscall = address === undefined ? 'read' : 'connect'
   return Object.assign(new Error(`${syscall} ${code} ${address ?? ''}`.trim()), { code, syscall })
@@ -125,7 +130,7 @@ export class TcpEnd {
         return listener === undefined ? socket : socket[ms === 0 ? 'off' : 'once']('timeout', listener)
       },
       setKeepAlive: (isOn = false, delayMs = 0) => {
-        this.#keepAliveMs = isOn ? delayMs : undefined
+        this.#keepAliveMs = isOn ? keepAliveDelayMs(delayMs) : undefined
         return socket
       },
       ref: () => socket,

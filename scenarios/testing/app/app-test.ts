@@ -109,10 +109,12 @@ export async function loadAppTest(url: string): Promise<AppTest> {
 export async function failureOf(
   name: 'setup' | 'workload' | 'check',
   run: () => unknown,
+  onError?: (error: unknown) => void,
 ): Promise<string | undefined> {
   try {
     return (await run()) === false && name === 'check' ? 'the check returned false' : undefined
   } catch (error) {
+    onError?.(error)
     const hint = Fault.is(error) && mayRetry(error) ? 'met an outage, which it must retry or catch' : 'failed'
     return `the ${name} ${hint}: ${errorText(error)}`
   }

@@ -3,13 +3,14 @@
 // A program can tell a proxy from its object, so this may change the run. It therefore gets a replay of its own, from
 // which the report takes only the lines of the changes that the ordinary replay has made too.
 import { inspect } from 'node:util'
-import { LocalRef } from '../../../../runtime/messaging/ref.ts'
-import { ActorSelf } from '../../../../runtime/self.ts'
+import { ownProperty } from '../../../../runtime/own-property.ts'
 import { replaceMember } from '../../determinism-guard.ts'
 import { CallSite } from './call-site.ts'
 import { fieldPath } from './fields.ts'
 import { messageKey } from './recording.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { StateTracer } from '../../../../runtime/observer.ts'
+import type { ActorSelf } from '../../../../runtime/self.ts'
 import type { Callable } from '../../determinism-guard.ts'
 import type { Handled, Recording } from './recording.ts'
 
@@ -31,7 +32,8 @@ interface Trace {
   readonly proxies: WeakMap<object, { readonly proxy: object; path: string }>
 }
 
-export class AssignmentTracer implements Disposable {
+export class AssignmentTracer implements StateTracer, Disposable {
+  readonly #current: (self: ActorSelf) => Handled | undefined
   readonly #undo = new DisposableStack()
   readonly #traces = new Map<Handled, Trace>()
   readonly #targets = new WeakMap<object, object>()
@@ -40,19 +42,31 @@ export class AssignmentTracer implements Disposable {
 
   /** @param current the message whose handler is running */
   constructor(current: (self: ActorSelf) => Handled | undefined) {
-    const traceOf = (self: ActorSelf): Trace | undefined => {
-      const handled = current(self)
-      if (handled?.outcome !== 'running' || handled.actor === 'built-in') return undefined
-      const trace = this.#traces.get(handled) ?? { writes: new Map(), proxies: new WeakMap() }
-      this.#traces.set(handled, trace)
-      return trace
+    this.#current = current
+    const clone = structuredClone
+    const cloneUnwrapped: typeof clone = (value, options) => clone(this.unwrapped(value), options)
+    this.#undo.defer(replaceMember(globalThis, 'structuredClone', cloneUnwrapped))
+  }
+
+  proxied(self: ActorSelf, state: unknown): unknown {
+    const trace = this.#traceOf(self)
+    return trace === undefined ? state : this.#proxyOf(state, '', trace)
+  }
+
+  replaced(self: ActorSelf): void {
+    this.#note(this.#traceOf(self), '')
+  }
+
+  persisting<T>(self: ActorSelf, persist: () => T): T {
+    const trace = this.#traceOf(self)
+    // An event function that returns a new state assigns nothing. Its changes must not hide those of earlier events.
+    if (trace?.writes.size === 0) this.#note(trace, '')
+    this.#persist = trace && { trace, site: new CallSite() }
+    try {
+      return persist()
+    } finally {
+      this.#persist = undefined
     }
-    this.#traceState(traceOf)
-    for (const name of ['persist', 'persistAll']) this.#tracePersist(name, traceOf)
-    for (const name of ['tell', 'ask']) this.#unwrapArguments(LocalRef.prototype, name)
-    for (const name of ['after', 'every', 'task', 'persist', 'persistAll'])
-      this.#unwrapArguments(ActorSelf.prototype, name)
-    this.#unwrapArguments(globalThis, 'structuredClone')
   }
 
   traceEvents({ events }: ActorDefinition): void {
@@ -68,17 +82,16 @@ export class AssignmentTracer implements Disposable {
     }
   }
 
-  /** Replaces the proxies in a value by their objects, in place. */
-  unwrapped(value: unknown, seen: Set<object> = new Set()): unknown {
+  unwrapped<T>(value: T, seen: Set<object> = new Set()): T {
     if (!isContainer(value) || seen.has(value)) return value
     const target = this.#targets.get(value)
-    if (target !== undefined) return target
+    if (target !== undefined) return target as T
     seen.add(value)
     if (value instanceof Map)
       for (const [key, one] of value) this.#replace(one, seen, (raw) => value.set(key, raw))
     else
-      for (const [key, { value: one }] of Object.entries(Object.getOwnPropertyDescriptors(value)))
-        this.#replace(one, seen, (raw) => Reflect.set(value, key, raw))
+      for (const key of Object.getOwnPropertyNames(value))
+        this.#replace(ownProperty(value, key)?.value, seen, (raw) => Reflect.set(value, key, raw))
     return value
   }
 
@@ -103,57 +116,12 @@ export class AssignmentTracer implements Disposable {
     if (!Object.is(raw, value)) put(raw)
   }
 
-  #traceState(traceOf: (self: ActorSelf) => Trace | undefined): void {
-    const { prototype } = ActorSelf
-    const original = Object.getOwnPropertyDescriptor(prototype, 'state') ?? {}
-    const read = (self: ActorSelf): unknown => {
-      const [state, trace] = [original.get?.call(self) as unknown, traceOf(self)]
-      return trace === undefined ? state : this.#proxyOf(state, '', trace)
-    }
-    const write = (self: ActorSelf, state: unknown): void => {
-      original.set?.call(self, this.unwrapped(state))
-      this.#note(traceOf(self), '')
-    }
-    Object.defineProperty(prototype, 'state', {
-      ...original,
-      get(this: ActorSelf): unknown {
-        return read(this)
-      },
-      set(this: ActorSelf, state: unknown): void {
-        write(this, state)
-      },
-    })
-    this.#undo.defer(() => void Object.defineProperty(prototype, 'state', original))
-  }
-
-  #tracePersist(name: string, traceOf: (self: ActorSelf) => Trace | undefined): void {
-    this.#around(ActorSelf.prototype, name, (call, args, self) => {
-      const trace = traceOf(self as ActorSelf)
-      // An event function that returns a new state assigns nothing. Its changes must not hide those of earlier events.
-      if (trace?.writes.size === 0) this.#note(trace, '')
-      this.#persist = trace && { trace, site: new CallSite() }
-      try {
-        return call(args)
-      } finally {
-        this.#persist = undefined
-      }
-    })
-  }
-
-  #unwrapArguments(holder: object, name: string): void {
-    this.#around(holder, name, (call, args) => call(args.map((one) => this.unwrapped(one))))
-  }
-
-  #around(
-    holder: object,
-    name: string,
-    run: (call: (args: unknown[]) => unknown, args: unknown[], self: unknown) => unknown,
-  ): void {
-    const original = Reflect.get(holder, name) as Callable
-    function replaced(this: unknown, ...given: unknown[]): unknown {
-      return run((args) => Reflect.apply(original, this, args), given, this)
-    }
-    this.#undo.defer(replaceMember(holder, name, replaced))
+  #traceOf(self: ActorSelf): Trace | undefined {
+    const handled = this.#current(self)
+    if (handled?.outcome !== 'running' || handled.actor === 'built-in') return undefined
+    const trace = this.#traces.get(handled) ?? { writes: new Map(), proxies: new WeakMap() }
+    this.#traces.set(handled, trace)
+    return trace
   }
 
   #note(trace: Trace | undefined, path: string): void {

@@ -2,6 +2,7 @@
 import { inspect } from 'node:util'
 import { crc32 } from 'node:zlib'
 import { isRef } from '../../../../runtime/messaging/ref.ts'
+import { ownProperty } from '../../../../runtime/own-property.ts'
 
 /** The rest of a larger value is not compared. */
 const fieldsKept = 5_000
@@ -37,8 +38,8 @@ export function fieldsOf(root: unknown): Fields {
       for (const [index, one] of [...value].entries())
         visit(one, fieldPath(path, value, String(index)), depth + 1)
     else
-      for (const [key, { value: one }] of Object.entries(Object.getOwnPropertyDescriptors(value)))
-        visit(one, fieldPath(path, value, key), depth + 1)
+      for (const key of Object.getOwnPropertyNames(value))
+        visit(ownProperty(value, key)?.value, fieldPath(path, value, key), depth + 1)
   }
   visit(root, '', 0)
   return fields

@@ -1,5 +1,6 @@
 // What a failure is about, which decides the order of the possible causes and the lines of the first screen.
 import { typeOf } from './causes/suspicion.ts'
+import type { Change } from './fields.ts'
 import type { Handled, Recording, Sent } from './recording.ts'
 
 const commonValues: ReadonlySet<string> = new Set(['0', '1', '2', 'true', 'false', 'null'])
@@ -22,29 +23,28 @@ export interface Focus {
   readonly excess: number | undefined
 }
 
-export function focusOf(flaws: readonly string[], { sent, handled }: Recording): Focus {
+export function focusOf(flaws: readonly string[], { sent, handled, failure }: Recording): Focus {
+  const { differences = [] } = failure ?? {}
   const lines = flaws.flatMap((flaw) => flaw.split('\n')).filter((line) => !/^\s+at /.test(line))
-  // The difference leaves a value unmarked that has only moved to another list.
-  const differing = lines.filter(
-    (line, index) => isMarked(line) || (isMarked(lines[index - 1]) && /[[{]$/.test(lines[index - 1] ?? '')),
-  )
-  const text = lines.filter((line) => !isMarked(line) && !/^\s/.test(line)).join(' ')
+  // The other lines are an assertion's own print of its values.
+  const text = lines.filter((line) => !/^[\s+-]/.test(line)).join(' ')
   const words = new Set(lines.flatMap((line) => line.split(/[\s:"',]+/)))
   const prose = new Set(text.split(/[^\w-]+/))
   const paths = [...new Set(handled.map(({ to }) => to))].filter((path) => path.includes('/'))
   // A short or numeric key, or a plain word in a payload, would match unrelated words of a failure.
-  const keys = paths.map(keyOf).filter((key) => /^\D.{2,}/.test(key))
-  const ids = handled.flatMap(({ text: payload }) => namesIn(payload)).filter((word) => /^\D+\d/.test(word))
+  const keys = paths.map(keyOf).filter((key) => key.length > 2 && /\D/.test(key))
+  const ids = handled.flatMap(({ payload }) => [...payload.values()].flatMap(namesIn)).filter(isId)
   const names = new Set([
-    ...differing.flatMap(namesIn).filter((word) => word.length > 1),
-    ...(differing.length === 0 ? namesIn(text).filter((word) => ids.includes(word)) : []),
+    ...differences
+      .flatMap(({ before = '', after = '' }) => namesIn(`${before} ${after}`))
+      .filter((word) => word.length > 1),
     ...[...keys, ...ids].filter((word) => prose.has(word)),
-    ...enclosingKeys(lines).filter((word) => keys.includes(word)),
+    ...differences.flatMap(({ field }) => field.split(/[^\w-]+/)).filter((word) => keys.includes(word)),
   ])
   const details = {
     names,
-    fields: new Set(differing.flatMap((line) => /^[+-]\s+(\w+):/.exec(line)?.[1] ?? [])),
-    ...valuesOf(lines, differing),
+    fields: new Set(differences.flatMap(({ field }) => /\w+$/.exec(field) ?? [])),
+    ...valuesOf(differences),
   }
   const named = paths.filter((path) => words.has(path))
   const theirs = sent.filter(({ from, kind }) => kind !== 'call' && named.includes(from)).map(({ to }) => to)
@@ -57,7 +57,7 @@ export function focusOf(flaws: readonly string[], { sent, handled }: Recording):
   const askedLast = asked.slice(
     asked.findLastIndex((path) => typeOf(path) !== typeOf(asked.at(-1) ?? '')) + 1,
   )
-  const source = sourceOf(details.actual, handled, asked.length > 0)
+  const source = sourceOf(details.actual, handled, failure?.part === 'check')
   const telling = details.actual.difference(details.expected).difference(commonValues)
   const repliers = handled
     .filter((one) => one.sent?.isFromCheck === true && !telling.isDisjointFrom(one.replyValues))
@@ -74,14 +74,14 @@ export function focusOf(flaws: readonly string[], { sent, handled }: Recording):
   }
 }
 
-/** The check's last request, or else any request of the workload. A common value could come from anywhere. */
+/** The check's last request or, if the workload has failed, any of its requests. A common value could come from anywhere. */
 function sourceOf(
   actual: Focus['actual'],
   handled: readonly Handled[],
-  hasCheckAsked: boolean,
+  isInCheck: boolean,
 ): Handled | undefined {
   if (actual.isSubsetOf(commonValues)) return undefined
-  const candidates = hasCheckAsked
+  const candidates = isInCheck
     ? handled.filter(({ sent }) => sent?.isFromCheck === true).slice(-1)
     : handled.filter(({ sent }) => sent?.isFromTest === true || sent?.command !== undefined)
   return candidates.findLast(({ replyValues }) => actual.isSubsetOf(replyValues))
@@ -91,17 +91,13 @@ function keyOf(path: string): string {
   return path.slice(path.indexOf('/') + 1)
 }
 
-function valuesOf(
-  lines: readonly string[],
-  differing: readonly string[],
-): Pick<Focus, 'actual' | 'expected' | 'excess'> {
-  const value = String.raw`(-?\d[\d.]*|NaN|'[^']*'|true|false|null)`
-  const compared = new RegExp(`${value} (?:!==?|to (?:be|equal)) ${value}`).exec(lines.join('\n'))
-  const marked = (sign: string): string[] =>
-    differing.flatMap((line) =>
-      line.startsWith(sign) ? (new RegExp(` ${value},?$`).exec(line)?.[1] ?? []) : [],
-    )
-  const [actual, expected] = compared ? [compared.slice(1, 2), compared.slice(2)] : [marked('+'), marked('-')]
+function isId(word: string): boolean {
+  return /\d/.test(word) && /[a-z]/i.test(word)
+}
+
+function valuesOf(differences: readonly Change[]): Pick<Focus, 'actual' | 'expected' | 'excess'> {
+  const actual = differences.flatMap(({ after }) => after ?? [])
+  const expected = differences.flatMap(({ before }) => before ?? [])
   const [found = NaN, wanted = NaN] = [actual, expected].map((values) =>
     values.map(Number).find(Number.isFinite),
   )
@@ -122,22 +118,4 @@ export function mentions({ names }: Focus, text: string): boolean {
 /** Whether a message has a named value in its payload, or a named key as its sender or receiver. */
 export function carries(focus: Focus, { to, from, payload }: Sent | Handled): boolean {
   return focus.names.size > 0 && [to, from ?? '', ...payload.values()].some((text) => mentions(focus, text))
-}
-
-/** The properties of a difference that contain a marked line, such as `ada` in `ada: {`. */
-function enclosingKeys(lines: readonly string[]): string[] {
-  const open: string[] = []
-  return lines.flatMap((line) => {
-    if (isMarked(line)) return [...open, ...(/^. +'?([\w-]+)'?:/.exec(line)?.slice(1) ?? [])]
-    // Node.js has left out lines here.
-    if (line === '...') open.fill('')
-    const [, indent, key = ''] = /^( +)(?:'?([\w-]+)'?: )?/.exec(line) ?? []
-    if (indent !== undefined)
-      open.splice(indent.length / 2 - 1, Infinity, ...(/[[{]$/.test(line) ? [key] : []))
-    return []
-  })
-}
-
-function isMarked(line: string = ''): boolean {
-  return /^[+-] /.test(line) && line !== '+ actual - expected'
 }

@@ -1,22 +1,21 @@
 // Records the messages of an app while a failed seed is replayed.
 //
-// It must not change the run. So it only wraps synchronous calls, sets no timer, draws no random value, and reads how
+// It must not change the run. So it sets no timer, draws no random value, and reads how
 // a request has ended from its promise after the run, because a `then` would hide an unhandled rejection.
 import { AsyncResource } from 'node:async_hooks'
-import { inspect } from 'node:util'
 import { Cell } from '../../../../runtime/cell.ts'
 import { contextErrand, contextMessage, contextOwner } from '../../../../runtime/context.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { isDurableByDefault } from '../../../../runtime/durable/timers/entity-timer.ts'
-import { LocalRef, localRef } from '../../../../runtime/messaging/ref.ts'
-import { ActorSelf } from '../../../../runtime/self.ts'
+import { observation } from '../../../../runtime/observer.ts'
 import { currentMessage } from '../../../../runtime/work/activities.ts'
 import { queueLimits } from '../../../../node/features/patterns/queue.ts'
 import { isWorkflow } from '../../../testing/app/node-work.ts'
 import { replaceMember } from '../../determinism-guard.ts'
 import { callingClock, describeCaller } from '../../substitutes/calling-code.ts'
 import { brief } from '../timeline.ts'
+import { testFailureOf } from './assertion.ts'
+import type { TestFailure } from './assertion.ts'
 import { AssignmentTracer } from './assignment-tracer.ts'
 import { CallSite } from './call-site.ts'
 import { CommandRecorder } from './command-recorder.ts'
@@ -34,22 +33,20 @@ import {
 } from './recording.ts'
 import { StepRecorder } from './step-recorder.ts'
 import { VolatileRecorder } from './volatile-recorder.ts'
-import { runningResource } from '../../../../runtime/lifecycle/resource-owner.ts'
-import { bodyObserver } from '../../../../runtime/durable/transaction/transact.ts'
 import type { Body } from '../../../../runtime/durable/transaction/coordinator.ts'
 import type { History } from '../../../../node/features/workflows/history.ts'
 import type { Metadata } from '../../../../runtime/messaging/call-message.ts'
 import type { App } from '../../../../node/apps/app.ts'
-import type { AskOptions, Self, TellOptions, TimerOptions } from '../../../../runtime/actor.ts'
+import type { AskOptions } from '../../../../runtime/actor.ts'
+import type { LocalRef } from '../../../../runtime/messaging/ref.ts'
+import type { Observer } from '../../../../runtime/observer.ts'
+import type { ActorSelf } from '../../../../runtime/self.ts'
 import type { ActorDefinition, Handler } from '../../../../runtime/definition.ts'
 import type { Envelope } from '../../../../runtime/messaging/envelope.ts'
 import type { Node } from '../../../../node/node.ts'
 import type { AppSimulation } from '../../../testing/app/app-test.ts'
-import type { Callable } from '../../determinism-guard.ts'
 import type { Arena } from '../../workloads/story.ts'
 import type { Handled, Invocation, Message, Moment, Recording, Sent } from './recording.ts'
-
-type Observer = (self: never, args: never, result: unknown) => void
 
 export class MessageRecorder implements Disposable {
   readonly commands: CommandRecorder = new CommandRecorder((node, errand) =>
@@ -65,12 +62,13 @@ export class MessageRecorder implements Disposable {
   readonly #assignments: AssignmentTracer | undefined
   readonly #steps: StepRecorder
   readonly #volatile: VolatileRecorder
-  readonly #replies = new Map<Sent, unknown>()
+  readonly #replies = new Map<Sent, Promise<unknown>>()
   readonly #byEnvelope = new WeakMap<Envelope, Handled>()
   readonly #definitions = new Set<ActorDefinition>()
   #order = 0
   #end: Recording['end'] | undefined = undefined
   #isInCheck = false
+  #failure: TestFailure | undefined = undefined
 
   /** @param tracesAssignments finds the line of each change, which may change the run */
   constructor(arena: Arena, definitions: readonly ActorDefinition[], tracesAssignments: boolean) {
@@ -79,48 +77,13 @@ export class MessageRecorder implements Disposable {
       ? this.#undo.use(new AssignmentTracer((self) => this.#current(self)))
       : undefined
     for (const definition of definitions) this.#wrapHandlers(definition)
-    this.#observe(
-      LocalRef.prototype,
-      'tell',
-      (ref: LocalRef, [name, payload, options]: [string, unknown, TellOptions?]) =>
-        // The runtime drops this one on purpose.
-        runningResource()?.dropsTellTo(ref) === true ||
-        this.#send(options?.reliable === true ? 'reliable' : 'tell', messageOf(ref.path, name, payload)),
-    )
-    this.#observe(
-      LocalRef.prototype,
-      'ask',
-      (ref: LocalRef, [name, payload, options]: [string, unknown, AskOptions?], reply) =>
-        this.#send('ask', messageOf(ref.path, name, payload), { key: options?.idempotencyKey }, reply),
-    )
-    for (const kind of ['after', 'every'] as const)
-      this.#observe(
-        ActorSelf.prototype,
-        kind,
-        (self: Self, [ms, name, payload, options]: [number, string, unknown, TimerOptions?]) => {
-          const cell = localRef(self.ref).runningCell
-          const timer = {
-            ms,
-            isDurable:
-              options?.durable ??
-              (cell !== undefined && isDurableByDefault(cell, kind === 'every' ? ms : undefined)),
-            catchesUp: options?.catchUp === 'each',
-            hasOwnKey: options?.key !== undefined,
-          }
-          this.#send(kind, messageOf(self.path, name, payload), { key: options?.key ?? name, timer })
-        },
-      )
-    this.#observe(ActorSelf.prototype, 'cancel', (self: Self, [key]: [string]) =>
-      this.#send('cancel', messageOf(self.path, key, undefined), { key }),
-    )
-    this.#observeTransactions()
     this.#steps = this.#undo.use(new StepRecorder(() => this.#moment(this.#callingNode(), undefined)))
-    this.#volatile = this.#undo.use(
-      new VolatileRecorder({
-        current: (self) => this.#current(self),
-        send: (...args) => this.#send(...args),
-      }),
-    )
+    this.#volatile = new VolatileRecorder({
+      current: (self) => this.#current(self),
+      send: (...args) => this.#send(...args),
+    })
+    observation.observer = this.#observer()
+    this.#undo.defer(() => void (observation.observer = undefined))
   }
 
   /** Covers the actors whose definitions the app does not list. */
@@ -202,8 +165,12 @@ export class MessageRecorder implements Disposable {
     this.#isInCheck = true
   }
 
+  noteFailure(part: TestFailure['part'], error: unknown): void {
+    this.#failure ??= testFailureOf(part, error)
+  }
+
   /** Call after the run. */
-  read(): Recording {
+  async read(): Promise<Recording> {
     const steps = this.#steps.read()
     const commands = this.commands.read()
     for (const [one, site] of this.#sites)
@@ -211,15 +178,7 @@ export class MessageRecorder implements Disposable {
     for (const [one, site] of this.#throws) one.thrownAt = site.line()
     if (this.#assignments === undefined) placeFunctions(this.#handled, commands)
     else this.#assignments.read()
-    for (const [one, reply] of this.#replies) {
-      const text = inspect(reply, { depth: 1 })
-      one.isAnswered = !/^Promise \{\s+<(pending|rejected)>/.test(text)
-      if (!one.isAnswered) one.faultCode = /^\s+code: '([a-z-]+)'/m.exec(text)?.[1]
-      if (/^Promise \{\s+<rejected>/.test(text))
-        one.failure = one.faultCode ?? (one.isUndelivered ? 'unreachable' : 'no reply or an error')
-      else if (one.kind === 'call')
-        one.failure = /Response \{\s+status: ([45]\d\d)/.exec(text)?.[1]?.replace(/^/, 'status ')
-    }
+    for (const [one, reply] of this.#replies) await noteOutcome(one, reply)
     // The others are Troupe's own, or repeat a user's request.
     const sent = this.#sent
       .filter(({ place, name, kind }) => (place !== undefined || kind === 'call') && !name.startsWith('$'))
@@ -231,7 +190,7 @@ export class MessageRecorder implements Disposable {
     linkToTimers({ sent, handled })
     markUndoneTransactions(handled)
     this.noteEnd()
-    return { sent, handled, commands, ...steps, end: this.#end ?? emptyRecording.end }
+    return { sent, handled, commands, ...steps, failure: this.#failure, end: this.#end ?? emptyRecording.end }
   }
 
   [Symbol.dispose](): void {
@@ -306,36 +265,43 @@ export class MessageRecorder implements Disposable {
     return sent
   }
 
-  /** Calls `observer` after each call of a method that has not thrown. */
-  #observe(holder: object, member: string, observer: Observer): void {
-    const original = Reflect.get(holder, member) as Callable
-    function observed(this: unknown, ...args: unknown[]): unknown {
-      const result = Reflect.apply(original, this, args)
-      if (args.some((one) => typeof one === 'string')) observer(this as never, args as never, result)
-      return result
+  #observer(): Observer {
+    const volatile = this.#volatile
+    return {
+      told: (to, name, payload, options) =>
+        this.#send(options?.reliable === true ? 'reliable' : 'tell', messageOf(to.path, name, payload)),
+      asked: (to, name, payload, { options, reply }) =>
+        this.#send('ask', messageOf(to.path, String(name), payload), { key: options?.idempotencyKey }, reply),
+      timerStarted: (self, { key, name, payload, delayMs: ms, periodMs, isDurable, catchesUp, hasOwnKey }) =>
+        this.#send(periodMs === undefined ? 'after' : 'every', messageOf(self.path, name, payload), {
+          key,
+          timer: { ms, isDurable, catchesUp, hasOwnKey },
+        }),
+      cancelled: (self, key) => this.#send('cancel', messageOf(self.path, key, undefined), { key }),
+      stashed: (self) => volatile.stashed(self),
+      usedTransient: (...args) => volatile.usedTransient(...args),
+      task: (...args) => volatile.task(...args),
+      transaction: (body) => this.#observedBody(body),
+      tracer: this.#assignments,
     }
-    this.#undo.defer(replaceMember(holder, member, observed))
   }
 
-  #observeTransactions(): void {
-    bodyObserver.wrap = (body): Body => {
-      const asCaller = AsyncResource.bind((message: Message, own: Partial<Sent>) =>
-        this.#send('ask', message, own),
-      )
-      return (...entities) => {
-        const transaction = { hasThrown: false }
-        const observed = (entity: Parameters<Body>[number]): typeof entity =>
-          observing(entity, (_, [name, payload], reply) => {
-            asCaller(messageOf(entity.path, String(name), payload), { transaction })
-            return reply
-          })
-        const result = body(...entities.map(observed))
-        // The runtime awaits this promise too.
-        if (result instanceof Promise) result.catch(() => (transaction.hasThrown = true))
-        return result
-      }
+  #observedBody(body: Body): Body {
+    const asCaller = AsyncResource.bind((message: Message, own: Partial<Sent>) =>
+      this.#send('ask', message, own),
+    )
+    return (...entities) => {
+      const transaction = { hasThrown: false }
+      const observed = (entity: Parameters<Body>[number]): typeof entity =>
+        observing(entity, (_, [name, payload], reply) => {
+          asCaller(messageOf(entity.path, String(name), payload), { transaction })
+          return reply
+        })
+      const result = body(...entities.map(observed))
+      // The runtime awaits this promise too.
+      if (result instanceof Promise) result.catch(() => (transaction.hasThrown = true))
+      return result
     }
-    this.#undo.defer(() => void (bodyObserver.wrap = undefined))
   }
 
   #wrapHandlers(definition: ActorDefinition): void {
@@ -414,6 +380,22 @@ export class MessageRecorder implements Disposable {
       fail(error)
       throw error
     }
+  }
+}
+
+const pending = Symbol('pending')
+
+/** A promise that has settled wins a race against a later entry. */
+async function noteOutcome(one: Sent, reply: Promise<unknown>): Promise<void> {
+  try {
+    const value = await Promise.race([reply, pending])
+    one.isAnswered = value !== pending
+    if (value instanceof Response && value.status >= 400 && one.kind === 'call')
+      one.failure = `status ${value.status}`
+  } catch (error) {
+    one.isAnswered = false
+    one.faultCode = Fault.is(error) ? error.code : undefined
+    one.failure = one.faultCode ?? (one.isUndelivered ? 'unreachable' : 'no reply or an error')
   }
 }
 

@@ -6,6 +6,7 @@ import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
 import { sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { brief } from '../timeline.ts'
 import { digestOf, fieldsOf } from './fields.ts'
+import type { TestFailure } from './assertion.ts'
 import type { History, StepRecord } from '../../../../node/features/workflows/history.ts'
 import type { CallSite } from './call-site.ts'
 import type { Change, Fields } from './fields.ts'
@@ -189,6 +190,8 @@ export interface Recording {
   readonly attempts: readonly Attempt[]
   readonly runs: readonly Run[]
   readonly commands: readonly Invocation[]
+  /** What the workload or the check has thrown. */
+  readonly failure?: TestFailure | undefined
   /** When the built-in checks and the test's check began, and which incarnations were alive then. */
   readonly end: { readonly atMs: number; readonly wallMs: number; readonly alive: ReadonlySet<unknown> }
 }

@@ -1,0 +1,63 @@
+// A report takes its facts from the failed assertion's values and from what the check has read.
+import assert from 'node:assert/strict'
+import { expect, test } from 'vitest'
+import { defineApp, defineEntity } from 'troupe'
+import { simulateApp } from 'troupe/testing'
+
+const wallet = defineEntity('wallet', {
+  state: () => ({ credit: 0, orders: [] as string[] }),
+  on: {
+    add: ({ state }, amount: number) => (state.credit += amount),
+    fee: ({ state }, amount: number) => void (state.credit -= amount),
+    order: ({ state }, id: string) => void state.orders.push(id),
+    get: ({ state }) => ({ credit: state.credit }),
+  },
+})
+const app = defineApp({ name: 'wallets', entities: [wallet] })
+
+function reportOf(messages, check): Promise<string> {
+  async function setup({ node }) {
+    for (const [name, payload] of messages) await node.entity(wallet, 'ada').ask(name, payload)
+  }
+  return simulateApp(app, { seeds: 1, only: [], troubleMs: 1_000, setup, workload() {}, check }).then(
+    () => 'The seed has passed',
+    ({ message }) => message,
+  )
+}
+
+function jestEqual(actual, expected) {
+  throw Object.assign(new Error('expect(received).toEqual(expected)'), {
+    matcherResult: { actual, expected },
+  })
+}
+
+test.each([
+  ['Node.js', assert.deepEqual],
+  ['Vitest', (actual, expected) => expect(actual).toEqual(expected)],
+  ['Jest', jestEqual],
+])('finds the wrong change from the values of an assertion of %s', async (_, equal) => {
+  const messages = [
+    ['add', 60],
+    ['fee', 8],
+    ['add', 40],
+  ]
+  const report = await reportOf(messages, async ({ node }) =>
+    equal(await node.entity(wallet, 'ada').ask('get'), { credit: 100 }),
+  )
+  expect(report).toMatch(/first wrong change.*fee\(8\)/)
+})
+
+test('follows an id that begins with a digit', async () => {
+  const id = '73b1c9de-52a4-4c07-9d18-6e0a7b44c2f1'
+  const others = Array.from({ length: 40 }, (_, index) => ['order', `other${index}`])
+  const report = await reportOf(others.toSpliced(20, 0, ['order', id]), () =>
+    assert.fail(`${id} is booked twice`),
+  )
+  expect(report).toMatch(/last change.*order\('73b1/)
+})
+
+test('blames no change for a number that the check has not read from an entity', async () => {
+  const report = await reportOf([['add', 3]], () => assert.equal(3, 1))
+  expect(report).toContain('the check failed')
+  expect(report).not.toMatch(/first wrong change|computed:/)
+})
