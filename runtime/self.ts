@@ -29,6 +29,7 @@ import { placeOfTimer } from './durable/timers/entity-timer.ts'
 import { noteEntityType } from './durable/keys/handler-asks.ts'
 import { uuidOf } from './durable/keys/digest.ts'
 import { strictReply } from './messaging/delivered-value.ts'
+import { resourcesOf } from './lifecycle/resources.ts'
 import { runningResource } from './lifecycle/resource-owner.ts'
 import type { BroadcastOptions, Connection } from './connections.ts'
 import type { RoomContext } from './durable/room-context.ts'
@@ -96,7 +97,7 @@ export class ActorSelf implements Self {
   get resources(): object {
     const cell = alive(this, this.#cell)
     if (cell.atomic?.open !== undefined) cell.atomic.open.hasUsedResources = true
-    return cell.extrasIfAny?.resources ?? {}
+    return resourcesOf(cell)
   }
 
   get connections(): ReadonlyMap<string, Connection> {

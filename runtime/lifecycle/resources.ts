@@ -16,6 +16,9 @@ const flushShare = 0.9
 /** The owners of an incarnation's resources, by the object that `self.resources` returns. */
 const ownersOf = new WeakMap<object, Map<string, ResourceOwner>>()
 
+/** The resources that are not yet disposed. Code of a later resource, such as a request in progress, may still use them. */
+const closing = new WeakMap<Cell, object>()
+
 /** Resources of the operating system that need more than a call of their disposer. */
 export interface ResourceKind {
   /** Called as any resource begins to open. The returned function gets that resource. */
@@ -27,6 +30,10 @@ export interface ResourceKind {
 export const resourceKinds: Set<ResourceKind> = new Set()
 
 type Opened = readonly [owner: ResourceOwner, resource: unknown]
+
+export function resourcesOf(cell: Cell): object {
+  return cell.extrasIfAny?.resources ?? closing.get(cell) ?? {}
+}
 
 /** Opens the resources in declaration order. If one fails, the halt that follows disposes the earlier ones. */
 export async function openResources(cell: Cell): Promise<void> {
@@ -95,7 +102,9 @@ export async function reopenAfterUndo(cell: Cell): Promise<void> {
  * @param dueMs a deadline besides the shutdown timeouts, such as that of a move
  */
 export function disposeResources(cell: Cell, dueMs: number = Infinity): Promise<void> {
-  return dispose(cell, takeResources(cell), dueMs)
+  const left = { ...cell.extras.resources }
+  closing.set(cell, left)
+  return dispose(cell, takeResources(cell), dueMs, left)
 }
 
 /** Disposes the resources without a flush, and ends a flush that is under way. */
@@ -113,8 +122,13 @@ function takeResources({ extras }: Cell): Opened[] {
   ]).toReversed()
 }
 
-/** @param dueMs undefined if nothing is to be flushed */
-async function dispose(cell: Cell, opened: readonly Opened[], dueMs: number | undefined): Promise<void> {
+/** @param dueMs undefined if nothing is to be flushed @param left loses each resource as its disposal begins */
+async function dispose(
+  cell: Cell,
+  opened: readonly Opened[],
+  dueMs: number | undefined,
+  left: object = {},
+): Promise<void> {
   const { host, extras, spec } = cell
   const killed = Promise.withResolvers<void>()
   let limitMs = dueMs === undefined ? undefined : Math.min(dueMs, host.clock.now() + spec.shutdownMs)
@@ -124,6 +138,7 @@ async function dispose(cell: Cell, opened: readonly Opened[], dueMs: number | un
   }
   if (dueMs !== undefined) extras.endFlush = endFlush
   for (const [owner, resource] of opened) {
+    Reflect.deleteProperty(left, owner.name)
     const methods = Object(resource) as Partial<Record<PropertyKey, () => unknown>>
     try {
       const method = disposers.find((key) => typeof methods[key] === 'function')

@@ -4,6 +4,8 @@ import { hasOnlyFirstCell, isFilled, isNoteRow, totalLabel } from '../../shared/
 import type { TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 
+const ambiguousHint = 'Remove the row if it is a total. If it is data, add a row "Total" below it.'
+
 export class SeriesFooter {
   /** Of each column, over the records before the last. */
   readonly #sums: number[] = []
@@ -25,10 +27,23 @@ export class SeriesFooter {
   ): Generator<T> {
     for (const row of footer) {
       const { cells } = row
+      const above = this.#last
       this.addRecord(cells)
+      if (/^\s*[{<]/.test(cells[0] ?? ''))
+        throw new Fault('file-invalid', 'The last row is JSON or markup, and no footer', {
+          hint: 'The export has probably ended in an error. Export the file again.',
+        })
       if (isNoteRow(cells, width)) return
       const label = totalLabel(cells)
       if (label !== undefined) return this.#checkLabel(label)
+      if (this.#isAllSums && isLike(cells, above))
+        throw new Fault(
+          'value-ambiguous',
+          'The last row looks like a record, but has the sums of the rows above it',
+          {
+            hint: ambiguousHint,
+          },
+        )
       if (!isFilled(cells[0]) || hasOnlyFirstCell(cells) || this.#isAllSums)
         return workspace.warn('A last row without the label of a total is skipped as the footer')
       workspace.warn('A file does not end in a total or a note, so its last row is read as data')
@@ -44,7 +59,7 @@ export class SeriesFooter {
       'value-ambiguous',
       `The last row starts with "${label}", but has no sum of the rows above it`,
       {
-        hint: 'Remove the row if it is a total. If it is data, add a row "Total" below it.',
+        hint: ambiguousHint,
       },
     )
   }
@@ -61,6 +76,15 @@ export class SeriesFooter {
       return amount === undefined ? [] : isSameAmount(amount, this.#sums[column] ?? 0)
     })
   }
+}
+
+/** Whether a row fills the same cells as a record, and has an id or a date of the same form, which no label has. */
+function isLike(row: TextRow, record: TextRow): boolean {
+  const formOf = (cell: string | null = null): string =>
+    (cell ?? '').replaceAll(/\d+/g, '0').replaceAll(/\p{L}+/gu, 'a')
+  const isKey = (cell: string | null, column: number): boolean =>
+    /\d/.test(cell ?? '') && amountOf(cell) === undefined && formOf(cell) === formOf(record[column])
+  return record.every((cell, column) => !isFilled(cell) || isFilled(row[column])) && row.some(isKey)
 }
 
 /** An export may round each row to cents, and its total separately. */

@@ -21,16 +21,23 @@ const answers = Object.entries({
   'utf-8': 'Unicode',
 }).map(([encoding, script]) => ({ label: `${script} (${encoding})`, options: { encoding } }))
 
-function undecodable(problem: string, encoding: string): Fault {
+const remedies =
+  'Save it as UTF-8 (in Excel, "CSV UTF-8"), or set encoding (--encoding), such as windows-1251 or windows-1252.'
+
+function undecodable(problem: string, encoding: string, hint: string = remedies): Fault {
   return new Fault('file-invalid', `The file is ${problem}`, {
-    hint: 'Save it as UTF-8 (in Excel, "CSV UTF-8"), or set encoding (--encoding), such as windows-1251 or windows-1252.',
+    hint,
     details: { answers: answers.filter(({ options }) => options.encoding !== encoding) },
   })
 }
 
 /** A code page would decode UTF-8 without an error, and garble it. */
 const contradiction = (encoding: string): Fault =>
-  undecodable(`UTF-8, but its encoding is set to ${encoding}`, encoding)
+  undecodable(
+    `UTF-8, but its encoding is set to ${encoding}`,
+    encoding,
+    'Set encoding (--encoding) to utf-8. If other files that are read with it need the code page, save them all as UTF-8 (in Excel, "CSV UTF-8").',
+  )
 const isCodePage = (encoding: string): boolean => !encoding.startsWith('utf-')
 
 /** The standard name of the encoding of the bytes that begin with `head`. Throws `option-invalid`. */

@@ -3,6 +3,6 @@ import { confineLaptops } from '../../../actors/academy/service/confinement.ts'
 
 test('laptops are confined by default', () => {
   const messageFilters = new Map()
-  confineLaptops({ config: {}, cluster: { messageFilters }, every() {} })
+  confineLaptops({ config: {}, cluster: { messageFilters }, upkeep() {} })
   expect(messageFilters.get('academy')({ kind: 'local', path: 'grades', message: 'read' })).toBe(false)
 })

@@ -18,6 +18,13 @@ const workbook = await writeWorkbook(['Sales', 'Refunds'].map((sheet) => ({ shee
 
 test.for([
   ['a total with an unusual label', { '1.csv': sales('a,10', 'b,20', 'All stores,30') }, /^n\n30\n$/, footer],
+  [
+    'a sale that equals the others',
+    { '1.csv': sales('A-1,10', 'A-2,20', 'A-3,30') },
+    /like a record/,
+    footer,
+  ],
+  ['an export that ends in an error', { '1.csv': sales('a,1', '{"error":"quota"}') }, /no footer/, footer],
   ['a customer called Total', { '1.csv': sales('a,5', 'b,6', 'Total Energies,100') }, /has no sum/, footer],
   [
     'a total without a label',

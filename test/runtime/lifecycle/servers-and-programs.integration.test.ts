@@ -114,3 +114,36 @@ test('flushes the write stream of a FileHandle', async () => {
   await held.stop()
   expect(readFileSync(file, 'utf8')).toBe('line\n'.repeat(100))
 })
+
+test('lets a program read all of its input', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-input-'))
+  const file = join(folder.path, 'lines')
+  const script = `process.stdin.pipe(require('node:fs').createWriteStream(${JSON.stringify(file)})); console.log('ready')`
+  await using held = await holding(() => spawn(process.execPath, ['-e', script]), 60_000)
+  await once(held.resource.stdout, 'data')
+  for (let line = 0; line < 20_000; line++) held.resource.stdin.write(`${'x'.repeat(99)}\n`)
+  await held.stop()
+  expect([readFileSync(file).length, held.resource.exitCode]).toEqual([2_000_000, 0])
+})
+
+test('a request in progress can use the resources that were declared before its server', async () => {
+  await using node = await startNode({ threads: 0 })
+  const server = createHttpServer()
+  const holder = defineActor('holder', {
+    resources: {
+      greeting: () => 'hello',
+      http: (self: any) =>
+        listening(
+          server.on('request', async (_, response) => {
+            self.ref.stop()
+            await expect.poll(() => server.listening).toBe(false)
+            response.end(self.resources.greeting)
+          }),
+        ),
+    },
+    on: {},
+  })
+  await node.spawn(holder)
+  const response = await fetch(`http://127.0.0.1:${(server.address() as any).port}`)
+  expect(await response.text()).toBe('hello')
+})

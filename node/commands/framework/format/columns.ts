@@ -49,6 +49,7 @@ export function tableLines<R>(
       used += stringWidth(shown)
       const tint = tints[at]
       line += tint === undefined ? shown : style.paint(tint, shown)
+      if (shown !== whole) break
     }
     return line.trimEnd()
   }

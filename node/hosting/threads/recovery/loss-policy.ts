@@ -33,6 +33,8 @@ export interface LossFacts {
   readonly nowMs: number
   /** The node terminated the thread deliberately, so no root gets a strike. */
   readonly isBlameless: boolean
+  /** The thread ran out of memory. Entities leave a full thread, so the culprit may be none of its roots. */
+  readonly isOutOfMemory?: boolean
   /** A quarantine thread is available. */
   readonly hasQuarantine: boolean
   readonly budget?: BudgetLimits
@@ -53,7 +55,7 @@ export type LossDecision = {
  * Returns a decision per root, in order. Permanent and transient roots respawn until they exceed the strike budget.
  * - A root whose handler was running gets two strikes and is quarantined.
  * - If that is unknown, the suspects are the roots with the most recent losses. A single suspect is treated as
- * above.
+ *   above, except that it gets no strike if a shared thread ran out of memory.
  *   Otherwise half are quarantined, which isolates the culprit by bisection.
  * - Without a quarantine thread, each suspect gets one strike.
  */
@@ -61,9 +63,7 @@ export function decideAfterLoss(roots: readonly LostRoot[], facts: LossFacts): L
   const budget = facts.budget ?? lossBudgetDefault
   const back = roots.filter((root) => !root.isEnding && root.restart !== 'temporary')
   const remembered = new Map(back.map((root) => [root, remember(root.record.losses, facts.nowMs, budget)]))
-  const suspicions = facts.isBlameless
-    ? new Map<LostRoot, Suspicion>()
-    : suspected(back, remembered, facts.hasQuarantine)
+  const suspicions = facts.isBlameless ? new Map<LostRoot, Suspicion>() : suspected(back, remembered, facts)
   return roots.map((root) => {
     const losses = remembered.get(root)
     if (losses === undefined) return endDecision(root)
@@ -87,7 +87,7 @@ interface Suspicion {
 function suspected(
   roots: readonly LostRoot[],
   losses: ReadonlyMap<LostRoot, readonly number[]>,
-  hasQuarantine: boolean,
+  { hasQuarantine, isOutOfMemory = false }: LossFacts,
 ): Map<LostRoot, Suspicion> {
   const running = roots.filter(({ wasRunning }) => wasRunning === true)
   if (running.length > 0) return sameFor(running, { strikes: 2, isApart: true, why: 'its handler ran' })
@@ -95,6 +95,12 @@ function suspected(
   const most = Math.max(0, ...unknown.map((root) => losses.get(root)?.length ?? 0))
   const suspects = unknown.filter((root) => losses.get(root)?.length === most)
   if (suspects.length === 1) {
+    if (isOutOfMemory && hasQuarantine && suspects[0]?.home === 'shared')
+      return sameFor(suspects, {
+        strikes: 0,
+        isApart: true,
+        why: 'it was in a thread that ran out of memory',
+      })
     const why = unknown.length === 1 ? 'it was the only suspect' : `it was in ${most} lost threads`
     return sameFor(suspects, { strikes: 2, isApart: true, why })
   }

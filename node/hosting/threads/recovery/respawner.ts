@@ -54,6 +54,7 @@ export class Respawner {
     const decided = decideAfterLoss(roots, {
       nowMs: this.#deps.host.clock.now(),
       isBlameless: isExplained || why.code === 'thread-terminated',
+      isOutOfMemory: why.code === 'thread-memory-full',
       hasQuarantine: true,
     })
     const acts = decided.flatMap((decision, index) => {

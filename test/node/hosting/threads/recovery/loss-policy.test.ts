@@ -29,6 +29,13 @@ const shown = (decided: readonly LossDecision[]): string =>
   decided.map((one) => `${one.path} ${one.act}${one.act === 'end' ? ` ${one.exit.cause}` : ''}`).join(', ')
 
 describe('a first loss', () => {
+  test('blames the last root of a shared thread that ran out of memory only once it has failed alone', () => {
+    const decide = (home) => decideAfterLoss([root('p', { home })], facts({ isOutOfMemory: true }))[0]!
+    expect([decide('shared').act, decide('shared').isBlamed]).toEqual(['quarantine', undefined])
+    expect(decide('shared').record.strikes).toEqual([])
+    expect(decide('quarantine').isBlamed).toBe(true)
+  })
+
   test('respawns permanent and transient roots and ends the rest', () => {
     for (const isBlameless of [true, false])
       for (const hasQuarantine of [true, false])
