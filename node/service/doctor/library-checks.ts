@@ -19,7 +19,6 @@ const purposes: readonly (readonly [RegExp, string])[] = [
   [/huggingface/, 'local models'],
   [/modelcontextprotocol/, "agents' MCP tools"],
   [/redis/, 'Redis'],
-  [/^aws4/, 'S3'],
   [/^(kafkajs|lz4|snappy)/, 'Kafka'],
   [/^mqtt/, 'MQTT'],
   [/^pg-copy/, 'bulk loads into PostgreSQL'],

@@ -9,7 +9,6 @@ import { describeSource } from 'troupe/pipelines'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { Workspace } from '../../../actors/pipelines/data/workspace.ts'
 import { s3Store } from '../../../actors/pipelines/storage/artifact-store.ts'
-import { partBytesFor } from '../../../node/platform/s3-client.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { api, eventually, project } from './fixtures.ts'
 import { serverContract } from './server-contract.ts'
@@ -219,7 +218,7 @@ describe('clickhouse', () => {
 })
 
 describe('s3', () => {
-  test('signs a session token, and needs at most 10,000 parts', async () => {
+  test('signs a session token', async () => {
     const endpoint = await api(
       ({ raw: { headers } }) =>
         `token,isSigned\n${String(headers['x-amz-security-token'])},${headers.authorization!.includes('x-amz-security-token')}`,
@@ -227,7 +226,6 @@ describe('s3', () => {
     const keys = { accessKeyId: 'a', secretAccessKey: 'b', sessionToken: 'temporary' }
     const { rows } = await project().read({ connector: 's3', endpoint, bucket: 'b', path: 'a.csv', ...keys })
     expect(rows).toEqual([{ token: 'temporary', isSigned: true }])
-    expect(2 ** 40 / partBytesFor(2 ** 40)).toBeLessThanOrEqual(10_000)
   })
 
   const serverTest = withServer('s3')

@@ -19,6 +19,10 @@ const error = (status: number, code: string, message?: string): Reply => [
   status,
   `<Error><Code>${code}</Code>${message === undefined ? '' : `<Message>${message}</Message>`}</Error>`,
 ]
+const stsError = (status: number, code: string): Reply => [
+  status,
+  `<ErrorResponse>${String(error(status, code)[1])}</ErrorResponse>`,
+]
 const etagOf = (bytes: Buffer) => `"${hash('md5', bytes)}"`
 
 export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected' = 'enforced') {
@@ -44,16 +48,16 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
       form.get('Action') === 'AssumeRoleWithWebIdentity' &&
       form.get('Version') === '2011-06-15' &&
       /^[\w+=,.@-]{2,64}$/.test(form.get('RoleSessionName') ?? '')
-    if (!isValid) return error(400, 'ValidationError')
+    if (!isValid) return stsError(400, 'ValidationError')
     if (form.get('WebIdentityToken') !== readFileSync(tokenFile, 'utf8').trim())
-      return error(400, 'InvalidIdentityToken')
-    if (form.get('RoleArn') !== role) return error(403, 'AccessDenied')
+      return stsError(400, 'InvalidIdentityToken')
+    if (form.get('RoleArn') !== role) return stsError(403, 'AccessDenied')
     const keys = `<AccessKeyId>key${++state.sessions}</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
       <SessionToken>session${state.sessions}</SessionToken>
       <Expiration>${new Date(Date.now() + state.sessionMs).toISOString()}</Expiration>`
     return [
       200,
-      `<AssumeRoleWithWebIdentityResult><Credentials>${keys}</Credentials></AssumeRoleWithWebIdentityResult>`,
+      `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>${keys}</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`,
     ]
   }
 
@@ -88,9 +92,9 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
     const listed = [...objects].filter(([name]) => name.startsWith(searchParams.get('prefix')!))
     return [
       200,
-      listed
+      `<ListBucketResult>${listed
         .map(([name, bytes]) => `<Contents><Key>${name}</Key><ETag>${etagOf(bytes)}</ETag></Contents>`)
-        .join(''),
+        .join('')}</ListBucketResult>`,
     ]
   }
 

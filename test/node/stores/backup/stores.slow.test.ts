@@ -55,8 +55,9 @@ test('renews expiring keys with the current token, and reports a refusal without
   await store.put('data/a', Buffer.from('1'))
   writeFileSync(tokenFile, 'second.jwt.token')
   state.sessionMs = 3_600_000
+  const { sessions } = state
   await Promise.all([store.get('data/a'), store.list('data/'), store.get('data/b')])
-  expect(state.sessions).toBe(2)
+  expect(state.sessions).toBe(sessions + 1)
   await expect(s3Store('s3://bucket/shop', { ...env, AWS_ROLE_ARN: 'other' }).get('a')).rejects.toThrow(
     /^Cannot assume the role other: STS returned 403 AccessDenied$/,
   )

@@ -1,78 +1,61 @@
-// Finds S3 credentials in the environment: fixed keys, or a web identity token that STS exchanges for temporary keys.
+// Chooses the SDK's provider of a backup's credentials by the variables that the operator has set.
+// The SDK's default chain is not used alone, because it ends at the instance metadata service without being asked to.
 import { readFile } from 'node:fs/promises'
 import { Fault } from '../../../../../runtime/fault.ts'
-import { Mutex } from '../../../../../runtime/scheduling/mutex.ts'
-import { xmlElements } from '../../../../platform/xml-elements.ts'
-import type { S3Options } from '../../../../platform/s3-client.ts'
+import { refusalOf } from '../../../../platform/s3/failures.ts'
+import type { S3Settings } from '../../../../platform/s3/connection.ts'
 
-const requestTimeoutMs = 30_000
-const renewBeforeExpiryMs = 300_000
+type Credentials = S3Settings['credentials']
+type Provider = Extract<Credentials, () => unknown>
 
-type Credentials = Pick<S3Options, 'accessKeyId' | 'secretAccessKey' | 'sessionToken'>
-type Session = Credentials & { readonly expiresMs: number }
-
-interface WebIdentity {
-  readonly endpoint: string
-  readonly role: string
-  readonly sessionName: string
-  readonly tokenFile: string
-}
-
-/** Undefined if the environment has none. Fixed keys come first, as in the AWS SDKs. */
-export function credentialsFrom(
-  env: NodeJS.ProcessEnv,
-  region: string,
-): (() => Promise<Credentials>) | undefined {
+/** Undefined if the environment names no source. The SDK renews temporary keys before they expire. */
+export function credentialsFrom(env: NodeJS.ProcessEnv): Credentials | undefined {
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = env
-  const { AWS_SESSION_TOKEN: sessionToken } = env
+  const { AWS_SESSION_TOKEN: sessionToken, AWS_PROFILE: profile } = env
+  const { AWS_ROLE_ARN: roleArn, AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile } = env
+  const endpoint = env['AWS_ENDPOINT_URL_STS'] ?? env['AWS_ENDPOINT_URL']
+  // The mode `auto` would ask the instance metadata service for the region.
+  const clientConfig = { defaultsMode: 'standard', ...(endpoint !== undefined && { endpoint }) }
   if (accessKeyId !== undefined && secretAccessKey !== undefined)
-    return async () => ({ accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) })
-
-  const { AWS_ROLE_ARN: role, AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile } = env
-  if (role === undefined || tokenFile === undefined) return undefined
-  const endpoint =
-    env['AWS_ENDPOINT_URL_STS'] ?? env['AWS_ENDPOINT_URL'] ?? `https://sts.${region}.amazonaws.com`
-  const identity = { endpoint, role, tokenFile, sessionName: env['AWS_ROLE_SESSION_NAME'] ?? 'troupe-backup' }
-  const renewing = new Mutex()
-  let session: Session | undefined
-  return () =>
-    renewing.run(async () => {
-      if (session === undefined || Date.now() > session.expiresMs - renewBeforeExpiryMs)
-        session = await assumeRole(identity)
-      return session
+    return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) }
+  if (roleArn !== undefined && tokenFile !== undefined) {
+    const hint = "Check that the role's trust policy accepts the issuer, audience and subject of the token."
+    return provider(`assume the role ${roleArn}`, hint, async () => {
+      const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity')
+      // Kubernetes replaces the token before it expires.
+      const webIdentityToken = (await readFile(tokenFile, 'utf8')).trim()
+      const roleSessionName = env['AWS_ROLE_SESSION_NAME'] ?? 'troupe-backup'
+      return fromWebToken({ roleArn, roleSessionName, webIdentityToken, clientConfig })
     })
-}
-
-/** Reads the file each time, because Kubernetes replaces the token before it expires. */
-async function assumeRole({ endpoint, role, sessionName, tokenFile }: WebIdentity): Promise<Session> {
-  const response = await fetch(endpoint, {
-    method: 'POST',
-    body: new URLSearchParams({
-      Action: 'AssumeRoleWithWebIdentity',
-      Version: '2011-06-15',
-      RoleArn: role,
-      RoleSessionName: sessionName,
-      WebIdentityToken: (await readFile(tokenFile, 'utf8')).trim(),
-    }),
-    redirect: 'error',
-    signal: AbortSignal.timeout(requestTimeoutMs),
-  })
-  const xml = await response.text()
-  const field = (name: string): string => xmlElements(xml, name)[0]?.trim() ?? ''
-  const expiresMs = Date.parse(field('Expiration'))
-  if (!response.ok || Number.isNaN(expiresMs)) {
-    throw new Fault(
-      'backup-failed',
-      `Cannot assume the role ${role}: STS returned ${response.status} ${field('Code')}`,
-      {
-        hint: "Check that the role's trust policy accepts the issuer, audience and subject of the token.",
-      },
+  }
+  if (profile !== undefined) {
+    return provider(`use the AWS profile ${profile}`, 'Check the profile in ~/.aws.', async () =>
+      (await import('@aws-sdk/credential-provider-ini')).fromIni({
+        profile,
+        clientConfig,
+        ignoreCache: true,
+      }),
     )
   }
-  return {
-    accessKeyId: field('AccessKeyId'),
-    secretAccessKey: field('SecretAccessKey'),
-    sessionToken: field('SessionToken'),
-    expiresMs,
+  const container = env['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'] ?? env['AWS_CONTAINER_CREDENTIALS_FULL_URI']
+  if ((container ?? '') === '' && env['AWS_EC2_METADATA_DISABLED'] !== 'false') return undefined
+  return provider('get the keys of a role', 'Check the role of the container or instance.', async () =>
+    (await import('@aws-sdk/credential-provider-node')).defaultProvider({ clientConfig }),
+  )
+}
+
+function provider(action: string, hint: string, load: () => Promise<Provider>): Provider {
+  return async (caller) => {
+    try {
+      return await (
+        await load()
+      )(caller)
+    } catch (error) {
+      const refusal = refusalOf(error)
+      const reason = refusal
+        ? `STS returned ${refusal.status} ${(error as Error).name}`
+        : (error as Error).message
+      throw new Fault('backup-failed', `Cannot ${action}: ${reason}`, { hint })
+    }
   }
 }

@@ -1,25 +1,27 @@
 // Keeps a backup's objects below a prefix in S3 or a compatible store.
 import { Fault } from '../../../../../runtime/fault.ts'
-import { S3Client } from '../../../../platform/s3-client.ts'
-import { backupRetries } from '../../../../platform/s3-failures.ts'
+import { loadS3 } from '../../../../platform/s3/client.ts'
 import { credentialsFrom } from './s3-credentials.ts'
 import { joinPages } from './contract.ts'
+import type { S3Connection } from '../../../../platform/s3/connection.ts'
 import type { ObjectStore, Page } from './contract.ts'
 
 const requestTimeoutMs = 60_000
+/** About six seconds in all: longer than a burst of throttling, and shorter than a call between nodes may take. */
+const retryDelaysMs = [100, 200, 400, 800, 1_600, 3_200]
 const notImplemented = 501
 
 /** @throws {Fault} `argument-invalid` */
 export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): ObjectStore {
   const [, bucket, path = ''] = /^s3:\/\/([^/]+)\/*(.*?)\/*$/.exec(location) ?? []
   const region = env['AWS_REGION'] ?? 'us-east-1'
-  const credentials = credentialsFrom(env, region)
+  const credentials = credentialsFrom(env)
   if (bucket === undefined || credentials === undefined) {
     throw new Fault(
       'argument-invalid',
       `Cannot use the backup: ${bucket === undefined ? 'its URL is not s3://BUCKET/PREFIX' : 'there are no credentials'}`,
       {
-        hint: 'For S3, set AWS_REGION or AWS_ENDPOINT_URL, and either AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE.',
+        hint: 'For S3, set AWS_REGION or AWS_ENDPOINT_URL, and either AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, or AWS_PROFILE.',
       },
     )
   }
@@ -28,16 +30,13 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
     process.emitWarning(
       `The backup ignores AWS_ENDPOINT_URL_S3, and uses ${URL.parse(endpoint)?.origin ?? endpoint}. Set AWS_ENDPOINT_URL to choose another store.`,
     )
-  let keepsVersions = false
-  const options = { endpoint, bucket, region, timeoutMs: requestTimeoutMs }
+  let connection: S3Connection | undefined
+  const settings = { endpoint, bucket, region, credentials, timeoutMs: requestTimeoutMs, retryDelaysMs }
   const root = path === '' ? '' : `${path}/`
-  const withClient = async <T>(request: (client: S3Client) => Promise<T>): Promise<T> => {
+  const withClient = async <T>(request: (client: S3Connection) => Promise<T>): Promise<T> => {
     try {
-      const client = new S3Client({ ...options, ...(await credentials()) }, signal)
-      client.retries = backupRetries
-      const result = await request(client)
-      keepsVersions ||= client.hasSeenVersions
-      return result
+      const Connection = await loadS3()
+      return await request((connection ??= new Connection(settings, signal)))
     } catch (error) {
       throw Fault.wrap(error, 'backup-failed', `Cannot reach ${location}`)
     }
@@ -54,8 +53,8 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
   let hasConditions: boolean | undefined
   return {
     location,
-    keepsVersions: () => keepsVersions,
-    get: (name) => withClient((client) => client.getVersioned(root + name)),
+    keepsVersions: () => connection?.hasSeenVersions === true,
+    get: (name) => withClient((client) => client.get(root + name)),
     put: (name, bytes) => withClient((client) => client.put(root + name, bytes)),
     putIf: (name, bytes, version) =>
       withClient(async (client) => {
@@ -69,7 +68,7 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
 }
 
 /** Some compatible stores reject the condition of a write, and some ignore it. */
-async function enforcesConditions(client: S3Client, key: string): Promise<boolean> {
+async function enforcesConditions(client: S3Connection, key: string): Promise<boolean> {
   await client.put(key, Buffer.from('probe'))
   try {
     // Other bytes, because a repeated request would take the same ones for its own success.
