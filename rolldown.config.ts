@@ -57,6 +57,7 @@ const assets: Plugin = {
   name: 'assets',
   writeBundle() {
     cpSync(join(root, 'node_modules/effect/LICENSE'), join(root, 'dist/shared/effect.LICENSE'))
+    cpSync(join(root, 'node_modules/valibot/LICENSE.md'), join(root, 'dist/shared/valibot.LICENSE.md'))
     cpSync(join(root, 'node_modules/@orama/stemmers/LICENSE.md'), join(root, 'dist/shared/orama.LICENSE.md'))
     for (const name of ['NOTICE.md', 'THIRD_PARTY_LICENSES.md'])
       cpSync(
@@ -100,9 +101,10 @@ export default defineConfig({
   preserveEntrySignatures: 'allow-extension',
   resolve: { conditionNames: ['troupe-source', 'import', 'node', 'default'] },
   // Dependencies stay ordinary packages, so that users get their security fixes. The exceptions are effect, of whose
-  // 87 MB the schemas use under 1 MB, zxcvbn's password list, and one of Orama's stemmers.
+  // 87 MB the schemas use under 1 MB, valibot, whose optional peer would put TypeScript into the image, zxcvbn's
+  // password list, and one of Orama's stemmers.
   external: (id) =>
-    /^[@\w]/.test(id) && !isAbsolute(id) && !/^(troupe|effect|@orama|@zxcvbn-ts)(\/|$)/.test(id),
+    /^[@\w]/.test(id) && !isAbsolute(id) && !/^(troupe|effect|valibot|@orama|@zxcvbn-ts)(\/|$)/.test(id),
   plugins: [places, lazyBuiltIns, assets, oneByteSources],
   output: {
     dir: 'dist',

@@ -1,6 +1,7 @@
 // Validates and cleans users' text, which ends up in other people's terminals.
 import { Fault } from 'troupe'
 import { decodeText } from '../shared/text/encoding.ts'
+import { messageOf } from '../shared/values.ts'
 
 /** Characters in an academy chat message, log line or description. */
 export const academyTextMax = 1_000
@@ -10,10 +11,6 @@ const unsafe = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
 
 export function fail(code: string, message: string, hint: string): never {
   throw new Fault(code, message, { hint })
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }
 
 /** One printable line of bounded length. */
@@ -39,13 +36,16 @@ export function checkText(text: string): string {
 /** A name is one word in any script. */
 export function checkName(given: string): string {
   const name = given.trim().normalize('NFC')
-  if (/^[\p{L}\p{N}](?:[\p{L}\p{M}\p{N}_-]|\p{Join_Control}){0,39}$/u.test(name) && nameKey(name) !== '')
-    return name
+  if (isName(name)) return name
   return fail(
     'name-invalid',
     `Cannot use ${quote(given)} as a name`,
     'Use up to 40 letters, digits, _ or -, without spaces.',
   )
+}
+
+export function isName(name: string): boolean {
+  return /^[\p{L}\p{N}](?:[\p{L}\p{M}\p{N}_-]|\p{Join_Control}){0,39}$/u.test(name) && nameKey(name) !== ''
 }
 
 /** Names are equal if they differ only in case, width or invisible characters. */

@@ -1,16 +1,26 @@
 // Checks untrusted JSON and names the field that is wrong.
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { list, parse, pathText } from '../shared/schemas.ts'
+import type { Reject, Schema } from '../shared/schemas.ts'
 
 /** The longest ID, title, type, tag or property name in the graph, in characters. */
 const graphNameLengthMax = 1_024
 
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+export function text(max: number = graphNameLengthMax): Schema<string> {
+  const message = `must be Unicode text of at most ${max} characters`
+  return v.pipe(
+    v.string(message),
+    v.maxLength(max, message),
+    v.check((given) => given.isWellFormed(), message),
+  )
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}
+export const name: Schema<string> = v.pipe(
+  text(),
+  v.check((given) => given.trim() !== '' && !/\p{Cc}/u.test(given), 'is empty or has control characters'),
+)
+export const names: Schema<string[]> = v.nullish(list(name, 1_000), [])
 
 export class Validator {
   readonly fault: (problem: string) => Fault
@@ -19,38 +29,20 @@ export class Validator {
     this.fault = fault
   }
 
-  object(value: unknown, what: string, keys?: readonly string[]): Record<string, unknown> {
-    if (!isRecord(value)) throw this.fault(`${what} must be an object`)
-    const unknown = keys && Object.keys(value).find((key) => !keys.includes(key))
-    if (unknown !== undefined)
-      throw this.fault(`${what} has the unknown field "${unknown}"; expected ${keys?.join(', ')}`)
-    return value
+  /** `what` is the first part of a field's path in a message. */
+  parse<T>(schema: Schema<T>, value: unknown, what: string): T {
+    const reject: Reject = (path, problem) => {
+      throw this.fault(`${pathText(what, path)} ${problem}`)
+    }
+    return parse(schema, value, reject, true)
   }
 
-  list(value: unknown, what: string, max: number): unknown[] {
-    if (Array.isArray(value) && value.length <= max) return value
-    throw this.fault(`${what} must be a list of at most ${max} items`)
-  }
-
-  text(value: unknown, what: string, max: number = graphNameLengthMax): string {
-    if (typeof value === 'string' && value.length <= max && value.isWellFormed()) return value
-    throw this.fault(`${what} must be Unicode text of at most ${max} characters`)
+  text(value: unknown, what: string, max?: number): string {
+    return this.parse(text(max), value, what)
   }
 
   name(value: unknown, what: string): string {
-    const name = this.text(value, what)
-    if (name.trim() === '' || /\p{Cc}/u.test(name))
-      throw this.fault(`${what} is empty or has control characters`)
-    return name
-  }
-
-  names(value: unknown, what: string): string[] {
-    return this.list(value ?? [], what, 1_000).map((item) => this.name(item, `an item of ${what}`))
-  }
-
-  count(value: unknown, what: string, max: number = Number.MAX_SAFE_INTEGER): number {
-    if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max) return value
-    throw this.fault(`${what} must be a whole number from 0 to ${max}`)
+    return this.parse(name, value, what)
   }
 }
 

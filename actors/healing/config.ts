@@ -1,7 +1,9 @@
 // The settings of the healing app.
 import { Fault, param } from 'troupe'
+import * as v from 'valibot'
 import { parseAlertTargets } from '../shared/alerts/targets.ts'
-import { Fields } from '../shared/fields.ts'
+import { choice, object, table } from '../shared/schemas.ts'
+import { parseSetting, text, url } from '../shared/settings.ts'
 import { parseChecks } from './monitor/checks.ts'
 import { parseRules } from './monitor/metric-rules.ts'
 import type { ConfigOf, Parameter } from 'troupe'
@@ -54,22 +56,18 @@ export const configTable = {
   heartbeatMs: duration('time between heartbeats', 30_000, 20),
   inspectorUrl: param.option(param.text('the URL that alerts link to')),
   provider: param.option(param.json('the node provider')),
-  model: parsed('an OpenAI-compatible model for summaries', undefined, (value): ModelConfig | undefined => {
-    const fields = new Fields('model', value, ['url', 'model', 'apiKey'])
-    return { url: fields.url('url'), model: fields.text('model'), apiKey: fields.optionalText('apiKey') }
-  }),
-  embedder: parsed('an embedding model for retrieval', {}, (value): Partial<ModelConfig> => {
-    new Fields('embedder', value).text('model')
-    return value as Partial<ModelConfig>
-  }),
+  model: parsed('an OpenAI-compatible model for summaries', undefined, (value): ModelConfig | undefined =>
+    parseSetting('model', object({ url: url(), model: text, apiKey: v.optional(text) }), value),
+  ),
+  embedder: parsed('an embedding model for retrieval', {}, (value): Partial<ModelConfig> =>
+    parseSetting('embedder', v.looseObject({ model: text }, 'must be an object'), value),
+  ),
 }
 
 export type Config = ConfigOf<typeof configTable>
 
 function parseRisks(risk: unknown): Record<string, Risk> {
-  return new Fields('healing', { risk }).table('risk', (table, action) =>
-    table.choice(action, ['low', 'high']),
-  )
+  return parseSetting('healing.risk', table(v.string(), choice(['low', 'high'])), risk ?? {})
 }
 
 function count(summary: string, fallback: number, min = 1, max = Number.MAX_SAFE_INTEGER): Parameter<number> {

@@ -1,8 +1,10 @@
 // What the stages and commands of one node share: extensions, the store and the other nodes.
 import { Fault, appSettings } from 'troupe'
+import * as v from 'valibot'
+import { choice } from '../shared/schemas.ts'
+import { parseSetting, settingInvalid, text } from '../shared/settings.ts'
 import { Forecaster } from './analyze/forecaster.ts'
 import { WorkerControl } from './loop-worker.ts'
-import { Fields, settingInvalid } from '../shared/fields.ts'
 import { StoreClient } from './knowledge/store-client.ts'
 import { storePath } from './knowledge/store.ts'
 import { findProvider, shareProvider } from './providers/remote.ts'
@@ -135,7 +137,7 @@ export class Service implements Healing, Loop {
   }
 
   addAction<A extends object, B>(action: Action<A, B>): void {
-    new Fields('action', action).choice('risk', ['low', 'high'])
+    parseSetting('action', v.object({ risk: choice(['low', 'high']) }, 'must be an object'), action)
     register('action', this.actions, action as unknown as Action, 'run')
   }
 
@@ -168,9 +170,11 @@ export function stagePath(node: string, stage: string): string {
 }
 
 function register<T>(label: string, registry: Map<string, T>, item: T, method: keyof T & string): void {
-  const fields = new Fields(label, item)
-  const name = fields.text('name')
-  if (typeof item[method] !== 'function') throw fields.invalid(method, 'a function')
+  const schema = v.object(
+    { name: text, [method as string]: v.function('must be a function') },
+    'must be an object',
+  )
+  const name = parseSetting(label, schema, item).name as string
   if (registry.has(name)) throw settingInvalid(label, `the name "${name}" is taken`)
   registry.set(name, item)
 }

@@ -1,5 +1,5 @@
 // Adds to the sandbox's error messages what a beginner needs to fix them.
-import { messageOf } from '../text.ts'
+import { messageOf } from '../../shared/values.ts'
 import { findCommonMistake } from './common-mistakes.ts'
 import { explainLayout, explainLookAlike } from './look-alikes.ts'
 import { loadProgram, runHandler } from './program.ts'

@@ -1,5 +1,6 @@
 // The file that carries an avatar's code and memory to another academy.
-import { decodeFile, fail, messageOf } from '../text.ts'
+import { messageOf } from '../../shared/values.ts'
+import { decodeFile, fail } from '../text.ts'
 import { readCode } from './program.ts'
 import { avatarCodeBytesMax, avatarMemoryBytesMax } from './protocol.ts'
 import type { Code } from './protocol.ts'

@@ -1,9 +1,10 @@
 // Checks code against lessons, by playing each one's scene in a private room.
 import { Fault } from 'troupe'
+import { messageOf } from '../../shared/values.ts'
 import { explainError, explainWrongLetter, explainWrongResult } from '../avatar/explain.ts'
 import { loadProgram } from '../avatar/program.ts'
 import { handlers } from '../avatar/protocol.ts'
-import { clean, fail, messageOf } from '../text.ts'
+import { clean, fail } from '../text.ts'
 import { exampleOf, invalidLesson } from './lesson.ts'
 import { playScene } from './play-scene.ts'
 import { PrivateRoom } from './private-room.ts'

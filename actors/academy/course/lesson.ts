@@ -1,6 +1,9 @@
 // Parses and validates a lesson file.
-import { parse, parseDocument, visit } from 'yaml'
-import { academyTextMax, clean, decodeFile, fail, messageOf } from '../text.ts'
+import * as v from 'valibot'
+import { parse as parseYaml, parseDocument, visit } from 'yaml'
+import { finite, flag, list, object, parse } from '../../shared/schemas.ts'
+import { isRecord, messageOf } from '../../shared/values.ts'
+import { academyTextMax, clean, decodeFile, fail } from '../text.ts'
 
 /** Bytes of an academy lesson file. */
 export const lessonFileBytesMax: number = 16 * 1024
@@ -29,8 +32,28 @@ export interface Lesson {
   readonly needsTravel: boolean
 }
 
-const fields =
-  'format title order text demo starter hints scene solution mistakes onDeploy needsTravel'.split(' ')
+const notText = 'must be text; write it on the lines after "|"'
+const text = v.pipe(v.string(notText), v.regex(/\S/, 'is missing'))
+const trimmed = v.pipe(text, v.trim())
+const upTo = (max: number) => v.pipe(text, v.maxLength(max, `must have at most ${max} characters`))
+
+const lessonSchema = object({
+  format: v.optional(v.literal(1, 'must be 1')),
+  title: v.pipe(upTo(80), v.transform(clean)),
+  order: v.optional(finite, 1_000),
+  text: v.pipe(upTo(4 * academyTextMax), v.trim()),
+  demo: v.exactOptional(text),
+  starter: v.nullish(v.union([v.literal(''), text], notText), ''),
+  hints: v.nullish(list(trimmed, lessonListMax), []),
+  scene: text,
+  solution: text,
+  mistakes: v.nullish(
+    list(v.object({ code: text, feedback: trimmed }, 'must have code and feedback'), lessonListMax),
+    [],
+  ),
+  onDeploy: v.nullish(flag, false),
+  needsTravel: v.nullish(flag, false),
+})
 
 export function invalidLesson(file: string, problem: string): never {
   return fail(
@@ -40,49 +63,18 @@ export function invalidLesson(file: string, problem: string): never {
   )
 }
 
-export function exampleOf({ text }: Lesson): string {
-  return /^```(?:js|javascript)\r?\n([^]*?)^```/m.exec(text)?.[1] ?? ''
+export function exampleOf(lesson: Lesson): string {
+  return /^```(?:js|javascript)\r?\n([^]*?)^```/m.exec(lesson.text)?.[1] ?? ''
 }
 
 /** Reads YAML or JSON. Throws a fault that names the file and field. */
 export function parseLesson(id: string, bytes: Uint8Array, file: string): Lesson {
-  const given = parseFields(bytes, file)
-  const reject = (field: string, problem: string): never => invalidLesson(file, `"${field}" ${problem}`)
-  const unknown = Object.keys(given).find((key) => !fields.includes(key))
-  if (unknown !== undefined) reject(unknown, `is not one of the fields ${fields.join(', ')}`)
-  const text = (field: string, value: unknown = given[field]): string =>
-    typeof value === 'string' && value.trim() !== ''
-      ? value
-      : reject(field, (value ?? '') === '' ? 'is missing' : 'must be text; write it on the lines after "|"')
-  const flag = (field: string, value: unknown = given[field] ?? false): boolean =>
-    typeof value === 'boolean' ? value : reject(field, 'must be true or false')
-  const list = (field: string, value: unknown = given[field] ?? []): unknown[] =>
-    Array.isArray(value) && value.length <= lessonListMax
-      ? value
-      : reject(field, `must be a list of up to ${lessonListMax} entries`)
-  const { format = 1, order = 1_000, starter } = given
-  if (format !== 1) reject('format', 'must be 1')
-  if (text('title').length > 80) reject('title', 'must have at most 80 characters')
-  if (text('text').length > 4 * academyTextMax)
-    reject('text', `must have at most ${4 * academyTextMax} characters`)
-  return {
-    id,
-    title: clean(text('title')),
-    order: typeof order === 'number' && Number.isFinite(order) ? order : reject('order', 'must be a number'),
-    text: text('text').trim(),
-    ...(given['demo'] !== undefined && { demo: text('demo') }),
-    starter: (starter ?? '') === '' ? '' : text('starter'),
-    hints: list('hints').map((hint, index) => text(`hints.${index + 1}`, hint ?? '').trim()),
-    scene: text('scene'),
-    solution: text('solution'),
-    mistakes: list('mistakes').map((entry, index) => {
-      const { code = '', feedback = '' } = Object(entry) as Record<string, unknown>
-      const field = `mistakes.${index + 1}`
-      return { code: text(`${field}.code`, code), feedback: text(`${field}.feedback`, feedback).trim() }
-    }),
-    onDeploy: flag('onDeploy'),
-    needsTravel: flag('needsTravel'),
-  }
+  const { format: _, ...lesson } = parse(lessonSchema, parseFields(bytes, file), (path, problem) => {
+    // Teachers count the entries of a list from 1.
+    const field = path.map((key) => (typeof key === 'number' ? key + 1 : key)).join('.')
+    return invalidLesson(file, `"${field}" ${problem}`)
+  })
+  return { id, ...lesson }
 }
 
 function parseFields(bytes: Uint8Array, file: string): Record<string, unknown> {
@@ -90,17 +82,16 @@ function parseFields(bytes: Uint8Array, file: string): Record<string, unknown> {
   const source = decodeFile(bytes, file)
   let value: unknown
   try {
-    value = parse(source, { logLevel: 'error' })
+    value = parseYaml(source, { logLevel: 'error' })
   } catch (error) {
     invalidLesson(file, `not valid YAML: ${messageOf(error)}`)
   }
   visit(parseDocument(source), {
-    Scalar(_, { type, value: text, range }) {
+    Scalar(_, { type, value: plain, range }) {
       if (type === 'PLAIN' && /^ +#\S/.test(source.slice(range?.[1])))
-        invalidLesson(file, `the # after "${String(text)}" starts a comment; put the text in quotes`)
+        invalidLesson(file, `the # after "${String(plain)}" starts a comment; put the text in quotes`)
     },
   })
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    invalidLesson(file, 'it must have fields such as "title: …"')
-  return value as Record<string, unknown>
+  if (!isRecord(value)) invalidLesson(file, 'it must have fields such as "title: …"')
+  return value
 }

@@ -1,10 +1,11 @@
 // Drives one avatar's actor: places it, sends it events one at a time, and applies the actions that it returns.
 import { Mutex } from 'troupe'
 import { clusterKey } from 'troupe/identity'
+import { messageOf } from '../../shared/values.ts'
 import { avatar as definition } from '../avatar/actor.ts'
 import { avatarMemoryBytesMax, avatarPath } from '../avatar/protocol.ts'
 import { withMac } from '../avatar/signing.ts'
-import { clean, fail, messageOf } from '../text.ts'
+import { clean, fail } from '../text.ts'
 import { actions, checkArguments } from '../world/actions.ts'
 import { activeVersion } from '../world/avatars.ts'
 import { classOf } from '../world/classes.ts'

@@ -1,7 +1,8 @@
 // The one authority over the world. It runs on the trusted node that hosts the store, and is rebuilt after a failover.
+import { messageOf } from '../../shared/values.ts'
 import { Database } from '../store/database.ts'
 import { store, storePath } from '../store/store.ts'
-import { fail, messageOf } from '../text.ts'
+import { fail } from '../text.ts'
 import { chargeRent } from '../world/accounts.ts'
 import { putStarterEntities } from '../world/entities.ts'
 import { hostOf } from '../world/nodes.ts'

@@ -1,8 +1,9 @@
 // Runs the scripts of NPCs and locations: one event at a time for each, outside the main thread.
 import { Mutex } from 'troupe'
+import { messageOf } from '../../shared/values.ts'
 import { isWarning } from '../avatar/arguments.ts'
 import { grader, graderOptions, graderPath } from '../course/grader.ts'
-import { clean, fail, messageOf } from '../text.ts'
+import { clean, fail } from '../text.ts'
 import { actAs, stockOf } from '../world/characters.ts'
 import { placeView } from '../world/views.ts'
 import type { AvatarEvent } from '../avatar/protocol.ts'

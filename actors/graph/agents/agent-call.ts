@@ -1,5 +1,6 @@
 // The host functions of one call to an agent. They check its grant and collect effects, which apply only on success.
 import { Fault } from 'troupe'
+import { whole } from '../../shared/schemas.ts'
 import { chatMessageLengthMax } from '../chat/chat-store.ts'
 import { shortLimits } from '../query/budget.ts'
 import { parseOperations } from '../store/operations.ts'
@@ -96,7 +97,8 @@ export class AgentCall {
       },
       timer: (delayMs: unknown) => {
         this.#require(timers, 'set timers')
-        this.timerAtMs = Date.now() + Math.max(graphAgentTimerMsMin, check.count(delayMs, 'the delay'))
+        this.timerAtMs =
+          Date.now() + Math.max(graphAgentTimerMsMin, check.parse(whole(0), delayMs, 'the delay'))
       },
     }
   }

@@ -1,5 +1,5 @@
 // Performs an agent's HTTP request. Redirects are not followed, since they could lead to a host that is not granted.
-import { messageOf } from '../validation.ts'
+import { messageOf } from '../../shared/values.ts'
 import type { AgentRequest } from './agent-call.ts'
 
 /** The largest HTTP response that a graph agent receives. */

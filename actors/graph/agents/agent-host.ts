@@ -1,8 +1,8 @@
 // Starts an agent's actor on demand and tells it when there is work.
 import { Fault } from 'troupe'
+import { messageOf } from '../../shared/values.ts'
 import { BackgroundTask } from '../background-task.ts'
 import { randomId } from '../keys/crypto.ts'
-import { messageOf } from '../validation.ts'
 import { agentActor, runners } from './agent-actor.ts'
 import type { Node, RefOf } from 'troupe'
 import type { AgentRunner } from './agent-runner.ts'

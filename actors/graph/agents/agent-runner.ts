@@ -1,7 +1,7 @@
 // Finds the work that is due for one agent, calls its module and applies the effects.
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { messageOf } from '../../shared/values.ts'
 import { isStorageError } from '../store/database.ts'
-import { messageOf } from '../validation.ts'
 import { AgentCall } from './agent-call.ts'
 import { fetchForAgent } from './agent-fetch.ts'
 import { allows, nextScheduledMs } from './manifest.ts'

@@ -1,7 +1,9 @@
 // Installs agents on this device and manages their grants.
 import { readFile } from 'node:fs/promises'
 import { Fault, Mutex } from 'troupe'
+import { record } from '../../shared/schemas.ts'
 import { GraphThread } from '../threads/graph-thread.ts'
+import { names } from '../validation.ts'
 import { AgentHost } from './agent-host.ts'
 import { AgentRunner } from './agent-runner.ts'
 import { check, nextScheduledMs, noPermissions, parseGrant, parseManifest } from './manifest.ts'
@@ -54,8 +56,11 @@ export class Agents {
     const source =
       given.module === undefined ? await readBundled(name) : { module: given.module, manifest: undefined }
     const declared = parseManifest(given.manifest ?? source.manifest)
-    const manifest = { ...declared, settings: check.object(given.settings ?? declared.settings, 'settings') }
-    if (given.module === undefined) check.names(Object.entries(manifest.settings).flat(), 'settings')
+    const manifest = {
+      ...declared,
+      settings: check.parse(record, given.settings ?? declared.settings, 'settings'),
+    }
+    if (given.module === undefined) check.parse(names, Object.entries(manifest.settings).flat(), 'settings')
     const grant = parseGrant(given.grant ?? manifest.permissions, manifest)
     const handlers = await this.#thread.sandboxes.call('load', [source.module])
     if (!handlers.includes('on_change') && !handlers.includes('on_timer'))

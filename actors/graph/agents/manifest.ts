@@ -1,7 +1,10 @@
 // An agent's manifest, and the rule that a grant never exceeds it.
 import { Cron } from 'croner'
 import { Fault } from 'troupe'
-import { Validator, messageOf } from '../validation.ts'
+import * as v from 'valibot'
+import { flag, list, object, record } from '../../shared/schemas.ts'
+import { messageOf } from '../../shared/values.ts'
+import { name, names, text, Validator } from '../validation.ts'
 
 export interface Permissions {
   /** Node types, or `*`. */
@@ -32,26 +35,30 @@ export const check: Validator = new Validator(
     }),
 )
 
-export function allows(granted: readonly string[], name: string): boolean {
-  return granted.includes('*') || granted.includes(name)
+export function allows(granted: readonly string[], wanted: string): boolean {
+  return granted.includes('*') || granted.includes(wanted)
 }
 
+const host = v.regex<string, string>(/^[\w.:[\]-]+$/, 'must be an exact name such as example.org')
+const permissionsSchema = object({
+  read: names,
+  write: names,
+  messaging: names,
+  hosts: v.nullish(list(v.pipe(name, v.toLowerCase(), host), 1_000), []),
+  timers: v.optional(flag, false),
+})
+const manifestSchema = object({
+  abi: v.optional(v.literal(1, 'must be 1')),
+  description: v.optional(text(), ''),
+  permissions: v.optional(permissionsSchema, {}),
+  schedule: v.optional(name),
+  settings: v.optional(record, () => ({})),
+})
+
 export function parseManifest(input: unknown): Manifest {
-  const {
-    abi = 1,
-    description = '',
-    permissions = {},
-    schedule,
-    settings = {},
-  } = check.object(input, 'the manifest', ['abi', 'description', 'permissions', 'schedule', 'settings'])
-  if (abi !== 1) throw check.fault('abi must be 1')
-  const manifest = {
-    description: check.text(description, 'description'),
-    permissions: parsePermissions(permissions),
-    schedule: schedule === undefined ? undefined : check.name(schedule, 'schedule'),
-    settings: check.object(settings, 'settings'),
-  }
-  if (schedule !== undefined && !manifest.permissions.timers)
+  const { description, permissions, schedule, settings } = check.parse(manifestSchema, input, 'manifest')
+  const manifest = { description, permissions, schedule, settings }
+  if (schedule !== undefined && !permissions.timers)
     throw check.fault('a schedule needs the permission timers')
   nextScheduledMs(manifest)
   return manifest
@@ -66,32 +73,11 @@ export function nextScheduledMs({ schedule }: Manifest): number | undefined {
 }
 
 export function parseGrant(input: unknown, { permissions }: Manifest): Permissions {
-  const grant = parsePermissions(input)
+  const grant = check.parse(permissionsSchema, input, 'permissions')
   for (const key of lists) {
-    const excess = grant[key].find((name) => !allows(permissions[key], name))
+    const excess = grant[key].find((wanted) => !allows(permissions[key], wanted))
     if (excess !== undefined) throw check.fault(`the manifest does not request ${key} "${excess}"`)
   }
   if (grant.timers && !permissions.timers) throw check.fault('the manifest does not request timers')
   return grant
-}
-
-function parsePermissions(input: unknown): Permissions {
-  const {
-    read,
-    write,
-    messaging,
-    hosts: givenHosts,
-    timers = false,
-  } = check.object(input, 'permissions', [...lists, 'timers'])
-  if (typeof timers !== 'boolean') throw check.fault('timers must be true or false')
-  const hosts = check.names(givenHosts, 'hosts').map((host) => host.toLowerCase())
-  if (hosts.some((host) => !/^[\w.:[\]-]+$/.test(host)))
-    throw check.fault('hosts must be exact names such as example.org')
-  return {
-    read: check.names(read, 'read'),
-    write: check.names(write, 'write'),
-    messaging: check.names(messaging, 'messaging'),
-    hosts,
-    timers,
-  }
 }

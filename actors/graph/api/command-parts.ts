@@ -1,6 +1,6 @@
 // Parameters and access levels that the graph's commands share.
 import { param } from 'troupe'
-import { isRecord } from '../validation.ts'
+import { isRecord } from '../../shared/values.ts'
 import type { AppCommand, AppCommandContext } from 'troupe'
 import type { GraphService, OpenDevice } from '../service.ts'
 

@@ -1,8 +1,8 @@
 // The GraphQL schema and its resolvers. A request stops when its fields, text or time exceed the budget.
 import { GraphQLError, buildSchema, defaultFieldResolver, execute, parse, validate } from 'graphql'
 import { Fault, Mutex } from 'troupe'
+import { isRecord, messageOf } from '../../shared/values.ts'
 import { commandLimits, tooExpensive } from '../query/budget.ts'
-import { isRecord, messageOf } from '../validation.ts'
 import type { FormattedExecutionResult, GraphQLFieldResolver, GraphQLFormattedError } from 'graphql'
 import type { Edge, GraphNode } from '../model.ts'
 import type { Paging } from '../store/graph-index.ts'

@@ -1,15 +1,19 @@
 // The messenger's encrypted records, and its mail to and from other devices.
 import { pack, unpack } from 'msgpackr'
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { list } from '../../shared/schemas.ts'
 import { decrypt, encrypt } from '../keys/crypto.ts'
 import { Validator } from '../validation.ts'
+import type { Schema } from '../../shared/schemas.ts'
 import type { Peer } from '../keys/roster.ts'
 import type { Entry, FeedLog } from '../store/feed-log.ts'
 
 /** The longest chat message, in characters. */
 export const chatMessageLengthMax = 16_384
 /** The most members of a chat. */
-export const chatMembersMax = 64
+const chatMembersMax = 64
+export const memberList: Schema<unknown[]> = list(v.unknown(), chatMembersMax)
 
 export const check: Validator = new Validator(
   (problem) =>

@@ -1,10 +1,11 @@
 // Processes received mail, and keeps every peer supplied with one-time MLS key packages.
+import { record, whole } from '../../shared/schemas.ts'
+import { messageOf } from '../../shared/values.ts'
 import { randomId } from '../keys/crypto.ts'
 import { isStorageError } from '../store/database.ts'
 import { authorOf } from '../store/feed-names.ts'
 import { parsePeer } from '../sync/protocol.ts'
-import { messageOf } from '../validation.ts'
-import { ChatStore, chatMembersMax, chatMessageLengthMax, check } from './chat-store.ts'
+import { chatMessageLengthMax, ChatStore, check, memberList } from './chat-store.ts'
 import * as mls from './mls.ts'
 import type { Peer, Roster } from '../keys/roster.ts'
 import type { FeedLog, StoredEntry } from '../store/feed-log.ts'
@@ -112,13 +113,13 @@ export class Inbox {
   async #message(from: Peer, group: Group, mail: Mail): Promise<Effect> {
     if (!group.members.some(({ id }) => id === from.id)) throw check.fault('the sender is not a member')
     const { state, text } = await mls.unprotect(group.state, mail.bytes)
-    const content = check.object(JSON.parse(text ?? 'null'), 'a message')
+    const content = check.parse(record, JSON.parse(text ?? 'null'), 'a message')
     if (content['from'] !== from.id) throw check.fault('the message has another sender')
     const message = {
       from: from.id,
       name: from.name,
       text: check.text(content['text'], 'text', chatMessageLengthMax),
-      atMs: Math.min(check.count(content['atMs'], 'atMs'), Date.now()),
+      atMs: Math.min(check.parse(whole(0), content['atMs'], 'atMs'), Date.now()),
       agent: content['agent'] === undefined ? undefined : check.name(content['agent'], 'agent'),
     }
     return () => {
@@ -128,7 +129,7 @@ export class Inbox {
   }
 
   #parseMembers(given: unknown): Peer[] {
-    const members = check.list(given, 'members', chatMembersMax).map(parsePeer)
+    const members = check.parse(memberList, given, 'members').map(parsePeer)
     // Throws for an unusable key.
     for (const { exchangeKey } of members) this.#log.keys.sharedKey(exchangeKey)
     return members

@@ -1,10 +1,10 @@
 // Direct and group chats. A new MLS state is stored in one transaction with the mail that it produced.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault, Mutex } from 'troupe'
+import { messageOf } from '../../shared/values.ts'
 import { BackgroundTask } from '../background-task.ts'
 import { randomId } from '../keys/crypto.ts'
-import { messageOf } from '../validation.ts'
-import { ChatStore, chatMembersMax, chatMessageLengthMax, check } from './chat-store.ts'
+import { chatMessageLengthMax, ChatStore, check, memberList } from './chat-store.ts'
 import type { Peer, Roster } from '../keys/roster.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { ChatMessage, Group, Mail } from './chat-store.ts'
@@ -149,7 +149,7 @@ export class Messenger {
     const { id, name } = group
     const added = peers.filter((peer) => !group.members.some((member) => member.id === peer.id))
     const members = [...group.members.filter((member) => !removed.includes(member.id)), ...added]
-    check.list(members, 'members', chatMembersMax)
+    check.parse(memberList, members, 'members')
     const invited = added.map((peer) => ({ peer, keyPackage: this.#keyPackageOf(peer) }))
     const { changeMembers } = await import('./mls.ts')
     const { state, commit, welcome } = await changeMembers(

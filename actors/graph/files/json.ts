@@ -1,6 +1,6 @@
 // Reads a JSON export, a list of rows, `{ nodes, edges }` or JSON Lines.
 import JSON5 from 'json5'
-import { isRecord, messageOf } from '../validation.ts'
+import { isRecord, messageOf } from '../../shared/values.ts'
 import { endsIn, isExactDecimal, isNamed, kindOf } from './record.ts'
 import type { Row, RowKind } from './record.ts'
 

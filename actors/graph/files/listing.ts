@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join, posix } from 'node:path'
-import { messageOf } from '../validation.ts'
+import { messageOf } from '../../shared/values.ts'
 
 export interface FileProblem {
   readonly file: string

@@ -1,7 +1,7 @@
 // Reads and writes notes with YAML front matter. The key `troupe` holds what plain Markdown cannot express.
 import { Scalar, isPair, isScalar, parseDocument, stringify, visit } from 'yaml'
+import { isRecord, messageOf } from '../../shared/values.ts'
 import { defaultTitle } from '../store/node-state.ts'
-import { isRecord, messageOf } from '../validation.ts'
 import { pageTitle, readPageProperties } from './logseq.ts'
 import { isAmbiguousNumber, operationsOf } from './record.ts'
 import type { ExportedNode, Row } from './record.ts'

@@ -1,6 +1,6 @@
 // The form in which all file formats exchange nodes and edges.
+import { isRecord } from '../../shared/values.ts'
 import { parseOperations } from '../store/operations.ts'
-import { isRecord } from '../validation.ts'
 import type { Edge, EdgeOperation, NodeContent, PutOperation } from '../model.ts'
 
 export interface ExportedNode extends NodeContent {

@@ -1,8 +1,8 @@
 // Reports the paths that change in a folder. On Linux it watches each folder, since a recursive watch takes one per file.
 import { watch } from 'node:fs'
 import { join, posix, sep } from 'node:path'
+import { messageOf } from '../../shared/values.ts'
 import { isSkipped } from '../files/listing.ts'
-import { messageOf } from '../validation.ts'
 import type { FSWatcher } from 'node:fs'
 
 const recursive = process.platform !== 'linux'

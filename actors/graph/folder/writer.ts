@@ -1,10 +1,10 @@
 // Writes the documents that have changed to their files in a linked folder. It overwrites only content that was read.
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { messageOf } from '../../shared/values.ts'
 import { sourceOf } from '../files/node-file.ts'
 import { bytesOf, contentHash } from '../files/source-file.ts'
 import { isStorageError } from '../store/database.ts'
 import { getField, modifiedField } from '../store/node-state.ts'
-import { messageOf } from '../validation.ts'
 import { changedMeanwhile, nameTaken, originOf, renameAdvice } from './disk.ts'
 import { largeFileBytes } from './large-files.ts'
 import { FileMover } from './mover.ts'

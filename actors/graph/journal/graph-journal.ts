@@ -1,8 +1,8 @@
 // Restores a graph folder from the journal, and copies every later change to the journal in the background.
 // Writes are committed locally first, so they do not depend on the journal being available.
 import { Fault, withRetry } from 'troupe'
+import { messageOf } from '../../shared/values.ts'
 import { BackgroundTask } from '../background-task.ts'
-import { messageOf } from '../validation.ts'
 import { whileRestoring } from './catalog.ts'
 import { journalChunks } from './journal-chunks.ts'
 import { JournalReplica } from './journal-replica.ts'

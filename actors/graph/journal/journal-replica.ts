@@ -2,10 +2,10 @@
 // All nodes apply the graph entries of all batches. Mail and records belong to one slot and only its holder applies them.
 import { pack, unpack } from 'msgpackr'
 import { Fault } from 'troupe'
+import { messageOf } from '../../shared/values.ts'
 import { deriveKey, encrypt, randomId, tryDecrypt } from '../keys/crypto.ts'
 import { isStorageError } from '../store/database.ts'
 import { isGraphFeed } from '../store/feed-names.ts'
-import { messageOf } from '../validation.ts'
 import { segmentActor } from './entities.ts'
 import type { Node } from 'troupe'
 import type { RosterState } from '../keys/roster.ts'

@@ -3,7 +3,7 @@ import { randomBytes, scrypt } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault, replaceFile } from 'troupe'
-import { messageOf } from '../validation.ts'
+import { messageOf } from '../../shared/values.ts'
 import { deriveKey, encrypt, toBytes, toText, tryDecrypt } from './crypto.ts'
 
 /** The shortest passphrase of a graph, in characters. */

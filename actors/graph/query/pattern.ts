@@ -1,7 +1,11 @@
 // Validates a query and resolves its variables.
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { flag, list, matching, object, whole } from '../../shared/schemas.ts'
+import { isRecord } from '../../shared/values.ts'
 import { fold } from '../markup.ts'
-import { Validator } from '../validation.ts'
+import { name as graphName, Validator } from '../validation.ts'
+import type { Schema } from '../../shared/schemas.ts'
 
 /** The most patterns, filters, columns or sort keys of a graph query. */
 const graphQueryTermsMax = 16
@@ -57,13 +61,50 @@ export interface Output {
   readonly aggregate?: { readonly name: string; readonly isDistinct: boolean }
 }
 
-const queryKeys = ['match', 'where', 'select', 'order', 'distinct', 'limit', 'offset']
-const linkKeys = ['from', 'to', 'type', 'as', 'hops', 'undirected', 'shortest', 'absent', 'optional']
-const outerLinkKeys = ['from', 'to', 'type', 'as', 'undirected', 'absent', 'optional', 'where']
 const operators = ['=', '!=', '<', '<=', '>', '>=', 'in', 'contains', 'startsWith', 'exists']
 const nodeColumns = new Set(['id', 'type', 'title', 'text', 'version', 'tags', 'properties', 'attachments'])
 const edgeColumns = new Set(['type', 'properties'])
 const anyLength = [0, Number.MAX_SAFE_INTEGER] as const
+
+const terms = <T>(item: Schema<T>) => v.nullish(list(item, graphQueryTermsMax), [])
+const variableName = matching(/^\p{L}[\p{L}\d_]{0,63}$/u, 'must be the name of a variable, such as "a"')
+const filterSchema = list(v.unknown(), 3)
+const operand = v.optional(v.unknown())
+const hopCount = whole(0, graphQueryHopsMax)
+const nodePattern = object({ node: variableName, id: operand, type: operand, tag: operand })
+const edgeFields = {
+  from: variableName,
+  to: variableName,
+  type: v.optional(graphName),
+  as: v.optional(variableName),
+  undirected: v.optional(flag, false),
+  absent: v.optional(flag, false),
+  optional: v.optional(flag, false),
+}
+const outerPattern = object({ ...edgeFields, where: terms(filterSchema) })
+const edgePattern = object({
+  ...edgeFields,
+  hops: v.optional(
+    v.pipe(
+      v.strictTuple([hopCount, hopCount], 'must be a minimum and a maximum'),
+      v.check(([min, max]) => min <= max, 'must begin with the minimum'),
+    ),
+  ),
+  shortest: v.optional(variableName),
+})
+const patternSchema = v.lazy((given) => {
+  if (isRecord(given) && (given['absent'] === true || given['optional'] === true)) return outerPattern
+  return isRecord(given) && 'node' in given ? nodePattern : edgePattern
+})
+const querySchema = object({
+  match: terms(patternSchema),
+  where: terms(filterSchema),
+  select: terms(graphName),
+  order: terms(graphName),
+  distinct: operand,
+  limit: v.nullish(whole(0, graphQueryRowsMax), 100),
+  offset: v.nullish(whole(0), 0),
+})
 
 export const check: Validator = new Validator(
   (problem) =>
@@ -93,30 +134,28 @@ export class Pattern {
   readonly #variables = new Map<string, NodeVariable | Link>()
 
   constructor(input: unknown, types: readonly string[] | undefined) {
-    const query = check.object(input, 'the query', queryKeys)
-    const list = (key: string): unknown[] => check.list(query[key] ?? [], key, graphQueryTermsMax)
-    const patterns = list('match').map((pattern) => check.object(pattern, 'a pattern'))
-    const outer = patterns.filter(isOuter)
-    for (const pattern of patterns) if (!outer.includes(pattern)) this.#match(pattern)
+    const query = check.parse(querySchema, input, 'query')
+    const outer = query.match.filter((pattern) => 'where' in pattern)
+    for (const pattern of query.match) if (!('where' in pattern)) this.#match(pattern)
     if (this.nodes.length === 0)
       throw check.fault(
         `match needs at least one pattern${outer.length > 0 ? ' that is neither absent nor optional' : ''}`,
       )
-    for (const pattern of outer)
-      this.#matchOuter(check.object(pattern, 'an absent or optional edge', outerLinkKeys))
-    for (const given of list('where')) {
-      const filter = this.#filter(check.list(given, 'a filter', 3))
+    for (const pattern of outer) this.#matchOuter(pattern)
+    for (const given of query.where) {
+      const filter = this.#filter(given)
       if (this.#usesOuterVariable(filter)) this.outerFilters.push(filter)
       else this.filters.push(filter)
     }
     const selected =
-      list('select').length > 0
-        ? check.names(list('select'), 'select')
+      query.select.length > 0
+        ? query.select
         : [...this.#variables.keys()].filter((name) => this.#variables.get(name)?.kind !== 'edge')
     this.select = selected.map((name) => this.#output(name))
-    this.order = check
-      .names(list('order'), 'order')
-      .map((name) => ({ output: this.#output(name.replace(/^-/, '')), isDescending: name.startsWith('-') }))
+    this.order = query.order.map((name) => ({
+      output: this.#output(name.replace(/^-/, '')),
+      isDescending: name.startsWith('-'),
+    }))
     this.isGrouped =
       this.select.some(({ aggregate }) => aggregate) || this.order.some(({ output }) => output.aggregate)
     for (const { output } of this.order) {
@@ -124,32 +163,30 @@ export class Pattern {
       if (this.isGrouped && output.aggregate === undefined && !selected.includes(output.name))
         throw check.fault(`groups can be ordered by "${output.name}" only if it is selected`)
     }
-    this.isDistinct = query['distinct'] === true
-    this.limit = check.count(query['limit'] ?? 100, 'limit', graphQueryRowsMax)
-    this.offset = check.count(query['offset'] ?? 0, 'offset')
+    this.isDistinct = query.distinct === true
+    this.limit = query.limit
+    this.offset = query.offset
     this.types = types === undefined ? null : JSON.stringify(types)
   }
 
-  #match(pattern: Record<string, unknown>): void {
-    if (!('node' in pattern))
-      return void this.links.push(this.#link(check.object(pattern, 'an edge pattern', linkKeys), this.nodes))
-    const { node, id, type, tag } = check.object(pattern, 'a node pattern', ['node', 'id', 'type', 'tag'])
+  #match(pattern: v.InferOutput<typeof nodePattern | typeof edgePattern>): void {
+    if (!('node' in pattern)) return void this.links.push(this.#link(pattern, this.nodes))
+    const { node, id, type, tag } = pattern
     this.#node(node, this.nodes)
     if (id !== undefined) this.filters.push(this.#filter([node, '=', id]))
-    if (type !== undefined) this.filters.push(this.#filter([`${String(node)}.type`, '=', type]))
-    if (tag !== undefined) this.filters.push(this.#filter([`${String(node)}.tags`, '=', tag]))
+    if (type !== undefined) this.filters.push(this.#filter([`${node}.type`, '=', type]))
+    if (tag !== undefined) this.filters.push(this.#filter([`${node}.tags`, '=', tag]))
   }
 
-  #matchOuter(pattern: Record<string, unknown>): void {
-    const kind = pattern['absent'] === true ? 'absent' : 'optional'
+  #matchOuter(pattern: v.InferOutput<typeof outerPattern>): void {
+    if (pattern.absent && pattern.optional) throw check.fault('an edge is either absent or optional')
+    const kind = pattern.absent ? 'absent' : 'optional'
     const newEnds: NodeVariable[] = []
     const link = this.#link(pattern, newEnds)
     if (newEnds.includes(link.from) && newEnds.includes(link.to))
       throw check.fault(`one end of an ${kind} edge must be a node of another pattern`)
     const [newEnd] = newEnds
-    const filters = check
-      .list(pattern['where'] ?? [], 'where', graphQueryTermsMax)
-      .map((filter) => this.#filter(check.list(filter, 'a filter', 3)))
+    const filters = pattern.where.map((filter) => this.#filter(filter))
     this.outerLinks.push({ kind, link, newEnd, filters })
     if (kind === 'optional') return
     // What is absent has no fields outside of its own pattern.
@@ -166,32 +203,28 @@ export class Pattern {
 
   /** Adds the ends that are new to `nodes`. */
   #link(
-    { from, to, type, as, hops, undirected = false, shortest }: Record<string, unknown>,
+    { from, to, type, as, hops, undirected, shortest }: v.InferOutput<typeof edgePattern>,
     nodes: NodeVariable[],
   ): Link {
-    if (typeof undirected !== 'boolean') throw check.fault('undirected must be true or false')
-    if (shortest !== undefined && typeof shortest !== 'string')
-      throw check.fault('shortest must name a variable for the path, such as "p"')
     const plainKind = hops === undefined ? 'edge' : 'walk'
     const link: Link = {
       kind: shortest === undefined ? plainKind : 'path',
       table: `e${this.links.length + this.outerLinks.length}`,
       from: this.#node(from, nodes),
       to: this.#node(to, nodes),
-      type: type === undefined ? null : check.name(type, 'type'),
-      hops: hops === undefined ? anyLength : parseHops(hops),
+      type: type ?? null,
+      hops: hops ?? anyLength,
       isUndirected: undirected,
     }
-    if (as === undefined && shortest === undefined) return link
+    const name = as ?? shortest
+    if (name === undefined) return link
     if (as !== undefined && link.kind !== 'edge') throw check.fault('"as" needs a single edge')
-    const name = variableName(as ?? shortest)
     if (this.#variables.has(name)) throw check.fault(`the variable "${name}" is already in use`)
     this.#variables.set(name, link)
     return link
   }
 
-  #node(given: unknown, nodes: NodeVariable[]): NodeVariable {
-    const name = variableName(given)
+  #node(name: string, nodes: NodeVariable[]): NodeVariable {
     const known = this.#variables.get(name)
     if (known?.kind === 'node') return known
     if (known !== undefined) throw check.fault(`"${name}" is an edge or a path, not a node`)
@@ -213,11 +246,12 @@ export class Pattern {
   }
 
   #operand(operator: string, value: unknown): Filter['value'] {
-    if (operator === 'in') return JSON.stringify(check.list(value, 'the value of "in"', 1_000).map(scalar))
+    if (operator === 'in')
+      return JSON.stringify(check.parse(list(v.unknown(), 1_000), value, 'the value of "in"').map(scalar))
     if (typeof value !== 'object' || value === null) return scalar(value)
-    const { field } = check.object(value, 'a reference', ['field'])
+    const { field } = check.parse(object({ field: graphName }), value, 'reference')
     if (/\w/.test(operator)) throw check.fault(`${operator} needs a constant`)
-    return comparable(this.#field(check.name(field, 'field')))
+    return comparable(this.#field(field))
   }
 
   #output(name: string): Output {
@@ -257,27 +291,9 @@ export function isTerm({ variable, column }: Field): boolean {
   return variable.kind === 'node' && (column === undefined || column === 'tags')
 }
 
-function isOuter({ absent = false, optional = false }: Record<string, unknown>): boolean {
-  if (typeof absent !== 'boolean' || typeof optional !== 'boolean')
-    throw check.fault('absent and optional must be true or false')
-  if (absent && optional) throw check.fault('an edge is either absent or optional')
-  return absent || optional
-}
-
 function comparable(field: Field): Field {
   if (field.column !== 'nodes') return field
   throw check.fault('a path can only be selected; to compare, order or aggregate, use its field "length"')
-}
-
-function variableName(name: unknown): string {
-  if (typeof name === 'string' && /^\p{L}[\p{L}\d_]{0,63}$/u.test(name)) return name
-  throw check.fault('a pattern needs "node", or "from" and "to", with variable names such as "a"')
-}
-
-function parseHops(hops: unknown): [number, number] {
-  const [min, max] = check.list(hops, 'hops', 2)
-  const upper = check.count(max, 'the maximum of hops', graphQueryHopsMax)
-  return [check.count(min, 'the minimum of hops', upper), upper]
 }
 
 function foldTags(value: unknown): unknown {

@@ -1,6 +1,8 @@
 // Validates update operations.
 import { Fault } from 'troupe'
-import { Validator } from '../validation.ts'
+import * as v from 'valibot'
+import { list, matching, object, record, table, variantOf, whole } from '../../shared/schemas.ts'
+import { name, names, text, Validator } from '../validation.ts'
 import type { Operation } from '../model.ts'
 
 /** The most operations in one graph update. */
@@ -12,20 +14,51 @@ const graphPropertiesLengthMax = 262_144
 /** The deepest nesting of a graph property. */
 const graphPropertyDepthMax = 32
 
-const putFields = [
-  'op',
-  'id',
-  'type',
-  'title',
-  'text',
-  'tags',
-  'addTags',
-  'removeTags',
-  'properties',
-  'attachments',
-  'base',
-  'ifVersion',
-]
+const properties = v.pipe(
+  record,
+  v.check(
+    (given) => v.is(names, Object.keys(given)),
+    'must have at most 1000 names, none of them empty, too long or with control characters',
+  ),
+  v.check((given) => isShallow(given, 0), `must not be nested deeper than ${graphPropertyDepthMax} levels`),
+  v.check(
+    (given) => JSON.stringify(given).length <= graphPropertiesLengthMax,
+    `must have at most ${graphPropertiesLengthMax} characters of JSON`,
+  ),
+)
+const attachment = object({
+  hash: matching(/^[\da-f]{64}$/, 'must be a SHA-256 in hexadecimal'),
+  size: whole(0),
+})
+const put = variantOf({
+  op: v.literal('put'),
+  id: name,
+  type: v.optional(name),
+  title: v.optional(text()),
+  text: v.optional(text(graphTextLengthMax)),
+  tags: names,
+  addTags: names,
+  removeTags: names,
+  properties: v.optional(properties),
+  attachments: v.optional(table(name, v.nullable(attachment))),
+  base: v.optional(whole(0)),
+  ifVersion: v.optional(whole(0)),
+})
+const edge = variantOf({
+  op: v.picklist(['link', 'unlink']),
+  from: name,
+  type: v.pipe(
+    name,
+    v.notValue('wikilink', 'cannot be wikilink: such edges follow the text, so edit the text'),
+  ),
+  to: name,
+  properties: v.optional(properties),
+})
+const removal = variantOf({ op: v.literal('delete'), id: name })
+const operations = list(
+  v.pipe(record, v.variant('op', [put, edge, removal], 'must be put, delete, link or unlink')),
+  graphOperationsMax,
+)
 
 const check = new Validator(
   (problem) =>
@@ -35,61 +68,15 @@ const check = new Validator(
 )
 
 export function parseOperations(input: unknown): Operation[] {
-  for (const item of check.list(input, 'operations', graphOperationsMax)) {
-    const { op } = check.object(item, 'an operation')
-    if (op === 'put') checkPut(check.object(item, op, putFields))
-    else if (op === 'delete') check.name(check.object(item, op, ['op', 'id'])['id'], 'id')
-    else if (op === 'link' || op === 'unlink')
-      checkEdge(check.object(item, op, ['op', 'from', 'type', 'to', 'properties']))
-    else throw check.fault('op must be put, delete, link or unlink')
-  }
+  check.parse(operations, input, 'operations')
   return input as Operation[]
 }
 
-function checkPut(put: Record<string, unknown>): void {
-  const {
-    id,
-    type = 'note',
-    title = '',
-    text = '',
-    properties = {},
-    attachments = {},
-    base = 0,
-    ifVersion = 0,
-  } = put
-  check.name(id, 'id')
-  check.name(type, 'type')
-  check.text(title, 'title')
-  check.text(text, 'text', graphTextLengthMax)
-  check.count(base, 'base')
-  check.count(ifVersion, 'ifVersion')
-  for (const key of ['tags', 'addTags', 'removeTags']) check.names(put[key], key)
-  checkProperties(properties)
-  for (const [name, attachment] of Object.entries(check.object(attachments, 'attachments'))) {
-    check.name(name, 'an attachment name')
-    if (attachment === null) continue
-    const { hash, size } = check.object(attachment, 'an attachment', ['hash', 'size'])
-    check.count(size, 'size')
-    if (!/^[\da-f]{64}$/.test(check.text(hash, 'hash')))
-      throw check.fault('hash must be a SHA-256 in hexadecimal')
-  }
-}
-
-function checkEdge(edge: Record<string, unknown>): void {
-  for (const key of ['from', 'type', 'to']) check.name(edge[key], key)
-  if (edge['type'] === 'wikilink') throw check.fault('wikilink edges follow the text; edit the text instead')
-  if (edge['properties'] !== undefined) checkProperties(edge['properties'])
-}
-
-function checkProperties(properties: unknown): void {
-  check.names(Object.keys(check.object(properties, 'properties')), 'the property names')
-  checkDepth(properties, 0)
-  check.text(JSON.stringify(properties), 'the JSON of properties', graphPropertiesLengthMax)
-}
-
-function checkDepth(value: unknown, depth: number): void {
-  if (depth > graphPropertyDepthMax)
-    throw check.fault(`a property is nested deeper than ${graphPropertyDepthMax} levels`)
-  if (typeof value === 'object' && value !== null)
-    for (const item of Object.values(value)) checkDepth(item, depth + 1)
+function isShallow(value: unknown, depth: number): boolean {
+  if (depth > graphPropertyDepthMax) return false
+  return (
+    typeof value !== 'object' ||
+    value === null ||
+    Object.values(value).every((item) => isShallow(item, depth + 1))
+  )
 }

@@ -1,5 +1,5 @@
 // Keeps a session with every reachable device, contact and relay. It opens no port until there is a use for one.
-import { messageOf } from '../validation.ts'
+import { messageOf } from '../../shared/values.ts'
 import { Session } from './session.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Network } from './network.ts'

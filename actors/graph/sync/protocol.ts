@@ -1,8 +1,10 @@
 // The frames of the sync protocol, and their validation.
 import { unpack } from 'msgpackr'
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { choice, list, matching, whole } from '../../shared/schemas.ts'
 import { isFeedName } from '../store/feed-names.ts'
-import { Validator } from '../validation.ts'
+import { name, names, text, Validator } from '../validation.ts'
 import type { ChunkRequest, ChunkResponse } from '../attachments/chunk-store.ts'
 import type { Peer } from '../keys/roster.ts'
 import type { Entry } from '../store/feed-log.ts'
@@ -67,104 +69,63 @@ const check = new Validator(
     }),
 )
 
-export function parseFrame(bytes: Uint8Array): Frame {
-  const frame = check.object(unpack(bytes), 'a frame')
-  const { kind } = frame
-  switch (kind) {
-    case 'ack':
-      return { kind }
-    case 'want':
-      return {
-        kind,
-        heads: check.list(frame['heads'], 'heads', graphFeedsMax).map(parseHead),
-        token: check.text(frame['token'], 'token'),
-        mergesWords: frame['mergesWords'] === true,
-        hasChunks: frame['hasChunks'] === true,
-      }
-    case 'chunk-request': {
-      const op = (['has', 'get', 'put', 'drop'] as const).find((known) => known === frame['op'])
-      if (op === undefined) throw check.fault('the request for a chunk is unknown')
-      return {
-        kind,
-        op,
-        name: parseKey(frame['name']),
-        box: frame['box'] ? parseBytes(frame['box']) : undefined,
-      }
-    }
-    case 'chunk-response':
-      return {
-        kind,
-        isStored: frame['isStored'] === true,
-        box: frame['box'] ? parseBytes(frame['box']) : undefined,
-      }
-    case 'entries':
-      return {
-        kind,
-        entries: check.list(frame['entries'], 'entries', graphFrameEntriesMax).map(parseEntry),
-        ...(frame['hasMore'] === true && { hasMore: true }),
-      }
-    case 'presence':
-      return { kind, online: check.names(frame['online'], 'online') }
-    case 'problem':
-      return { kind, message: check.name(frame['message'], 'message') }
-    case 'pair':
-      return { kind, to: parseKey(frame['to']), box: parseBytes(frame['box']) }
-    default:
-      throw check.fault('the kind of frame is unknown')
-  }
+const key = matching(/^[\da-f]{64}$/, 'must be a public key')
+const bytes = v.instance(Uint8Array, 'must be bytes')
+const box = v.optional(
+  v.pipe(
+    v.nullable(bytes),
+    v.transform((given) => given ?? undefined),
+  ),
+  null,
+)
+const isTrue = v.optional(v.fallback(v.boolean(), false), false)
+const feed = v.custom<string>(
+  (given) => typeof given === 'string' && isFeedName(given),
+  'must be the name of a feed',
+)
+const entry = v.object({
+  feed,
+  sequence: whole(0),
+  keyId: name,
+  body: v.pipe(bytes, v.maxLength(graphEntryBytesMax, `must have at most ${graphEntryBytesMax} bytes`)),
+  signature: bytes,
+})
+// A later release may add fields, so unknown ones are dropped and not refused.
+const frameSchema = v.variant(
+  'kind',
+  [
+    v.object({ kind: v.literal('ack') }),
+    v.object({
+      kind: v.literal('want'),
+      heads: list(v.strictTuple([feed, whole(0)], 'must be a feed and a sequence number'), graphFeedsMax),
+      token: text(),
+      mergesWords: isTrue,
+      hasChunks: isTrue,
+    }),
+    v.object({ kind: v.literal('chunk-request'), op: choice(['has', 'get', 'put', 'drop']), name: key, box }),
+    v.object({ kind: v.literal('chunk-response'), isStored: isTrue, box }),
+    v.object({ kind: v.literal('entries'), entries: list(entry, graphFrameEntriesMax), hasMore: isTrue }),
+    v.object({ kind: v.literal('presence'), online: names }),
+    v.object({ kind: v.literal('problem'), message: name }),
+    v.object({ kind: v.literal('pair'), to: key, box: bytes }),
+  ],
+  'is unknown',
+)
+const peer = v.object({ id: key, name, exchangeKey: key, addresses: names })
+const introduction = v.object({ peer, seniority: list(key, graphFeedsMax), hasMembers: isTrue })
+
+export function parseFrame(packed: Uint8Array): Frame {
+  return check.parse(frameSchema, unpack(packed), 'frame')
 }
 
 export function parsePeer(value: unknown): Peer {
-  const { id, name, exchangeKey, addresses } = check.object(value, 'a peer')
-  return {
-    id: parseKey(id),
-    name: check.name(name, 'name'),
-    exchangeKey: parseKey(exchangeKey),
-    addresses: check.names(addresses, 'addresses'),
-  }
+  return check.parse(peer, value, 'peer')
 }
 
 export function parseSigned(value: unknown): { body: Uint8Array; signature: Uint8Array } {
-  const { body, signature } = check.object(value, 'a pairing message')
-  return { body: parseBytes(body), signature: parseBytes(signature) }
+  return check.parse(v.object({ body: bytes, signature: bytes }), value, 'pairing')
 }
 
 export function parseIntroduction(value: unknown): Introduction {
-  const { peer, seniority, hasMembers } = check.object(value, 'an introduction')
-  return {
-    peer: parsePeer(peer),
-    seniority: check.list(seniority, 'seniority', graphFeedsMax).map(parseKey),
-    hasMembers: hasMembers === true,
-  }
-}
-
-function parseHead(head: unknown): [string, number] {
-  const [feed, sequence] = check.list(head, 'a head', 2)
-  if (typeof feed !== 'string' || !isFeedName(feed)) throw check.fault('a feed name is malformed')
-  return [feed, check.count(sequence, 'sequence')]
-}
-
-function parseEntry(value: unknown): Entry {
-  const entry = check.object(value, 'an entry')
-  const [feed, sequence] = parseHead([entry['feed'], entry['sequence']])
-  const body = parseBytes(entry['body'])
-  if (body.length > graphEntryBytesMax)
-    throw check.fault(`an entry has more than ${graphEntryBytesMax} bytes`)
-  return {
-    feed,
-    sequence,
-    keyId: check.name(entry['keyId'], 'keyId'),
-    body,
-    signature: parseBytes(entry['signature']),
-  }
-}
-
-function parseKey(value: unknown): string {
-  if (typeof value === 'string' && /^[\da-f]{64}$/.test(value)) return value
-  throw check.fault('a public key is malformed')
-}
-
-function parseBytes(value: unknown): Uint8Array {
-  if (value instanceof Uint8Array) return value
-  throw check.fault('bytes were expected')
+  return check.parse(introduction, value, 'introduction')
 }

@@ -1,9 +1,9 @@
 // Decides which feeds each peer may read and write, and stores what arrives.
 import { EventEmitter } from 'node:events'
+import { messageOf } from '../../shared/values.ts'
 import { BackgroundTask } from '../background-task.ts'
 import { isStorageError } from '../store/database.ts'
 import { baseOf, graphFeed, isGraphFeed } from '../store/feed-names.ts'
-import { messageOf } from '../validation.ts'
 import { Connections } from './connections.ts'
 import { Pairing } from './pairing.ts'
 import { Relay } from './relay.ts'

@@ -1,7 +1,7 @@
 // What a user can declare about the tables of an import, so that the importer need not guess it.
 import { basename, extname } from 'node:path'
 import { Fault } from 'troupe'
-import { isRecord } from '../validation.ts'
+import { isRecord } from '../../shared/values.ts'
 
 /** They apply to every table of the import. */
 export interface TableDeclarations {

@@ -2,11 +2,11 @@
 // sorted by their source, so that each node's document is written once, and memory does not grow with the table.
 import { readFileSync } from 'node:fs'
 import { basename, extname } from 'node:path'
+import { isRecord, messageOf } from '../../shared/values.ts'
 import { digestOf } from '../files/edge-rows.ts'
 import { readJson, readJsonLines, readJsonRows } from '../files/json.ts'
 import { operationsOf, withoutFence } from '../files/record.ts'
 import { Database, connect, isStorageError } from '../store/database.ts'
-import { isRecord, messageOf } from '../validation.ts'
 import { readCsv } from './csv-reader.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import type { CsvHeader } from './csv-reader.ts'

@@ -1,6 +1,6 @@
 // What the graph's threads exchange.
 import { Fault } from 'troupe'
-import { messageOf } from '../validation.ts'
+import { messageOf } from '../../shared/values.ts'
 import type { MessagePort } from 'node:worker_threads'
 
 export interface ThreadData {

@@ -1,7 +1,7 @@
 // Sends alerts once each, and backs off from a target that fails.
 import { Fault } from 'troupe'
 import { sendAlert } from '../../shared/alerts/send.ts'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { AlertTarget } from '../../shared/alerts/targets.ts'
 import type { Service } from '../service.ts'

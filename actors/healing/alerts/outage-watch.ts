@@ -1,6 +1,6 @@
 // Sends an alert when a node or the healing loop cannot work or record. It uses no actor, quorum or database.
 import { randomUUID } from 'node:crypto'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { AlertSender, alertmanagerRefreshMs } from './alert-sender.ts'
 import { isSilenced } from './silences.ts'
 import { keyOf } from '../finding.ts'

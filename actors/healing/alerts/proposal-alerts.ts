@@ -1,7 +1,7 @@
 // Tells the alert targets that a member's proposal needs votes, and later what has come of it.
 import { hash } from 'node:crypto'
 import { governance } from 'troupe/governance'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { AlertSender, alertmanagerRefreshMs } from './alert-sender.ts'
 import type { ProposalSummary } from 'troupe/governance'
 import type { Alert } from '../../shared/alerts/send.ts'

@@ -1,5 +1,5 @@
 // The loop stage that collects the monitors' reports, has the worker analyze them, and averages the forecast models.
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { GuardLeases } from '../execute/guard-leases.ts'
 import { monitor } from '../monitor/monitor.ts'
 import { stagePath } from '../service.ts'

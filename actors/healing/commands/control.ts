@@ -1,7 +1,8 @@
 // Commands that switch the loop and request actions.
 import { Fault, defineCommand, param } from 'troupe'
+import { record } from '../../shared/schemas.ts'
+import { parseSetting, settingInvalid } from '../../shared/settings.ts'
 import { healingBudgetMax, modes } from '../config.ts'
-import { Fields, settingInvalid } from '../../shared/fields.ts'
 import { newIncident } from '../incident.ts'
 import { optionOf } from '../plan/options.ts'
 import { planRequest } from '../plan/policy.ts'
@@ -104,7 +105,7 @@ async function request({ app, caller }: Context, name: string, given: unknown): 
   const { state: service, config } = app
   if (JSON.stringify(given).length > actionArgsLengthMax)
     throw settingInvalid('args', `they have more than ${actionArgsLengthMax} characters`)
-  const args = new Fields(name, { args: given }).table('args', (table, key) => table.raw(key))
+  const args = parseSetting(`${name}.args`, record, given ?? {})
   const option = optionOf(config, service.action(name), { args })
   if ((await service.store.view()).mode === 'off')
     throw new Fault('healing-off', `Cannot run "${name}": healing is off`, {

@@ -1,7 +1,7 @@
 // Scores the points of a CSV file in time order and formats them in file order.
 import { createReadStream } from 'node:fs'
 import { AnomalyDetector } from '../analyze/detector.ts'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { writeCsv } from '../../shared/text/write-csv.ts'
 import { readSeries, seriesInvalid } from './series-file.ts'
 import type { CliContext } from 'troupe'

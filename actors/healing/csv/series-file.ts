@@ -1,6 +1,6 @@
 // Reads a time series from CSV, detecting its separator, header and number and date formats.
 import { Fault } from 'troupe'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { fromDayNumbers, parseNumber, parseTime } from '../../shared/text/cells.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import { announcedDelimiter, parseRows, tableEnd } from '../../shared/text/csv.ts'

@@ -1,11 +1,20 @@
 // Actions on actors: restart, respawn, move, isolate, suspend and resize.
-import { Fields } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { flag, whole } from '../../shared/schemas.ts'
+import { argsOf, text } from '../../shared/settings.ts'
 import { actionFailed } from './action.ts'
 import { setAside } from './set-aside.ts'
 import { moveConsent, unlessDeclared } from '../plan/consent.ts'
 import type { ActorStatistics, Definition, Node, PoolStatus, RootOptions } from 'troupe'
-import type { Args } from '../finding.ts'
 import type { Action, Loop } from './action.ts'
+
+/** False is left out, so that equal requests have equal arguments. */
+const consent = v.optional(
+  v.pipe(
+    v.nullish(flag),
+    v.transform((isGiven) => (isGiven === true ? true : undefined)),
+  ),
+)
 
 interface Target {
   readonly actor: string
@@ -21,7 +30,7 @@ const restart = (loop: Loop): Action<Target, { node: string; restarts: number }>
   cost: 0.2,
   isIdempotent: true,
   isDestructive: true,
-  parse: parseTarget,
+  parse: argsOf({ actor: text }),
   describe: ({ actor }) => `Restart ${actor}`,
   suggest({ kind, actor }) {
     if (actor === undefined) return undefined
@@ -51,14 +60,7 @@ const move: Action<Move & { to: string }, string> = {
   risk: 'low',
   cost: 0.3,
   isIdempotent: true,
-  parse(args) {
-    const fields = new Fields('args', args, ['actor', 'to', 'keepsTasks'])
-    return {
-      actor: fields.text('actor'),
-      to: fields.text('to'),
-      keepsTasks: fields.flag('keepsTasks') || undefined,
-    }
-  },
+  parse: argsOf({ actor: text, to: text, keepsTasks: consent }),
   describe: ({ actor, to }) => `Move ${actor} to ${to}`,
   suggest({ kind, actor, node }, { targets }) {
     const to = targets.find((name) => name !== node)
@@ -75,14 +77,7 @@ const isolate: Action<Move & { thread: number }, number> = {
   risk: 'low',
   cost: 0.1,
   isIdempotent: true,
-  parse(args) {
-    const fields = new Fields('args', args, ['actor', 'thread', 'keepsTasks'])
-    return {
-      actor: fields.text('actor'),
-      thread: fields.integer('thread', 1, 63),
-      keepsTasks: fields.flag('keepsTasks') || undefined,
-    }
-  },
+  parse: argsOf({ actor: text, thread: whole(1, 63), keepsTasks: consent }),
   describe: ({ actor, thread }) => `Isolate ${actor} on thread ${thread}`,
   suggest({ kind, actor }) {
     if (kind !== 'cpu-hog' || actor?.freeThread === undefined) return undefined
@@ -98,7 +93,7 @@ const suspend: Action<Target> = {
   risk: 'high',
   cost: 0.9,
   isIdempotent: true,
-  parse: parseTarget,
+  parse: argsOf({ actor: text }),
   describe: ({ actor }) => `Suspend ${actor} until an operator resumes it`,
   suggest({ kind, actor }) {
     if (kind === 'backlog' && actor?.mainSender !== undefined) return { args: { actor: actor.mainSender } }
@@ -119,7 +114,7 @@ function respawn({ app: { node } }: Loop): Action<Target> {
     risk: 'low',
     cost: 0.1,
     isIdempotent: true,
-    parse: parseTarget,
+    parse: argsOf({ actor: text }),
     describe: ({ actor }) => `Start ${actor} again`,
     suggest: ({ kind, subject }) =>
       kind === 'actor-down' && declarationOf(subject) !== undefined
@@ -155,10 +150,7 @@ function resize({ app, store }: Loop): Action<Target & { size: number }, { size:
     isIdempotent: true,
     isCumulative: true,
     raisesThroughput: true,
-    parse(args) {
-      const fields = new Fields('args', args, ['actor', 'size'])
-      return { actor: fields.text('actor'), size: fields.integer('size', 1, app.config.poolSizeMax) }
-    },
+    parse: (args) => argsOf({ actor: text, size: whole(1, app.config.poolSizeMax) })(args),
     describe: ({ actor, size }) => `Resize the pool ${actor} to ${size}`,
     async prepare({ args }) {
       const { size } = (await app.ref(args.actor).ask('poolStatus')) as PoolStatus
@@ -176,10 +168,6 @@ export function addActorActions(loop: Loop): void {
   loop.addAction(isolate)
   loop.addAction(suspend)
   loop.addAction(resize(loop))
-}
-
-function parseTarget(args: Args): Target {
-  return { actor: new Fields('args', args, ['actor']).text('actor') }
 }
 
 async function locate(node: Node, path: string): Promise<ActorStatistics> {

@@ -1,5 +1,5 @@
 // The loop stage that runs and undoes approved actions. The start of each is durable before it changes anything.
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { keyOf, knownProblems, measuredBy, regressions } from '../finding.ts'
 import { activeAttempt, endAttempt, updateAttempt } from '../incident.ts'
 import { defineStage } from '../stage.ts'

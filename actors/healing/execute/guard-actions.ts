@@ -1,5 +1,6 @@
 // Actions on all actors of a definition: a circuit breaker and an adaptive concurrency limit.
-import { Fields } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { argsOf, text } from '../../shared/settings.ts'
 import { unlessDeclared } from '../plan/consent.ts'
 import type { Analysis } from '../finding.ts'
 import type { DefinitionTraffic, Guard } from 'troupe'
@@ -32,10 +33,7 @@ export function addGuardActions(loop: Loop): void {
     name: 'break-circuit',
     // It repairs nothing, but protects the dependency for as long as the symptom lasts.
     isCumulative: true,
-    parse(args) {
-      const fields = new Fields('args', args, ['definition', 'code'])
-      return { definition: fields.text('definition'), code: fields.optionalText('code') ?? 'handler-failed' }
-    },
+    parse: argsOf({ definition: text, code: v.optional(text, 'handler-failed') }),
     describe: ({ definition }) => `Put a circuit breaker on ${definition}`,
     suggest({ kind, subject, failures }, analysis) {
       // A breaker sees only what handlers throw.
@@ -55,7 +53,7 @@ export function addGuardActions(loop: Loop): void {
     raisesThroughput: true,
     isCumulative: true,
     settleSamples: 30,
-    parse: (args) => ({ definition: new Fields('args', args, ['definition']).text('definition') }),
+    parse: argsOf({ definition: text }),
     describe: ({ definition }) => `Limit the concurrency of ${definition}`,
     suggest: ({ kind, subject, value, throughput = 0 }, analysis) =>
       kind === 'service-slow' &&

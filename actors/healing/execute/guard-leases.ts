@@ -1,5 +1,5 @@
 // Renews the stored guards on every node, and removes those that are no longer needed. Without the loop they expire.
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import type { StoreView } from '../knowledge/store.ts'
 import type { Service } from '../service.ts'
 

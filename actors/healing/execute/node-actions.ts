@@ -1,5 +1,6 @@
 // Actions on nodes: compact, drain, restart, add and remove.
-import { Fields } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { argsOf, text } from '../../shared/settings.ts'
 import { actionFailed } from './action.ts'
 import {
   awaitNode,
@@ -12,7 +13,6 @@ import {
   undrainNode,
 } from './node-operations.ts'
 import { reroute } from './reroute.ts'
-import type { Args } from '../finding.ts'
 import type { Action, Loop } from './action.ts'
 
 interface Target {
@@ -48,7 +48,7 @@ function drain(loop: Loop): Action<Target> {
     cost: 0.6,
     // Draining does not free a disk, but the actors are safer elsewhere.
     isCumulative: true,
-    parse: parseTarget,
+    parse: argsOf({ node: text }),
     describe: ({ node }) => `Drain ${node}`,
     suggest({ kind, node }, { targets }) {
       const helps = ['disk-full', 'memory-pressure', 'event-loop-lag'].includes(kind)
@@ -64,7 +64,7 @@ function restartNode(loop: Loop): Action<Target, Original | number | undefined> 
     ...disruptive,
     name: 'restart-node',
     cost: 0.5,
-    parse: parseTarget,
+    parse: argsOf({ node: text }),
     describe: ({ node }) => `Restart the node ${node}`,
     suggest({ kind, node }, { managed = [] }) {
       if (!managed.includes(node)) return undefined
@@ -104,7 +104,7 @@ function addNode(loop: Loop): Action<{ release?: string | undefined }, string[]>
     cost: 0.5,
     isCumulative: true,
     isRepeatable: true,
-    parse: (args) => ({ release: new Fields('args', args, ['release']).optionalText('release') }),
+    parse: argsOf({ release: v.optional(text) }),
     describe: ({ release }) => (release === undefined ? 'Add a node' : `Add a node with ${release}`),
     prepare() {
       const { nodesMax } = loop.app.config
@@ -128,7 +128,7 @@ function removeNode(loop: Loop): Action<Target> {
     ...disruptive,
     name: 'remove-node',
     cost: 0.4,
-    parse: parseTarget,
+    parse: argsOf({ node: text }),
     describe: ({ node }) => `Remove the node ${node}`,
     async prepare({ args }) {
       const { nodesMin } = loop.app.config
@@ -155,8 +155,4 @@ async function remove(loop: Loop, name: string, signal: AbortSignal): Promise<vo
   const staying = movableRoots(loop, name)
   if (staying.length > 0) throw actionFailed(`${name} still runs ${staying.slice(0, 5).join(', ')}`)
   await (await loop.findProvider()).remove(name, signal)
-}
-
-function parseTarget(args: Args): Target {
-  return { node: new Fields('args', args, ['node']).text('node') }
 }

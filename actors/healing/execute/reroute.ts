@@ -1,5 +1,5 @@
 // The action that moves a slow connection between two nodes onto another path.
-import { Fields } from '../../shared/fields.ts'
+import { argsOf, text } from '../../shared/settings.ts'
 import type { Action, Loop } from './action.ts'
 
 interface Link {
@@ -12,10 +12,7 @@ export function reroute({ app }: Loop): Action<Link> {
     name: 'reroute',
     risk: 'low',
     cost: 0.2,
-    parse(args) {
-      const fields = new Fields('args', args, ['node', 'to'])
-      return { node: fields.text('node'), to: fields.text('to') }
-    },
+    parse: argsOf({ node: text, to: text }),
     describe: ({ node, to }) => `Reroute the connection from ${node} to ${to}`,
     suggest({ kind, node, series }, { targets }) {
       const [, to] = series?.split(' ') ?? []

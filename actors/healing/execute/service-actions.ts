@@ -2,14 +2,16 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { topic } from 'troupe'
+import * as v from 'valibot'
+import { whole } from '../../shared/schemas.ts'
+import { argsOf, settingInvalid, text } from '../../shared/settings.ts'
 import { healingBudgetMax } from '../config.ts'
-import { Fields, settingInvalid } from '../../shared/fields.ts'
 import { isRecordKey } from '../knowledge/records.ts'
 import { healingSetting } from '../knowledge/store-client.ts'
 import { actionFailed } from './action.ts'
 import type { Action, Loop } from './action.ts'
 
-function configure({ app, store }: Loop): Action<{ key: string; value: unknown }> {
+function configure({ app, store }: Loop): Action<{ key: string; value?: unknown }> {
   async function set(key: string, value: unknown): Promise<void> {
     await store.commit({ type: 'settings', key, value })
     await topic('healing/settings').publish(app.node, { key, value })
@@ -19,12 +21,13 @@ function configure({ app, store }: Loop): Action<{ key: string; value: unknown }
     risk: 'high',
     cost: 0.2,
     isIdempotent: true,
-    parse(args) {
-      const fields = new Fields('args', args, ['key', 'value'])
-      if (isRecordKey(fields.text('key')))
-        throw fields.invalid('key', 'a name that healing does not use itself')
-      return { key: fields.text('key'), value: fields.raw('value') }
-    },
+    parse: argsOf({
+      key: v.pipe(
+        text,
+        v.check((key) => !isRecordKey(key), 'must be a name that healing does not use itself'),
+      ),
+      value: v.optional(v.unknown()),
+    }),
     describe: ({ key, value }) =>
       value === undefined ? `Unset ${key}` : `Set ${key} to ${JSON.stringify(value)}`,
     prepare: ({ node, args }) => healingSetting(node, args.key),
@@ -38,9 +41,7 @@ function setBudget({ store }: Loop): Action<{ budget: number }> {
     name: 'set-budget',
     risk: 'high',
     isIdempotent: true,
-    parse: (args) => ({
-      budget: new Fields('args', args, ['budget']).integer('budget', 0, healingBudgetMax),
-    }),
+    parse: argsOf({ budget: whole(0, healingBudgetMax) }),
     describe: ({ budget }) => `Allow ${budget} low-risk actions per hour`,
     run: ({ args }) => store.commit({ type: 'controls', value: args }),
   }
@@ -52,7 +53,7 @@ function restartService({ app }: Loop): Action<{ check: string }> {
     name: 'restart-service',
     risk: 'low',
     isLocal: true,
-    parse: (args) => ({ check: new Fields('args', args, ['check']).text('check') }),
+    parse: argsOf({ check: text }),
     describe: ({ check }) => `Run the restart command of ${check}`,
     async run({ args, signal }) {
       const check = app.config.checks.find(

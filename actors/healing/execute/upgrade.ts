@@ -1,6 +1,7 @@
 // Replaces the provider's nodes one at a time. `cluster upgrade` and `cluster rollback` move, convert and judge the state.
-import { errorText } from '../../shared/error-text.ts'
-import { Fields } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { argsOf, text } from '../../shared/settings.ts'
+import { errorText } from '../../shared/values.ts'
 import { knownProblems, regressions } from '../finding.ts'
 import { storePath } from '../knowledge/store.ts'
 import { actionFailed } from './action.ts'
@@ -37,7 +38,7 @@ export function addUpgradeAction(loop: Loop): void {
     isIdempotent: true,
     isExclusive: true,
     parse: (args) => ({
-      release: new Fields('args', args, ['release', 'isRollback']).text('release'),
+      release: argsOf({ release: text, isRollback: v.optional(v.unknown()) })(args).release,
       ...(args['isRollback'] === true && { isRollback: true }),
     }),
     describe: ({ release }) => `Deploy the release ${release}`,

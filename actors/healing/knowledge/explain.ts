@@ -1,5 +1,5 @@
 // Explains an incident or answers a question with citations and, if a model is configured, a summary.
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { queryOf, retrieve } from './retrieval.ts'
 import type { ChatMessage } from 'troupe/gateway'
 import type { ModelConfig } from '../config.ts'

@@ -1,6 +1,6 @@
 // Finds the earlier incidents and runbooks that resemble a problem. The index is rebuilt from the store on demand.
 import { createEmbedder, openSearchIndex } from 'troupe/search'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import type { SearchDocument, SearchIndex } from 'troupe/search'
 import type { FindingKind } from '../finding.ts'
 import type { Incident } from '../incident.ts'

@@ -1,27 +1,29 @@
 // HTTP and process checks.
 import { readFile } from 'node:fs/promises'
-import { errorText } from '../../shared/error-text.ts'
-import { Fields, listOf, settingInvalid } from '../../shared/fields.ts'
-import { parseRemedies } from './metric-rules.ts'
+import * as v from 'valibot'
+import { object, whole } from '../../shared/schemas.ts'
+import { headers, listOf, parseSetting, text, texts, url } from '../../shared/settings.ts'
+import { errorText } from '../../shared/values.ts'
+import { remedies } from './metric-rules.ts'
 import type { AppContext } from 'troupe'
 import type { Remedy } from '../finding.ts'
 
 export interface Check {
   readonly name: string
-  readonly url: string | undefined
+  readonly url?: string | undefined
   readonly headers: Readonly<Record<string, string>>
   /** Default: any status below 400. */
-  readonly status: number | undefined
-  readonly pidFile: string | undefined
+  readonly status?: number | undefined
+  readonly pidFile?: string | undefined
   readonly timeoutMs: number
   /** The least time between two runs. By default it runs for each sample. */
   readonly intervalMs: number
   /** For how long after the node's start a check that has never passed may fail. */
   readonly graceMs: number
   /** Default: every node. */
-  readonly node: string | undefined
+  readonly node?: string | undefined
   /** The actor that serves it. */
-  readonly actor: string | undefined
+  readonly actor?: string | undefined
   /** A program and its arguments. */
   readonly restart: readonly string[]
   readonly actions: readonly Remedy[]
@@ -35,47 +37,40 @@ export interface CheckResult {
   readonly failures: number
 }
 
-const keys = [
-  'name',
-  'url',
-  'headers',
-  'status',
-  'pidFile',
-  'timeoutMs',
-  'intervalMs',
-  'graceMs',
-  'node',
-  'actor',
-  'restart',
-  'actions',
-]
+const checkSchema = v.pipe(
+  object({
+    name: text,
+    url: v.optional(url()),
+    headers,
+    status: v.optional(whole(100, 599)),
+    pidFile: v.optional(text),
+    timeoutMs: v.optional(whole(1, 60_000), 2_000),
+    intervalMs: v.optional(whole(1, 86_400_000)),
+    graceMs: v.optional(whole(0, 86_400_000), 30_000),
+    node: v.optional(text),
+    actor: v.optional(text),
+    restart: v.nullish(
+      v.pipe(
+        v.custom((value) => typeof value !== 'string', 'must be a list of a program and its arguments'),
+        texts,
+      ),
+      [],
+    ),
+    actions: remedies,
+  }),
+  v.check(
+    (check) => (check.url === undefined) !== (check.pidFile === undefined),
+    'must have either url or pidFile',
+  ),
+  v.transform((check): Check => ({ ...check, intervalMs: check.intervalMs ?? 0 })),
+)
 
 export function parseChecks(value: unknown): Check[] {
-  const names = new Set<string>()
-  return listOf('checks', value, (item, label) => {
-    const fields = new Fields(label, item, keys)
-    const name = fields.text('name')
-    if (names.has(name)) throw fields.invalid('name', 'a unique name')
-    names.add(name)
-    if (fields.has('url') === fields.has('pidFile'))
-      throw settingInvalid(label, 'expected either url or pidFile')
-    if (typeof fields.raw('restart') === 'string')
-      throw fields.invalid('restart', 'a list of a program and its arguments')
-    return {
-      name,
-      url: fields.has('url') ? fields.url('url') : undefined,
-      headers: fields.headers(),
-      status: fields.has('status') ? fields.integer('status', 100, 599) : undefined,
-      pidFile: fields.optionalText('pidFile'),
-      timeoutMs: fields.has('timeoutMs') ? fields.integer('timeoutMs', 1, 60_000) : 2_000,
-      intervalMs: fields.has('intervalMs') ? fields.integer('intervalMs', 1, 86_400_000) : 0,
-      graceMs: fields.has('graceMs') ? fields.integer('graceMs', 0, 86_400_000) : 30_000,
-      node: fields.optionalText('node'),
-      actor: fields.optionalText('actor'),
-      restart: fields.texts('restart'),
-      actions: parseRemedies(label, fields),
-    }
-  })
+  const isUnique = v.checkItems<Check[], string>(
+    (check, index, all) => all.findIndex(({ name }) => name === check.name) === index,
+    'must have a unique name',
+  )
+  return parseSetting('checks', v.pipe(listOf(checkSchema), isUnique), value)
 }
 
 export async function runCheck(

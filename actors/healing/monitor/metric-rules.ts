@@ -1,6 +1,9 @@
 // Limits for application metrics and sensors.
-import { Fields, listOf, settingInvalid } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { finite, flag, object, record } from '../../shared/schemas.ts'
+import { listOf, parseSetting, text } from '../../shared/settings.ts'
 import { isWithin } from './usual-range.ts'
+import type { Schema } from '../../shared/schemas.ts'
 import type { Finding, Remedy } from '../finding.ts'
 import type { UsualRange } from './usual-range.ts'
 
@@ -25,27 +28,27 @@ export interface Sensor extends Limits {
   read(signal: AbortSignal): number | Promise<number>
 }
 
-export function parseRules(value: unknown): MetricRule[] {
-  return listOf('rules', value, (item, label) => {
-    const fields = new Fields(label, item, ['metric', 'above', 'below', 'anomaly', 'actor', 'actions'])
-    if (!fields.has('above') && !fields.has('below') && !fields.flag('anomaly'))
-      throw settingInvalid(label, 'expected above, below or anomaly')
-    return {
-      metric: fields.text('metric'),
-      above: fields.optionalNumber('above'),
-      below: fields.optionalNumber('below'),
-      anomaly: fields.flag('anomaly'),
-      actor: fields.optionalText('actor'),
-      actions: parseRemedies(label, fields),
-    }
-  })
-}
+export const remedies: Schema<Remedy[]> = listOf(
+  object({ action: text, args: v.nullish(record, () => ({})) }),
+)
 
-export function parseRemedies(label: string, parent: Fields): Remedy[] {
-  return listOf(`${label}.actions`, parent.raw('actions'), (item, itemLabel) => {
-    const fields = new Fields(itemLabel, item, ['action', 'args'])
-    return { action: fields.text('action'), args: fields.table('args', (args, key) => args.raw(key)) }
-  })
+const ruleSchema = v.pipe(
+  object({
+    metric: text,
+    above: v.optional(finite),
+    below: v.optional(finite),
+    anomaly: v.nullish(flag, false),
+    actor: v.optional(text),
+    actions: remedies,
+  }),
+  v.check(
+    ({ above, below, anomaly }) => anomaly || (above ?? below) !== undefined,
+    'must have above, below or anomaly',
+  ),
+)
+
+export function parseRules(value: unknown): MetricRule[] {
+  return parseSetting('rules', listOf(ruleSchema), value)
 }
 
 export function matchesRule({ metric }: MetricRule, name: string): boolean {

@@ -1,6 +1,6 @@
 // The actor that samples its node and answers queries about its history.
 import { Fault, defineActor } from 'troupe'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { serviceOf } from '../service.ts'
 import { Observer } from './observer.ts'
 import { Sampler } from './sampler.ts'

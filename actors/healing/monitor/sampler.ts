@@ -1,6 +1,6 @@
 // Reads a node's counters, actors, links, checks and application metrics.
 import { addHistogram, emptyHistogram } from 'troupe'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { runCheck } from './checks.ts'
 import { matchesRule } from './metric-rules.ts'
 import { LagGauge, diskShare } from './system-gauges.ts'

@@ -1,5 +1,5 @@
 // Collects what an incident shows besides its diagnosis: the series of its symptom and a profile of its node.
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { monitor } from '../monitor/monitor.ts'
 import { stagePath } from '../service.ts'
 import type { ThreadProfile } from 'troupe'

@@ -1,5 +1,5 @@
 // Lists the actions that apply to a finding and ranks them by past success, cost and risk.
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { failureAliases, isUnder } from '../finding.ts'
 import type { Config } from '../config.ts'
 import type { Action, Suggestion } from '../execute/action.ts'

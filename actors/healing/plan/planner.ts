@@ -1,6 +1,6 @@
 // The loop stage that opens incidents, and carries out the worker's decisions about them.
 import { Fault } from 'troupe'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import { traitsOf } from '../execute/action.ts'
 import { isUnder, keyOf } from '../finding.ts'
 import { endAttempt, newIncident, updateAttempt } from '../incident.ts'

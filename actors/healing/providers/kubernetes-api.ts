@@ -4,7 +4,7 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { Fault } from 'troupe'
-import { errorText } from '../../shared/error-text.ts'
+import { errorText } from '../../shared/values.ts'
 import type { IncomingMessage } from 'node:http'
 
 /** How long a request to the Kubernetes API may take. */

@@ -1,7 +1,9 @@
 // Manages the pods of a StatefulSet. A node is named after its pod, and a release is a container image.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
-import { Fields } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { object } from '../../shared/schemas.ts'
+import { parseSetting, settingInvalid, text, url } from '../../shared/settings.ts'
 import { KubernetesApi } from './kubernetes-api.ts'
 import type { ManagedNode, NodeProvider, RestartRequest } from './provider.ts'
 
@@ -42,6 +44,15 @@ interface Patch {
   readonly spec?: object
 }
 
+const settingsSchema = object({
+  type: v.optional(text),
+  namespace: text,
+  statefulSet: text,
+  container: v.optional(text, 'troupe'),
+  url: v.optional(url()),
+  credentials: v.optional(text, '/var/run/secrets/kubernetes.io/serviceaccount'),
+})
+
 export class KubernetesProvider implements NodeProvider {
   readonly #api: KubernetesApi
   readonly #name: string
@@ -51,21 +62,13 @@ export class KubernetesProvider implements NodeProvider {
 
   /** @throws {Fault} `setting-invalid` */
   constructor(options: unknown) {
-    const fields = new Fields('provider', options, [
-      'type',
-      'namespace',
-      'statefulSet',
-      'container',
-      'url',
-      'credentials',
-    ])
-    const namespace = encodeURIComponent(fields.text('namespace'))
-    this.#name = fields.text('statefulSet')
-    this.#container = fields.optionalText('container') ?? 'troupe'
+    const settings = parseSetting('provider', settingsSchema, options)
+    const namespace = encodeURIComponent(settings.namespace)
+    this.#name = settings.statefulSet
+    this.#container = settings.container
     this.#setPath = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${encodeURIComponent(this.#name)}`
     this.#podsPath = `/api/v1/namespaces/${namespace}/pods`
-    const credentials = fields.optionalText('credentials') ?? '/var/run/secrets/kubernetes.io/serviceaccount'
-    this.#api = new KubernetesApi(apiUrl(fields), credentials)
+    this.#api = new KubernetesApi(apiUrl(settings.url), settings.credentials)
   }
 
   async list(): Promise<ManagedNode[]> {
@@ -257,12 +260,15 @@ export class KubernetesProvider implements NodeProvider {
   }
 }
 
-function apiUrl(fields: Fields): string {
+function apiUrl(given: string | undefined): string {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = '443' } = process.env
-  if (!fields.has('url') && host !== undefined)
+  if (given === undefined && host !== undefined)
     return `https://${host.includes(':') ? `[${host}]` : host}:${port}`
-  if (fields.optionalText('url')?.startsWith('https://') === true) return fields.url('url')
-  throw fields.invalid('url', 'the https:// URL of the API server, unless this node runs in a pod')
+  if (given?.startsWith('https://') === true) return given
+  throw settingInvalid(
+    'provider.url',
+    'it must be the https:// URL of the API server, unless this node runs in a pod',
+  )
 }
 
 function selectorText({ matchLabels = {}, matchExpressions = [] }: Selector): string {

@@ -2,7 +2,9 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault, Mutex, replaceFile } from 'troupe'
-import { Fields, settingInvalid } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { choice, flag, object, table } from '../../shared/schemas.ts'
+import { parseSetting, settingInvalid, text, texts } from '../../shared/settings.ts'
 import { MachineCpuGauge } from '../monitor/system-gauges.ts'
 import { waitFor } from '../wait-for.ts'
 import { isAlive, runTroupe, startTroupe, stopProcess } from './local-process.ts'
@@ -40,19 +42,25 @@ interface Inventory {
 
 /** Undefined on every node but the one that the setting names. */
 export function openLocalProvider(settings: unknown, app: AppContext): NodeProvider | undefined {
-  const fields = new Fields('provider', settings, ['type', 'node', 'releases', 'release', 'attached'])
-  const releases = fields.table('releases', (table, name) => table.texts(name))
-  const release = fields.choice('release', Object.keys(releases))
+  const schema = object({
+    type: v.optional(text),
+    node: text,
+    releases: table(v.string(), texts),
+    release: text,
+    attached: v.nullish(flag, false),
+  })
+  const { node, releases, release, attached } = parseSetting('provider', schema, settings)
+  parseSetting('provider.release', choice(Object.keys(releases)), release)
   const { enrolment } = app.cluster
   if (enrolment === undefined)
     throw settingInvalid('provider', 'local processes need a node started with --cluster or --store')
-  if (fields.text('node') !== app.nodeName) return undefined
+  if (node !== app.nodeName) return undefined
   const passphraseArgs =
     enrolment.passphraseFile === undefined ? [] : ['--passphrase-file', enrolment.passphraseFile]
   return new LocalProvider(app, {
     releases,
     release,
-    isAttached: fields.flag('attached'),
+    isAttached: attached,
     clusterFolder: enrolment.folder,
     passphraseArgs,
   })

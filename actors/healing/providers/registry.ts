@@ -1,5 +1,7 @@
 // Creates the provider that the setting `healing.provider` names.
-import { Fields } from '../../shared/fields.ts'
+import * as v from 'valibot'
+import { choice } from '../../shared/schemas.ts'
+import { parseSetting } from '../../shared/settings.ts'
 import type { AppContext } from 'troupe'
 import type { NodeProvider } from './provider.ts'
 
@@ -13,5 +15,6 @@ const providerTypes = {
 /** @throws {Fault} `setting-invalid` */
 export function createProvider(options: unknown, app: AppContext): Promise<NodeProvider | undefined> {
   const types = Object.keys(providerTypes) as (keyof typeof providerTypes)[]
-  return providerTypes[new Fields('provider', options).choice('type', types)](options, app)
+  const { type } = parseSetting('provider', v.object({ type: choice(types) }, 'must be an object'), options)
+  return providerTypes[type](options, app)
 }

@@ -5,7 +5,7 @@ import { checkServerIdentity } from 'node:tls'
 import type { ConnectionOptions } from 'node:tls'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
-import { errorText } from '../error-text.ts'
+import { errorText } from '../values.ts'
 import type { Transporter } from 'nodemailer'
 import type { AlertTarget, SmtpTarget, WebhookTarget } from './targets.ts'
 

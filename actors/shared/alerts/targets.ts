@@ -1,5 +1,7 @@
 // Alert destinations and their validation.
-import { Fields, listOf } from '../fields.ts'
+import * as v from 'valibot'
+import { variantOf } from '../schemas.ts'
+import { headers, listOf, parseSetting, text, texts, url } from '../settings.ts'
 
 export interface WebhookTarget {
   /** `webhook` posts the alert as JSON; `slack` posts an incoming-webhook message; `alertmanager` takes its base URL. */
@@ -15,30 +17,33 @@ export interface SmtpTarget {
   readonly from: string
   readonly to: string | readonly string[]
   /** The path of a PEM file with the server's self-signed certificate, or with its private authority. */
-  readonly certificate?: string
+  readonly certificate?: string | undefined
 }
 
 export type AlertTarget = WebhookTarget | SmtpTarget
 
+const targetSchema = v.variant(
+  'type',
+  [
+    variantOf({ type: v.picklist(['webhook', 'slack', 'alertmanager']), url: url(), headers }),
+    variantOf({
+      type: v.literal('smtp'),
+      url: url('smtp'),
+      from: text,
+      to: v.pipe(
+        texts,
+        v.check(
+          (to) => to.length > 0 && to.every((address) => address.includes('@')),
+          'must be email addresses',
+        ),
+      ),
+      certificate: v.optional(text),
+    }),
+  ],
+  'must be a target whose type is webhook, slack, alertmanager or smtp',
+)
+
 /** @throws {Fault} `setting-invalid` */
 export function parseAlertTargets(value: unknown): AlertTarget[] {
-  return listOf('alerts', value, (item, label) => {
-    const type = new Fields(label, item).choice('type', ['webhook', 'slack', 'alertmanager', 'smtp'])
-    if (type !== 'smtp') {
-      const fields = new Fields(label, item, ['type', 'url', 'headers'])
-      return { type, url: fields.url('url'), headers: fields.headers() }
-    }
-    const fields = new Fields(label, item, ['type', 'url', 'from', 'to', 'certificate'])
-    const to = fields.texts('to')
-    if (to.length === 0 || !to.every((address) => address.includes('@')))
-      throw fields.invalid('to', 'email addresses')
-    const certificate = fields.optionalText('certificate')
-    return {
-      type,
-      url: fields.url('url', 'smtp'),
-      from: fields.text('from'),
-      to,
-      ...(certificate && { certificate }),
-    }
-  })
+  return parseSetting('alerts', listOf(targetSchema), value)
 }

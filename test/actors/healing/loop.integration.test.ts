@@ -233,7 +233,7 @@ test('refuses bad requests and unsigned changes', async () => {
     loop.node.apps.call('ask', { actor: 'healing/store', message: 'commit' }),
   ).rejects.toMatchObject({ code: 'message-forbidden' })
   await expect(startHealing({ checks: [{ name: 'a' }] })).rejects.toThrow(
-    /checks\[0\]: expected either url or pidFile/,
+    /checks\[0\]: it must have either url or pidFile/,
   )
 })
 

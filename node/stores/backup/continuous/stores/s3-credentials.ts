@@ -15,7 +15,7 @@ export function credentialsFrom(env: NodeJS.ProcessEnv): Credentials | undefined
   const { AWS_ROLE_ARN: roleArn, AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile } = env
   const endpoint = env['AWS_ENDPOINT_URL_STS'] ?? env['AWS_ENDPOINT_URL']
   // The mode `auto` would ask the instance metadata service for the region.
-  const clientConfig = { defaultsMode: 'standard', ...(endpoint !== undefined && { endpoint }) }
+  const clientConfig = { defaultsMode: 'standard' } as const
   if (accessKeyId !== undefined && secretAccessKey !== undefined)
     return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) }
   if (roleArn !== undefined && tokenFile !== undefined) {
@@ -25,7 +25,8 @@ export function credentialsFrom(env: NodeJS.ProcessEnv): Credentials | undefined
       // Kubernetes replaces the token before it expires.
       const webIdentityToken = (await readFile(tokenFile, 'utf8')).trim()
       const roleSessionName = env['AWS_ROLE_SESSION_NAME'] ?? 'troupe-backup'
-      return fromWebToken({ roleArn, roleSessionName, webIdentityToken, clientConfig })
+      const sts = { ...clientConfig, ...(endpoint !== undefined && { endpoint }) }
+      return fromWebToken({ roleArn, roleSessionName, webIdentityToken, clientConfig: sts })
     })
   }
   if (profile !== undefined) {
