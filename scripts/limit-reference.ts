@@ -27,14 +27,19 @@ export function limitReference(files: readonly SourceFile[]): string {
   ].join('\n')
 }
 
-/** The names in the condition of a refusal, in its message, or in the range of a parameter. */
+/** The names in the condition of a refusal, in its message, in a schema, or in the range of a parameter. */
 function enforcedNames(file: SourceFile): string[] {
   return file.nodes.flatMap((node) => {
     const callee = file.sourceOf(node['callee'])
     const isRefusal = node.type === 'IfStatement' && refusal.test(file.sourceOf(node['consequent']))
     const isMessage = callee !== '' && refusal.test(`${callee}(`)
     const isRange = node.type === 'Property' && /^(min|max)$/.test(file.sourceOf(node['key']))
-    const source = isRefusal ? file.sourceOf(node['test']) : isMessage || isRange ? file.sourceOf(node) : ''
+    const isSchema = /^(v\.(check|max\w+)|list)$/.test(callee)
+    const source = isRefusal
+      ? file.sourceOf(node['test'])
+      : isMessage || isRange || isSchema
+        ? file.sourceOf(node)
+        : ''
     return source.match(/\w+(Max|Min|Bounds)\b/g) ?? []
   })
 }

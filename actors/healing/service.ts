@@ -170,11 +170,8 @@ export function stagePath(node: string, stage: string): string {
 }
 
 function register<T>(label: string, registry: Map<string, T>, item: T, method: keyof T & string): void {
-  const schema = v.object(
-    { name: text, [method as string]: v.function('must be a function') },
-    'must be an object',
-  )
-  const name = parseSetting(label, schema, item).name as string
+  const schema = v.object({ name: text, [method]: v.function('must be a function') }, 'must be an object')
+  const name = parseSetting(label, schema, item).name
   if (registry.has(name)) throw settingInvalid(label, `the name "${name}" is taken`)
   registry.set(name, item)
 }

@@ -1,7 +1,7 @@
 // Installs agents on this device and manages their grants.
 import { readFile } from 'node:fs/promises'
 import { Fault, Mutex } from 'troupe'
-import { record } from '../../shared/schemas.ts'
+import { record as anyObject } from '../../shared/schemas.ts'
 import { GraphThread } from '../threads/graph-thread.ts'
 import { names } from '../validation.ts'
 import { AgentHost } from './agent-host.ts'
@@ -58,7 +58,7 @@ export class Agents {
     const declared = parseManifest(given.manifest ?? source.manifest)
     const manifest = {
       ...declared,
-      settings: check.parse(record, given.settings ?? declared.settings, 'settings'),
+      settings: check.parse(anyObject, given.settings ?? declared.settings, 'settings'),
     }
     if (given.module === undefined) check.parse(names, Object.entries(manifest.settings).flat(), 'settings')
     const grant = parseGrant(given.grant ?? manifest.permissions, manifest)

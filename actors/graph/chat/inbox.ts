@@ -1,5 +1,5 @@
 // Processes received mail, and keeps every peer supplied with one-time MLS key packages.
-import { record, whole } from '../../shared/schemas.ts'
+import { record as anyObject, whole } from '../../shared/schemas.ts'
 import { messageOf } from '../../shared/values.ts'
 import { randomId } from '../keys/crypto.ts'
 import { isStorageError } from '../store/database.ts'
@@ -113,7 +113,7 @@ export class Inbox {
   async #message(from: Peer, group: Group, mail: Mail): Promise<Effect> {
     if (!group.members.some(({ id }) => id === from.id)) throw check.fault('the sender is not a member')
     const { state, text } = await mls.unprotect(group.state, mail.bytes)
-    const content = check.parse(record, JSON.parse(text ?? 'null'), 'a message')
+    const content = check.parse(anyObject, JSON.parse(text ?? 'null'), 'a message')
     if (content['from'] !== from.id) throw check.fault('the message has another sender')
     const message = {
       from: from.id,

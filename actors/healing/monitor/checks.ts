@@ -90,13 +90,10 @@ export async function runCheck(
   return { check, tookMs: clock.now() - startMs, error, failures }
 }
 
-async function httpProblem(
-  { url = '', headers, status }: Check,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const response = await fetch(url, { headers, signal, redirect: 'manual' })
+async function httpProblem(check: Check, signal: AbortSignal): Promise<string | undefined> {
+  const response = await fetch(check.url ?? '', { headers: check.headers, signal, redirect: 'manual' })
   await response.body?.cancel()
-  const isHealthy = status === undefined ? response.status < 400 : response.status === status
+  const isHealthy = check.status === undefined ? response.status < 400 : response.status === check.status
   return isHealthy ? undefined : `HTTP ${response.status}`
 }
 

@@ -215,8 +215,8 @@ export class S3Connection {
     })
     client.middlewareStack.add(
       (next) => (args) => {
-        const { method, headers, body } = args.request as Request
-        if (method === 'PUT') Object.assign(headers, checksumOf((body as Uint8Array | undefined) ?? ''))
+        const { method, headers, body = '' } = args.request as Omit<Request, 'body'> & { body?: Uint8Array }
+        if (method === 'PUT') Object.assign(headers, checksumOf(body))
         return next(args)
       },
       { step: 'build' },

@@ -69,17 +69,18 @@ export function s3Fault(object: string, error: unknown): unknown {
   })
 }
 
+const token = (count: number) => ({ getRetryCount: () => count, getRetryDelay: () => 0 })
+
 /** The SDK's own strategies have a quota of retries, which a store that throttles every write would use up. */
 export function retryAfter(
   delaysMs: readonly number[],
   signal?: AbortSignal,
 ): NonNullable<S3ClientConfig['retryStrategy']> {
-  const token = (count: number) => ({ getRetryCount: () => count, getRetryDelay: () => 0 })
   return {
     acquireInitialRetryToken: async () => token(0),
     async refreshRetryTokenForRetry(previous, { error }) {
       const delayMs = delaysMs[previous.getRetryCount()]
-      if (delayMs === undefined || !mayPass(error)) throw error
+      if (delayMs === undefined || !mayPass(error)) throw new Error('No further attempt')
       // The jitter separates requests that were throttled together.
       await sleep(delayMs * (0.8 + 0.4 * Math.random()), undefined, { signal })
       return token(previous.getRetryCount() + 1)
