@@ -1,7 +1,8 @@
 // Counts the states and rows that a read holds in the memory budget.
 //
 // The size of a state is known only once it has been loaded. So a node loads only a few states of unknown size at a
-// time, and the reads that wait take turns.
+// time, and the reads that wait take turns. A read that finds large states loads fewer still, because a burst of them
+// from other nodes would delay the renewal of leases.
 import { Fault } from '../../runtime/fault.ts'
 import { memoryBudget, memoryRefusal } from '../platform/memory-budget.ts'
 import { estimateBytes } from '../platform/state-size.ts'
@@ -19,12 +20,21 @@ const concurrentLoads = Math.min(64, Math.max(4, Math.floor(memoryBudget.capacit
 /** A load that takes longer probably waits for another node, and must not hold up the others. */
 const turnMs = 500
 
+/** What one read loads at a time. It begins with the least, and gains one for each state that it finds small. */
+const loadWindow = { loadsLeast: 4, bytes: 2_097_152 }
+
+interface LoadWindow {
+  size: number
+  running: number
+}
+
 const loadsByClock = new WeakMap<Clock, StateLoads>()
 
 /** The memory of one run of a read. */
 export class ReadMemory {
   readonly #name: string
   readonly #loads: StateLoads
+  readonly #window: LoadWindow = { size: loadWindow.loadsLeast, running: 0 }
   #bytes = 0
   /** Set once the read is refused or has ended. It then counts nothing more. */
   #end: { readonly refusal: Fault | undefined } | undefined
@@ -39,12 +49,14 @@ export class ReadMemory {
   /** @throws {Fault} `query-too-large` `requests-full` */
   async load(path: string, read: () => Promise<unknown>): Promise<unknown> {
     const loads = this.#loads
-    const endTurn = loads.isSmall(path) ? undefined : await loads.turnFor(this)
+    const endTurn = loads.isSmall(path) ? undefined : await loads.turnFor(this.#window)
     try {
       this.throwIfRefused()
       const state = await read()
       const bytes = loads.bytesOf(originalOf(state))
       loads.noteSize(path, bytes)
+      const fitting = Math.max(loadWindow.loadsLeast, Math.floor(loadWindow.bytes / bytes))
+      this.#window.size = Math.min(this.#window.size + 1, fitting)
       this.#add(bytes)
       return state
     } finally {
@@ -98,7 +110,7 @@ class StateLoads {
   readonly #sizes = new WeakMap<object, { readonly bytes: number; readonly atMs: number }>()
   readonly #running = new Set<{ readonly sinceMs: number }>()
   /** The read whose turn is next comes first. */
-  readonly #waiting = new Map<ReadMemory, Start[]>()
+  readonly #waiting = new Map<LoadWindow, Start[]>()
   #alarm: Alarm | undefined
 
   constructor(clock: Clock) {
@@ -126,7 +138,7 @@ class StateLoads {
     this.#smallPaths.add(path)
   }
 
-  turnFor(read: ReadMemory): Promise<() => void> {
+  turnFor(read: LoadWindow): Promise<() => void> {
     return new Promise((start) => {
       this.#waiting.set(read, [...(this.#waiting.get(read) ?? []), start])
       this.#startNext()
@@ -138,9 +150,12 @@ class StateLoads {
     for (const turn of this.#running) if (nowMs - turn.sinceMs >= turnMs) this.#running.delete(turn)
     for (const [read, starts] of this.#waiting) {
       if (this.#running.size >= concurrentLoads) break
+      if (read.running >= read.size) continue
       const turn = { sinceMs: nowMs }
+      read.running++
       this.#running.add(turn)
       starts.shift()?.(() => {
+        read.running--
         this.#running.delete(turn)
         this.#startNext()
       })

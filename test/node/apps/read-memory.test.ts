@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest'
+import { startTestNode } from 'troupe/testing'
+import { ReadMemory } from '../../../node/apps/read-memory.ts'
+
+/** The most loads that ran at once. */
+async function peakOf(state: unknown): Promise<number> {
+  await using node = await startTestNode()
+  const memory = new ReadMemory('all', node.runtime.host.clock)
+  let [running, peak] = [0, 0]
+  async function read(): Promise<unknown> {
+    peak = Math.max(peak, ++running)
+    await new Promise((resolve) => setImmediate(resolve))
+    running--
+    return state
+  }
+  await Promise.all(Array.from({ length: 40 }, (_, key) => memory.load(`item/${key}`, read)))
+  memory.release()
+  return peak
+}
+
+test('a read loads four large states at a time, and more of small ones', async () => {
+  expect(await peakOf({ text: 'x'.repeat(1_000_000) })).toBe(4)
+  expect(await peakOf({ text: 'x' })).toBeGreaterThan(4)
+})
