@@ -1,10 +1,12 @@
 // The one walk over the entities that a journal stores. It activates nothing, and claims and writes no record.
 import { journalSource, rebuildState } from '../../runtime/durable/state/replay.ts'
 import { decodeKey } from '../../runtime/entity-key.ts'
-import type { Journal, JournalHead } from '../../runtime/contracts/journal.ts'
+import type { Journal, JournalHead, WakeTime } from '../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { Replay, StoredActor } from '../../runtime/durable/state/replay.ts'
+
+const wakesPerPage = 1_000
 
 export interface HeadPage {
   /** In the order of their paths, without those that are deleted. */
@@ -32,6 +34,16 @@ export async function headPage(
 export async function headsAt(journal: Journal, paths: readonly string[], after = ''): Promise<HeadPage> {
   const heads = await Promise.all(paths.filter((path) => path > after).map((path) => journal.head(path)))
   return { heads: heads.filter((head): head is JournalHead => head?.isEnded === false), next: null }
+}
+
+/** The sorted paths with this prefix that are due to be woken by `untilMs`, on any node of a shared journal. */
+export async function duePaths(journal: Journal, prefix: string, untilMs: number): Promise<string[]> {
+  const paths = new Set<string>()
+  for (let page: readonly WakeTime[] | undefined; page === undefined || page.length === wakesPerPage;) {
+    page = await journal.wakes(untilMs, wakesPerPage, page?.at(-1), true)
+    for (const { id } of page) if (id.startsWith(prefix)) paths.add(id)
+  }
+  return [...paths].toSorted()
 }
 
 /** Visits every path that exists throughout the walk. It is no snapshot. */

@@ -28,6 +28,8 @@ export type NodeRequest =
   | { readonly type: 'join' | 'leave'; readonly group: string; readonly path: string }
   | { readonly type: 'query'; readonly definition: string; readonly query: unknown }
   | { readonly type: 'index'; readonly updates: readonly (readonly [update: IndexUpdate, version: number])[] }
+  /** See `Indexer.locks`. */
+  | { readonly type: 'locks'; readonly definition: string }
   /** Replaces what the node lists as an actor's stuck work. Without a report, returns those items. */
   | { readonly type: 'stuck'; readonly path: string; readonly report?: StuckReport }
   /** Answers whether the path looks like an entity's, although no running node has such a type or root. */

@@ -101,6 +101,8 @@ export type IndexUpdate = readonly [path: string, seq: number, fields: IndexFiel
 /** Receives the fields that actors compute anyway. Anything that it misses is replayed from the journal. */
 export interface Indexer {
   update(update: IndexUpdate, version: number): void
+  /** Workers only: a transaction locks an entity of this type for the first time. */
+  locks?(type: string): void
   /** Main thread only: removes the values of erased actors from the index's files. */
   erase?(paths: readonly string[]): Promise<void>
 }

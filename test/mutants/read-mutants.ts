@@ -24,6 +24,14 @@ export const copyReadMutants: readonly Mutant[] = [
     testName: 'is not shown',
   },
   {
+    name: "a query's sum ignores the prepared entities",
+    file: 'node/features/changes/whole-sums.ts',
+    find: 'if (prepared !== undefined) found.set(path, prepared)',
+    plant: 'void [path, prepared]',
+    tests: ['test/node/features/sql/whole.integration.test.ts'],
+    testName: 'is not shown by indexed',
+  },
+  {
     name: 'a node outside a replica set gets a grant',
     file: 'node/features/queries/freshness/copy-grants.ts',
     find: 'if (!keys.every((key) => mirrors.sets.has(key, reader))) continue',

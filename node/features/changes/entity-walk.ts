@@ -5,7 +5,7 @@ import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
-import { entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
+import { duePaths, entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
 import { preparedTimer } from '../../../runtime/durable/transaction/protocol.ts'
 import type { Host } from '../../../runtime/cell.ts'
@@ -27,6 +27,8 @@ export interface WalkRequest {
   readonly after?: string | undefined
   /** Only these paths, which must be sorted. */
   readonly paths?: readonly string[] | undefined
+  /** Only the entities with a timer or other stored work that is due by this time. */
+  readonly dueByMs?: number
   readonly withStates?: boolean
   /** Names the transaction of each prepared entity, and lists such an entity even if it has no state yet. */
   readonly withPrepared?: boolean
@@ -121,9 +123,12 @@ export class EntityWalk {
           hint: 'Name the service with --url, or its folder with --data.',
         },
       )
-    const { heads, next } = await (request.paths === undefined
+    const { type, dueByMs } = request
+    const paths =
+      dueByMs === undefined ? request.paths : await duePaths(durability.journal, `${type}/`, dueByMs)
+    const { heads, next } = await (paths === undefined
       ? headPage(durability.journal, `${request.type}/`, request.after)
-      : headsAt(durability.journal, request.paths, request.after))
+      : headsAt(durability.journal, paths, request.after))
     const shards = new Set(request.shards)
     const own = heads.filter(({ id }) => entityKeyOf(id) !== undefined && shards.has(shardOf(id)))
     const [entities, versions] = [[] as WalkedEntity[], [definition.version]]

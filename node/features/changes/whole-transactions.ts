@@ -1,6 +1,7 @@
 // Repeats a read of some types until it has seen every transaction whole. A read passes if all of this holds:
 //
-// 1. No thread of any member has appended a part of a transaction to these types meanwhile, and none has restarted.
+// 1. No thread of any member has appended a part of a transaction to these types meanwhile, is still writing one,
+//    or has restarted.
 // 2. Each entity that was read as prepared belongs to a transaction that is still undecided, so none is half applied.
 // 3. The council still lists the same members.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
@@ -25,39 +26,61 @@ export interface WholeDeps extends WalkDeps {
 export type WholeRead = () => Promise<ReadonlyMap<string, string>>
 
 type Attempt =
-  | { readonly kind: 'whole' }
+  | { readonly kind: 'whole'; readonly counts: string }
   | { readonly kind: 'moved'; readonly tookMs: number; readonly restMs: number }
   | { readonly kind: 'blocked'; readonly reason: string }
 
-/** The answers of this node's threads. */
+/** The answers of this node's threads. Workers are asked only once one of them has locked an entity of the types. */
 export function ownDecisions(
   { host, ...deps }: WholeDeps,
   request: DecisionsRequest,
 ): Promise<DecisionsAnswer[]> {
-  const coordinator = deps.coordinator()
+  const own = decisionsOf(host)
+  const coordinator = request.types.some((type) => own.typesOfWorkers.has(type))
+    ? deps.coordinator()
+    : undefined
   const workers =
     coordinator?.workerPool.serving.map(({ id }) => coordinator.call(id, 'decisions', request)) ?? []
-  return Promise.all([decisionsOf(host).answer(request), ...workers])
+  return Promise.all([own.answer(request), ...workers])
 }
 
-/** @throws {Fault} `query-timeout`, and those of `read` that are no outage */
+/** Whether no transaction has changed the types since `readWhole` returned these counts. */
+export async function isUnchanged(
+  deps: WholeDeps,
+  types: readonly string[],
+  counts: string,
+): Promise<boolean> {
+  const asked = membersOf(deps)
+  try {
+    const [answers] = await Promise.all([
+      ask(deps, asked, { types }),
+      deps.cluster()?.councilClient.council.read(),
+    ])
+    return countsOf(answers) === counts && membersOf(deps).join() === asked.join()
+  } catch (error) {
+    if (Fault.is(error) && mayRetry(error)) return false
+    throw error
+  }
+}
+
+/** @returns the counts at which the read was whole @throws {Fault} `query-timeout`, and those of `read` that are no outage */
 export async function readWhole(
   deps: WholeDeps,
   types: readonly string[],
   read: WholeRead,
   timeoutMs: number,
-): Promise<void> {
+): Promise<string> {
   const { clock, random } = deps.host
   const untilMs = clock.now() + timeoutMs
   let hold: DecisionsRequest['hold']
   let hasRested = false
   for (let failures = 0; ; failures++) {
     const attempt = await attemptRead(deps, types, read, hold)
-    if (attempt.kind === 'whole') return
+    if (attempt.kind === 'whole') return attempt.counts
     if (clock.now() >= untilMs) {
       const reason = attempt.kind === 'blocked' ? attempt.reason : 'transactions kept changing them'
       throw new Fault('query-timeout', `Cannot read ${types.join(', ')} within ${timeoutMs} ms: ${reason}`, {
-        hint: 'Retry. If it lasts, run "troupe doctor".',
+        hint: 'Retry. If it lasts, run "troupe doctor". With staleMs, a query accepts a sum with half a transaction.',
       })
     }
     // A hold follows an ordinary read at once, so that little is left to read under it.
@@ -83,17 +106,8 @@ async function attemptRead(
   hold: DecisionsRequest['hold'],
 ): Promise<Attempt> {
   const [cluster, { clock }] = [deps.cluster(), deps.host]
-  const members = (): number[] =>
-    cluster ? [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number) : [0]
-  const [asked, startMs] = [members(), clock.now()]
-  const askAll = async (request: DecisionsRequest): Promise<DecisionsAnswer[]> => {
-    const answers = asked.map((member) =>
-      cluster === undefined || member === cluster.member
-        ? ownDecisions(deps, request)
-        : (cluster.call(member, 'decisions', request) as Promise<DecisionsAnswer[]>),
-    )
-    return (await Promise.all(answers)).flat()
-  }
+  const [asked, startMs] = [membersOf(deps), clock.now()]
+  const askAll = (request: DecisionsRequest): Promise<DecisionsAnswer[]> => ask(deps, asked, request)
   const release = { types, ...(hold && { release: hold.id }) }
   try {
     if (hold !== undefined) await askAll({ types, hold })
@@ -102,7 +116,7 @@ async function attemptRead(
     const after = await askAll(release)
     const undecided = new Set(after.flatMap((answer) => answer.undecided))
     const [inDoubt] = prepared.entries().find(([, id]) => !undecided.has(id)) ?? []
-    const hasMoved = countsOf(before) !== countsOf(after)
+    const hasMoved = countsOf(before) !== countsOf(after) || after.some(({ isWriting }) => isWriting)
     if (hasMoved || (inDoubt !== undefined && before.some(({ isApplying }) => isApplying)))
       return {
         kind: 'moved',
@@ -112,14 +126,33 @@ async function attemptRead(
     if (inDoubt !== undefined)
       return { kind: 'blocked', reason: `"${inDoubt}" is waiting for the outcome of a transaction` }
     await cluster?.councilClient.council.read()
-    return members().join() === asked.join()
-      ? { kind: 'whole' }
+    return membersOf(deps).join() === asked.join()
+      ? { kind: 'whole', counts: countsOf(after) }
       : { kind: 'blocked', reason: 'the members are changing' }
   } catch (error) {
     if (hold !== undefined) void askAll(release).catch(() => undefined)
     if (!Fault.is(error) || !mayRetry(error)) throw error
     return { kind: 'blocked', reason: error.message }
   }
+}
+
+function membersOf(deps: WholeDeps): number[] {
+  const cluster = deps.cluster()
+  return cluster ? [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number) : [0]
+}
+
+async function ask(
+  deps: WholeDeps,
+  members: readonly number[],
+  request: DecisionsRequest,
+): Promise<DecisionsAnswer[]> {
+  const cluster = deps.cluster()
+  const answers = members.map((member) =>
+    cluster === undefined || member === cluster.member
+      ? ownDecisions(deps, request)
+      : (cluster.call(member, 'decisions', request) as Promise<DecisionsAnswer[]>),
+  )
+  return (await Promise.all(answers)).flat()
 }
 
 function countsOf(answers: readonly DecisionsAnswer[]): string {

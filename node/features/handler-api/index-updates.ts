@@ -24,6 +24,11 @@ export class IndexUpdates implements Indexer {
     else if (count === updatesAtOnce) void this.#flush()
   }
 
+  /** It is sent at once, so it arrives before the transaction's first record. It fails only if the thread is ending. */
+  locks(definition: string): void {
+    this.#send({ type: 'locks', definition }).catch(() => undefined)
+  }
+
   async #flush(): Promise<void> {
     const updates = this.#updates.splice(0)
     try {

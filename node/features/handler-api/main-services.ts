@@ -1,4 +1,5 @@
 // Serves the node requests of handlers in all threads.
+import { decisionsOf } from '../../../runtime/durable/transaction/decisions.ts'
 import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { GroupsApi } from '../../cluster/groups-api.ts'
@@ -84,6 +85,8 @@ export class MainServices implements NodeServices {
       case 'index':
         for (const [update, version] of request.updates) node.queries.update(update, version)
         return undefined
+      case 'locks':
+        return void decisionsOf(node.runtime.host).typesOfWorkers.add(request.definition)
       case 'stuck':
         if (request.report === undefined) return node.entityManager.stuck.itemsOf(request.path)
         return node.entityManager.stuck.report(request.path, request.report)

@@ -7,9 +7,11 @@ import { Fault } from '../../../runtime/fault.ts'
 import { allShards, servesShard } from '../changes/shard-owners.ts'
 import { EntityChanges } from '../changes/entity-changes.ts'
 import { EntityWalk } from '../changes/entity-walk.ts'
+import { WholeSums } from '../changes/whole-sums.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
 import { runQuery } from './backends/run-query.ts'
 import { SqliteDatabase } from './indexes/sqlite/sqlite-database.ts'
-import { hasWords, queryInvalid, usedFields } from './plan/query-plan.ts'
+import { hasWords, queryInvalid, queryTimeoutMsDefault, usedFields } from './plan/query-plan.ts'
 import { ClusterQueries } from './backends/cluster-queries.ts'
 import { LoneQueries } from './backends/lone-queries.ts'
 import { LocalQueries } from './backends/local-queries.ts'
@@ -60,6 +62,7 @@ export class NodeQueries {
   readonly followed: FollowedTypes = new FollowedTypes()
   readonly #deps: NodeQueriesDeps
   readonly #codec: BodyCodec
+  readonly #sums: WholeSums
   readonly #context: BackendContext
   readonly #isShared: boolean
   /** A node with its own journal is alone until it has joined a cluster. */
@@ -75,6 +78,7 @@ export class NodeQueries {
     this.#deps = deps
     this.walk = new EntityWalk(deps)
     this.changes = new EntityChanges(deps, this.walk)
+    this.#sums = new WholeSums(deps, this.walk)
     this.#codec = hostCodec(() => host)
     this.#isShared = durability?.journal.isShared === true
     const isLocal = durability !== undefined && !this.#isShared
@@ -175,7 +179,11 @@ export class NodeQueries {
   }
 
   query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
-    return this.#currentBackend().query(type, query, access)
+    const run = (): Promise<QueryResult> => this.#currentBackend().query(type, query, access)
+    const { sum = null, staleMs, timeoutMs } = Object(query) as Query
+    // The members of the previous release do not count their transactions.
+    if (sum === null || (staleMs ?? 0) > 0 || this.#deps.host.formatLevel() < formatLevels.sql) return run()
+    return this.#sums.run(type, run, timeoutMs ?? queryTimeoutMsDefault)
   }
 
   /** Answers another node. */

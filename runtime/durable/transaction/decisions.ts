@@ -3,6 +3,7 @@
 // The counts prove that no part of a transaction was appended during a read. A hold only helps them to stand still, so
 // it may end at any time. Nothing here is stored: only records show a transaction that is in doubt after a crash.
 import { randomId } from '../../messaging/outgoing-call.ts'
+import { invariant } from '../../invariant.ts'
 import { within } from '../../scheduling/timeout.ts'
 import type { Host } from '../../cell.ts'
 
@@ -21,8 +22,10 @@ export interface DecisionsRequest {
 }
 
 export interface DecisionsAnswer {
-  /** Changes with a restart, and whenever an entity of the types appends its part of a transaction. */
+  /** Changes with a restart, and whenever an entity of the types appends its part of a transaction or has written it. */
   readonly counts: string
+  /** A part has been appended, and a reader may not see it yet. */
+  readonly isWriting: boolean
   /** The transactions whose deciders are locked here, and so have not decided. */
   readonly undecided: readonly string[]
   /** A decision made here may not have been applied yet. */
@@ -37,10 +40,12 @@ interface Span extends PromiseWithResolvers<void> {
 
 export class Decisions {
   readonly undecided: Set<string> = new Set()
+  /** In the main thread, the types of which a worker has locked an entity. */
+  readonly typesOfWorkers: Set<string> = new Set()
   readonly #host: Host
-  /** Undefined until the first reader asks. Until then, nothing needs to be counted. */
+  /** Undefined until the first reader asks. Until then, no decision needs to be followed. */
   #incarnation: string | undefined = undefined
-  readonly #counts = new Map<string, number>()
+  readonly #counts = new Map<string, { appended: number; written: number }>()
   readonly #holds = new Map<string, Span>()
   readonly #applying = new Map<string, Span>()
   #restsUntilMs = 0
@@ -55,10 +60,20 @@ export class Decisions {
     return holds.length === 0 ? undefined : Promise.all(holds)
   }
 
-  /** Call in the turn in which the entity appends its part. */
-  count(path: string): void {
-    if (this.#incarnation !== undefined)
-      this.#counts.set(typeOf(path), (this.#counts.get(typeOf(path)) ?? 0) + 1)
+  /** Call when an entity is locked, which precedes any record of the transaction. */
+  locked(path: string): void {
+    const type = typeOf(path)
+    if (this.#counts.has(type)) return
+    this.#counts.set(type, { appended: 0, written: 0 })
+    this.#host.durability?.indexer?.locks?.(type)
+  }
+
+  /** Call in the turn in which the entity appends its part. @returns what to call when that write has ended */
+  count(path: string): () => void {
+    const count = this.#counts.get(typeOf(path))
+    invariant(count !== undefined, 'An entity appended a part of a transaction without a lock')
+    count.appended++
+    return () => void count.written++
   }
 
   decided(id: string, paths: readonly string[]): void {
@@ -81,8 +96,10 @@ export class Decisions {
       await within(clock, { ms: hold.leaseMs }, Promise.all(overlapping(this.#applying, types)))
     }
     if (release !== undefined) this.#holds.get(release)?.resolve()
+    const counts = types.map((type) => this.#counts.get(type) ?? { appended: 0, written: 0 })
     return {
-      counts: `${this.#incarnation} ${types.map((type) => this.#counts.get(type) ?? 0).join()}`,
+      counts: `${this.#incarnation} ${counts.map(({ appended, written }) => appended + written).join()}`,
+      isWriting: counts.some(({ appended, written }) => appended > written),
       undecided: [...this.undecided],
       isApplying: overlapping(this.#applying, types).length > 0,
       restMs: Math.max(0, this.#restsUntilMs - clock.now()),

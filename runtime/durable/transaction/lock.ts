@@ -90,6 +90,7 @@ export class Lock {
     else this.#phase = request.once === undefined ? 'granted' : 'checking-key'
     this.#lockedMs = owner.cell.host.clock.now()
     this.#expiresMs = this.#lockedMs + transactionMsMax + checkMs
+    decisionsOf(owner.cell.host).locked(owner.cell.path)
     if (request.decider === owner.cell.path) decisionsOf(owner.cell.host).undecided.add(request.id)
   }
 
@@ -120,6 +121,8 @@ export class Lock {
     const held = step.type === 'decide' ? this.#heldFor(step.prepared) : undefined
     if (held !== undefined) await held
     if (this.#isOver) throw this.#givenUp()
+    const isShared = step.type === 'commit' || (step.type === 'decide' && step.prepared.length > 0)
+    const written = isShared ? decisionsOf(this.#cell.host).count(this.#cell.path) : undefined
     let reply: unknown
     try {
       if (step.type === 'ask') reply = await this.#runHandler(step, envelope as Envelope)
@@ -136,7 +139,9 @@ export class Lock {
       if (step.type !== 'ask') await this.#undo()
       throw error
     } finally {
-      await this.#atomic.gate.opened()
+      const opened = this.#atomic.gate.opened()
+      if (written !== undefined) opened.then(written, written)
+      await opened
     }
     return reply
   }
@@ -244,10 +249,7 @@ export class Lock {
   #decide({ result, prepared }: Step & { type: 'decide' }): void {
     const { id } = this.request
     const { host, path } = this.#cell
-    if (prepared.length > 0) {
-      decisionsOf(host).count(path)
-      decisionsOf(host).decided(id, [path, ...prepared])
-    }
+    if (prepared.length > 0) decisionsOf(host).decided(id, [path, ...prepared])
     this.#stageKey(result)
     this.#commit(
       prepared.length === 0 ? [] : [this.#timer(`${decidedTimer} ${id}`, decidedTimer, { id, prepared })],
@@ -264,7 +266,6 @@ export class Lock {
   #commitPrepared(): void {
     const { prepared } = this.#owner
     if (prepared === undefined) throw this.#givenUp()
-    decisionsOf(this.#cell.host).count(this.#cell.path)
     this.#begin()
     ;(this.#durable.stage().timers ??= []).push({ key: preparedTimer })
     if (this.#origin === undefined) redoChange(this.#cell, this.#durable, prepared)

@@ -30,6 +30,7 @@ export const calendar = defineEntity('calendar', {
 
 export const account = defineEntity('account', {
   state: () => ({ balance: 0 }),
+  index: ({ balance }) => ({ balance }),
   on: { add: ({ state }, amount: number) => (state.balance += amount) },
 })
 
@@ -54,6 +55,11 @@ export const app = defineApp({
       name: 'balance',
       role: 'user',
       run: (_, { sql }) => sql`select coalesce(sum(balance), 0) as sum from account`,
+    }),
+    defineRead({
+      name: 'indexed balance',
+      role: 'user',
+      run: async (_, { query }) => [{ sum: (await query(account, { sum: 'balance' })).sum }],
     }),
     defineRead({
       name: 'statement',

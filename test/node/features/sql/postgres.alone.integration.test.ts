@@ -48,7 +48,7 @@ test.skipIf(postgresBin() === undefined)('statements agree with PostgreSQL while
       from calendar_visits v ${pick('', 'left', 'full')} join customer c on c._key = v.customer
       where ${pick('true', `v.price > ${r(100)}`, "c.name like '%o%'")} group by 1 order by 1 nulls last`
     expect(await call('statement', { parts: [text] }), text).toEqual((await peer.query(text)).rows)
-    expect(await call('balance')).toEqual([{ sum: 0 }])
+    for (const read of ['balance', 'indexed balance']) expect(await call(read), read).toEqual([{ sum: 0 }])
   }
   expect(state.transfers).toBeGreaterThan(20)
 })

@@ -9,7 +9,12 @@ const load = [new URL('clinic.ts', import.meta.url).pathname]
 const sums = Number(process.env['TEST_RUNS'] ?? 40)
 
 /** @returns each sum with its time */
-async function run(seed: number, names: string[], threads: number): Promise<[number, number][]> {
+async function run(
+  seed: number,
+  names: string[],
+  threads: number,
+  read = 'balance',
+): Promise<[number, number][]> {
   await using cluster = new TestCluster({ seed, journal: 'disk' })
   await cluster.startAll(names, { load, threads })
   await cluster.through(cluster.appsStarted())
@@ -33,28 +38,33 @@ async function run(seed: number, names: string[], threads: number): Promise<[num
     for (let tries = 0; seen.length < sums; tries++) {
       expect(tries).toBeLessThan(2 * sums)
       if (names.length > 1 && tries === sums / 2) cluster.kill('c')
-      const rows = await (node.apps as any).call('balance', {}).catch((fault) => {
+      const rows = await (node.apps as any).call(read, {}).catch((fault) => {
         if (names.length === 1 || !/timeout|incomplete|unavailable/.test(fault.code)) throw fault
       })
       if (rows !== undefined) seen.push([rows[0].sum, cluster.clock.now()])
       await sleep(7)
     }
   }
-  await (node.apps as any).describe('balance')
+  await (node.apps as any).describe(read)
   await cluster.through(Promise.all([add(), transfer(), transfer(), transfer()]), 3_600_000)
   expect(transfers).toBeGreaterThan(sums)
   return seen
 }
 
-test.each([
-  { names: ['a'], threads: 0 },
-  { names: ['a'], threads: 2 },
-  { names: ['a', 'b', 'c'], threads: 0 },
-])('no sum shows half a transfer on $names with $threads workers', async ({ names, threads }) => {
-  expect((await run(1, names, threads)).filter(([sum]) => sum !== 0)).toEqual([])
+const reads = ['balance', 'indexed balance']
+
+test.each(
+  reads.flatMap((read) => [
+    { read, names: ['a'], threads: 0 },
+    { read, names: ['a'], threads: 2 },
+    { read, names: ['a', 'b', 'c'], threads: 0 },
+    { read, names: ['a', 'b', 'c'], threads: 1 },
+  ]),
+)('no $read shows half a transfer on $names with $threads workers', async ({ read, names, threads }) => {
+  expect((await run(1, names, threads, read)).filter(([sum]) => sum !== 0)).toEqual([])
 })
 
-async function bank() {
+async function bank(read = 'balance') {
   const node: any = await startTestNode({ apps: [app] })
   const move = async (from: any, to: any) => void (await from.ask('add', -5), await to.ask('add', 5))
   const transfer = (...keys: string[]) =>
@@ -63,13 +73,13 @@ async function bank() {
       move,
     )
   const sum = async (): Promise<number> => {
-    const rows = node.apps.call('balance', {})
+    const rows = node.apps.call(read, {})
     await node.advance(3_000)
     return (await rows)[0].sum
   }
-  await node.apps.describe('balance')
+  await node.apps.describe(read)
   // A test node answers although its time stands still.
-  expect(await node.apps.call('balance', {})).toEqual([{ sum: 0 }])
+  expect(await node.apps.call(read, {})).toEqual([{ sum: 0 }])
   return { node, transfer, sum, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
 }
 
@@ -88,20 +98,31 @@ test('half a transfer is not shown when it falls between the list of changes and
   expect(turns).toBeGreaterThan(2)
 })
 
-test('half a transfer is not shown while one side is decided and the other only prepared', async () => {
-  await using opened = await bank()
-  const { node, transfer, sum } = opened
-  const { journal } = node.runtime.host.durability
-  const append = journal.append.bind(journal)
-  journal.append = (record: any, done: unknown) => {
-    if (record.id !== 'account/b' || record.seq !== 2) return append(record, done)
-    const late = { ...record, body: new Uint8Array(record.body) }
-    node.clock.alarm(node.clock.now() + 1_500, () => append(late, done))
+test.each(reads)(
+  'half a transfer is not shown by %s while one side is decided and the other only prepared',
+  async (read) => {
+    await using opened = await bank(read)
+    const { node, transfer, sum } = opened
+    const { journal } = node.runtime.host.durability
+    const append = journal.append.bind(journal)
+    journal.append = (record: any, done: unknown) => {
+      if (record.id !== 'account/b' || record.seq !== 2) return append(record, done)
+      const late = { ...record, body: new Uint8Array(record.body) }
+      node.clock.alarm(node.clock.now() + 1_500, () => append(late, done))
+    }
+    const transferring = transfer('a', 'b')
+    await node.advance(10)
+    expect(await sum()).toBe(0)
+    await transferring
+  },
+)
+
+test('a test node answers a sum after a transfer although its time stands still', async () => {
+  await using opened = await bank('indexed balance')
+  for (const key of ['b', 'c', 'd']) {
+    await opened.transfer('a', key)
+    expect(await opened.node.query(account, { sum: 'balance' })).toMatchObject({ sum: 0 })
   }
-  const transferring = transfer('a', 'b')
-  await node.advance(10)
-  expect(await sum()).toBe(0)
-  await transferring
 })
 
 test('an erased entity leaves the copy of another node', async () => {
