@@ -34,7 +34,7 @@ function enforcedNames(file: SourceFile): string[] {
     const isRefusal = node.type === 'IfStatement' && refusal.test(file.sourceOf(node['consequent']))
     const isMessage = callee !== '' && refusal.test(`${callee}(`)
     const isRange = node.type === 'Property' && /^(min|max)$/.test(file.sourceOf(node['key']))
-    const isSchema = /^(v\.(check|max\w+)|list)$/.test(callee)
+    const isSchema = file.path.startsWith('actors/') && /^(v\.(check|max\w+)|list)$/.test(callee)
     const source = isRefusal
       ? file.sourceOf(node['test'])
       : isMessage || isRange || isSchema
