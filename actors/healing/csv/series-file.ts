@@ -3,7 +3,7 @@ import { Fault } from 'troupe'
 import { errorText } from '../../shared/values.ts'
 import { fromDayNumbers, parseNumber, parseTime } from '../../shared/text/cells.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
-import { announcedDelimiter, parseRows, tableEnd } from '../../shared/text/csv.ts'
+import { announcedDelimiter, delimiters, parseRows, regularity, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, totalLabel } from '../../shared/text/layout.ts'
 import type { CsvRow } from '../../shared/text/csv.ts'
 import type { DateOrder, DecimalMark } from '../../shared/text/cells.ts'
@@ -85,13 +85,14 @@ export function readSeries(
   })
 }
 
-/** The separator that most of the first lines have. A series may have a single row, too few for `sniffCsv`. */
+/** Pipelines rank the delimiters by the same measure. */
 function delimiterOf(text: string): string {
-  const lines = text.replaceAll(/"[^"\r\n]*"/g, '').split(/[\r\n]+/, previewRows)
-  const count = (delimiter: string): number => lines.filter((line) => line.trim().includes(delimiter)).length
-  // A comma comes last, because it is also a decimal mark.
-  const usual = ['\t', ';', '|'].find((delimiter) => count(delimiter) > count(',') / 2)
-  return announcedDelimiter(text)?.[1] ?? usual ?? ','
+  const lines = text.replaceAll(/"[^"\r\n]*"/g, '_').split(/[\r\n]+/, previewRows)
+  const ranked = delimiters
+    .filter((delimiter) => lines.some((line) => line.includes(delimiter)))
+    .map((delimiter) => ({ delimiter, score: regularity(lines.map((line) => line.split(delimiter))) }))
+    .toSorted((a, b) => b.score - a.score)
+  return announcedDelimiter(text)?.[1] ?? ranked[0]?.delimiter ?? ','
 }
 
 function rowsOf(text: string): { rows: CsvRow[]; delimiter: string } {

@@ -3,8 +3,8 @@
 import { writeFile } from 'node:fs/promises'
 import { parse } from 'csv-parse/sync'
 import { Fault } from 'troupe'
-import { announcedDelimiter, tolerantOptions } from '../../shared/text/csv.ts'
-import { isFilled, isValue, mostCommon } from '../../shared/text/layout.ts'
+import { announcedDelimiter, delimiters, regularity, tolerantOptions } from '../../shared/text/csv.ts'
+import { isFilled, mostCommon } from '../../shared/text/layout.ts'
 import { quoteText } from '../data/columns.ts'
 import { Standardizer } from './csv-standardizer.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -19,7 +19,6 @@ export interface Sniffed extends Marks {
 }
 
 const sampleRows = 100
-const delimiters = ['\t', ';', ',', '|']
 
 async function proposalOf(workspace: Workspace, head: string): Promise<(string | null)[]> {
   // The sniffer is slow beside the reading of a small file, and has nothing to choose in most.
@@ -143,26 +142,6 @@ export async function sniffCsv(
   const padded = later.filter((cell) => cell.startsWith(' '))
   const isPadded = delimiter !== '\t' && later[0] === padded[0] && padded.length > later.length / 2
   return { ...chosen.marks, isPadded, sample: isPadded ? chosen.rowsOf(true) : chosen.rows }
-}
-
-/** The share of rows that have the usual width, if they can be a table. Two columns count a little less than more. */
-function regularity(sample: readonly string[][]): number {
-  const rows = sample.filter((row) => row.some(isFilled) && !(row.length === 1 && row[0]?.startsWith('#')))
-  const width = mostCommon(rows.map((row) => row.length).filter((length) => length > 1))
-  const start = rows.findIndex((row) => row.length > 1)
-  const regular = rows.filter((row) => row.length === width)
-  if (start < 0) return 0
-  if (start > 0) {
-    // Either titles precede the table, or this is one column of decimal commas or sentences.
-    const isText =
-      (rows[start] ?? []).slice(1).every((cell) => cell.startsWith(' ')) && rows[start]?.length === width
-    const isSparse = regular.length < Math.max(2, (rows.length - start) * 0.6)
-    if (isText || isSparse || regular[0]?.every((cell) => isValue(cell) || /^\d+$/.test(cell)) === true)
-      return 0
-  }
-  // A delimiter that ends every row separates nothing.
-  const filled = Math.max(...regular.map((row) => row.findLastIndex(isFilled) + 1))
-  return regular.length / rows.length + Math.min(filled, 3) / 1000
 }
 
 /** A character that most lines of a one-column file have equally often. A run of it counts once. */

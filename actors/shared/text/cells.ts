@@ -1,17 +1,25 @@
 // Parses timestamps and numbers as exports and spreadsheets write them.
+import { monthNames } from './notations.ts'
+
 export type DateOrder = 'dmy' | 'mdy'
 export type DecimalMark = 'point' | 'comma'
 
 const numericDate = /^(\d{1,4})([-/.])(\d{1,2})\2(\d{1,4})(?:(?:T|,?\s+)(\d.*))?$/
 const timeOfDay =
   /^(\d{1,2}):(\d\d)(?::(\d\d(?:[.,]\d+)?))?\s*([ap]m)?\s*(?:Z|UTC|GMT)?(?:([+-]\d\d):?(\d\d)?)?$/i
-const monthName = /\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\b/i
+const anyMonth = `(${monthNames.join('|')})[a-z]*`
+const monthName = new RegExp(`\\b${anyMonth}\\b`, 'i')
+const namedDate = new RegExp(
+  `^(?:[a-z]{3,9},? )?(?:(\\d\\d?)[- ]${anyMonth}|${anyMonth} (\\d\\d?),?)[- ](\\d{4}|\\d\\d)(?=$|,?\\s)`,
+  'i',
+)
 const dayMs = 86_400_000
 
 /** Milliseconds since 1970, or NaN. A time without a zone is UTC. */
 export function parseTime(text: string, order: DateOrder): number {
   if (/^\d+([.,]\d+)?(e\+?\d+)?$/i.test(text)) return epochTime(text.replace(',', '.'))
-  const [, first = '', separator, second = '', third = '', time = '0:00'] = numericDate.exec(text) ?? []
+  const [, first = '', separator, second = '', third = '', time = '0:00'] =
+    numericDate.exec(withMonthNumber(text)) ?? []
   if (separator === undefined) {
     if (!monthName.test(text) || !/^(\d|([a-z]{3,9},? ){1,2}\d)[\w\s,.:+-]+$/i.test(text)) return Number.NaN
     return Date.parse(/(UTC|GMT|Z|\s[+-]\d{4})$/.test(text) ? text : `${text} UTC`)
@@ -20,6 +28,14 @@ export function parseTime(text: string, order: DateOrder): number {
   const year = third.length <= 2 ? fullYear(Number(third)) : Number(third)
   const [day, month] = order === 'dmy' || separator === '.' ? [first, second] : [second, first]
   return dateMs(year, Number(month), Number(day)) + timeMs(time)
+}
+
+/** `Date.parse` would accept 31 February, and has another rule for a year of two digits. */
+function withMonthNumber(text: string): string {
+  const [date, dayBefore, nameAfter, nameBefore = '', dayAfter, year] = namedDate.exec(text) ?? []
+  if (date === undefined) return text
+  const number = monthNames.indexOf((nameAfter ?? nameBefore).toLowerCase()) + 1
+  return `${dayBefore ?? dayAfter}.${number}.${year}${text.slice(date.length)}`
 }
 
 /** As `%y` of `strptime`, with which pipelines read it. */

@@ -1,6 +1,6 @@
 // Parses delimited text tolerantly.
 import { parse } from 'csv-parse/sync'
-import { hasOnlyFirstCell, isFilled, isNoteRow, isValue } from './layout.ts'
+import { hasOnlyFirstCell, isFilled, isNoteRow, isValue, mostCommon } from './layout.ts'
 import type { Options } from 'csv-parse'
 
 export interface CsvRow {
@@ -11,6 +11,9 @@ export interface CsvRow {
   /** The file ends in this row, without a line break. */
   isUnterminated?: boolean
 }
+
+/** In order of preference. A comma comes late, because it is also a decimal mark. */
+export const delimiters: readonly string[] = ['\t', ';', ',', '|']
 
 export function tolerantOptions(delimiter: string): Options {
   return { delimiter, record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true, relax_quotes: true }
@@ -93,4 +96,24 @@ export function tableEnd(
 /** Matches the line `sep=;` with which Excel starts a file. */
 export function announcedDelimiter(text: string): RegExpExecArray | null {
   return /^"?sep=(.)"?(?=[\r\n])/i.exec(text)
+}
+
+/** The share of rows that have the usual width, if they can be a table. Two columns count a little less than more. */
+export function regularity(sample: readonly string[][]): number {
+  const rows = sample.filter((row) => row.some(isFilled) && !(row.length === 1 && row[0]?.startsWith('#')))
+  const width = mostCommon(rows.map((row) => row.length).filter((length) => length > 1))
+  const start = rows.findIndex((row) => row.length > 1)
+  const regular = rows.filter((row) => row.length === width)
+  if (start < 0) return 0
+  if (start > 0) {
+    // Either titles precede the table, or this is one column of decimal commas or sentences.
+    const isText =
+      (rows[start] ?? []).slice(1).every((cell) => cell.startsWith(' ')) && rows[start]?.length === width
+    const isSparse = regular.length < Math.max(2, (rows.length - start) * 0.6)
+    if (isText || isSparse || regular[0]?.every((cell) => isValue(cell) || /^\d+$/.test(cell)) === true)
+      return 0
+  }
+  // A delimiter that ends every row separates nothing.
+  const filled = Math.max(...regular.map((row) => row.findLastIndex(isFilled) + 1))
+  return regular.length / rows.length + Math.min(filled, 3) / 1000
 }
