@@ -26,6 +26,6 @@ export function leakRecoveryOf(node: Node, monitor: HeapMonitor, clock: SystemCl
     async replace(thread) {
       if (node.coordinator !== undefined) await replaceWorker(node.coordinator, thread, () => clock.now())
     },
-    warn: (message) => node.runtime.host.events.emit('log', { path: node.name }, { level: 'warn', message }),
+    warn: (message) => node.runtime.host.events.log('warn', { path: node.name }, message),
   })
 }

@@ -177,7 +177,7 @@ export class Node implements AsyncDisposable {
   }
 
   #warn(message: string): void {
-    this.runtime.host.events.emit('log', { path: this.name }, { level: 'warn', message })
+    this.runtime.host.events.log('warn', { path: this.name }, message)
   }
 
   #createReminderPoller(journal: Journal | undefined): ReminderPoller | undefined {

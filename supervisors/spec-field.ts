@@ -2,6 +2,7 @@
 import { escapeText } from '../runtime/faults/escape.ts'
 import { Fault } from '../runtime/fault.ts'
 import { suggestName } from '../runtime/faults/suggest-name.ts'
+import { isRecord } from '../runtime/predicates.ts'
 
 /** Characters of an invalid, possibly untrusted value shown in a fault. */
 const shownCharactersMax = 60
@@ -105,10 +106,6 @@ export function knownKeys(
     `one of ${known.join(', ')}`,
     near ? `Write ${prefix}${near} instead of ${field}.` : `Remove ${field}.`,
   )
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isWithin(value: number, range: NumberRange): boolean {

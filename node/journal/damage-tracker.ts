@@ -1,8 +1,8 @@
 // Tracks which actors may have lost records, and how much loss an operator has accepted.
+import { replaceDurably } from '../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { checksumBytes, writeChecksum, verifyChecksum } from './index/checksum.ts'
 import { troubleOf } from './log/log-faults.ts'
-import { writeAll } from './log/write-all.ts'
 import type { Head } from './index/head.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 
@@ -92,19 +92,9 @@ export class DamageTracker {
   }
 
   async #writePosition(name: string, until: number): Promise<void> {
-    const temporaryPath = `${this.#folder}/${name}.new`
     const value = Buffer.alloc(acceptedBytes)
     value.writeDoubleBE(until, checksumBytes)
-    await this.#disk.remove(temporaryPath).catch(ignoreMissing)
-    const file = await this.#disk.open(temporaryPath, 'create')
-    try {
-      await writeAll(file, writeChecksum(value), 0)
-      await file.sync()
-    } finally {
-      await file.close()
-    }
-    await this.#disk.rename(temporaryPath, `${this.#folder}/${name}`)
-    await this.#disk.syncFolder(this.#folder)
+    await replaceDurably(this.#disk, this.#folder, name, writeChecksum(value))
   }
 }
 

@@ -1,5 +1,5 @@
 // Measures how long a journal's disk takes to sync. A healthy disk gets no extra writes.
-import { writeAll } from './log/write-all.ts'
+import { writeAll } from '../../runtime/contracts/disk-writes.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 

@@ -1,9 +1,11 @@
 // `service.json` in a data folder tells the CLI how to reach the service that uses the folder.
 import { once } from 'node:events'
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
+import { replaceDurably } from '../../runtime/contracts/disk-writes.ts'
 import { codeOf } from '../platform/disk-errors.ts'
+import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 
 export interface ServiceFile {
   readonly url: string
@@ -13,14 +15,9 @@ export interface ServiceFile {
 
 /** Only the owner can read it, because it holds the administrator token. */
 export async function writeServiceFile(data: string, content: ServiceFile): Promise<void> {
-  const path = join(data, 'service.json')
   await mkdir(data, { recursive: true })
-  await rm(`${path}.new`, { force: true })
-  await writeFile(`${path}.new`, `${JSON.stringify({ version: 1, ...content })}\n`, {
-    mode: 0o600,
-    flag: 'wx',
-  })
-  await rename(`${path}.new`, path)
+  const text = `${JSON.stringify({ version: 1, ...content })}\n`
+  await replaceDurably(new SystemDurableDisk(), data, 'service.json', Buffer.from(text))
 }
 
 export async function removeServiceFile(data: string): Promise<void> {

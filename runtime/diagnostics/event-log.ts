@@ -100,6 +100,10 @@ export class EventLog {
     for (const follow of this.#followers) follow(event)
   }
 
+  log(level: 'info' | 'warn' | 'error', subject: Addressable, message: string): void {
+    this.emit('log', subject, { level, message })
+  }
+
   /** The kept events in order, the oldest first. */
   recent(max: number = eventsKeptMax): LifecycleEvent[] {
     const from = Math.max(0, this.#seq - Math.min(max, eventsKeptMax))

@@ -1,4 +1,5 @@
 // Remembers the actors that supervision has ended for good, for `doctor`, `why` and the metrics.
+import { BoundedMap } from '../bounded-map.ts'
 import type { FaultRecord } from '../fault.ts'
 
 /** Actors that a thread lists. Older ones are only counted. */
@@ -13,13 +14,11 @@ export class GivenUpActors {
   /** Since the thread started. */
   total = 0
   /** By path, oldest first. */
-  readonly #actors = new Map<string, GivenUpActor>()
+  readonly #actors = new BoundedMap<string, GivenUpActor>(listedMax)
 
   record(path: string, { message }: Pick<FaultRecord, 'message'>): void {
     this.total++
     this.#actors.set(path, { path, message: message.slice(0, 500) })
-    const [oldest] = this.#actors.keys()
-    if (this.#actors.size > listedMax && oldest !== undefined) this.#actors.delete(oldest)
   }
 
   /** Call when a new actor takes the path. */

@@ -9,5 +9,5 @@ export function warnOnce(cell: Cell, message: string): void {
   const key = `${cell.definition.name} ${message}`
   if (known.has(key)) return
   warned.set(cell.host, known.add(key))
-  cell.host.events.emit('log', cell, { level: 'warn', message })
+  cell.host.events.log('warn', cell, message)
 }

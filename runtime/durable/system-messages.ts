@@ -1,5 +1,6 @@
 // Reserved system message names, and parsers for their untrusted payloads.
 import { callName } from '../messaging/call-message.ts'
+import { isCount } from '../predicates.ts'
 import type { StuckFault } from '../contracts/stuck.ts'
 
 /** A reliable message. */
@@ -129,8 +130,4 @@ function fieldsOf(payload: unknown): Readonly<Record<string, unknown>> {
 
 function isText(value: unknown): boolean {
   return typeof value === 'string' && value !== ''
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }

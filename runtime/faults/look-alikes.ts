@@ -38,5 +38,5 @@ function warnOnce(code: string, host: Host, path: string): void {
   const message =
     `The app's fault "${escapeText(code, 100)}" has the code of an outage, but it is a refusal, so the work is not retried. ` +
     'Set details.isTransient to true for retries, or to false.'
-  host.events.emit('log', { path }, { level: 'warn', message })
+  host.events.log('warn', { path }, message)
 }

@@ -12,7 +12,7 @@ export function unusedKey(map: ReadonlyMap<unknown, unknown>, key: unknown): unk
   if (!warned.has(host)) {
     warned.add(host)
     const message = `A Map has several entries for refs to "${path}". All are kept, but a lookup finds only the first. Merge them in an upgrade.`
-    host.events.emit('log', { path }, { level: 'warn', message })
+    host.events.log('warn', { path }, message)
   }
   return new LocalRef(host, undefined, path)
 }

@@ -10,4 +10,9 @@ export class Mutex {
     this.#last = turn.catch(() => {})
     return turn
   }
+
+  /** Resolves when the tasks given so far have settled. @internal */
+  async idle(): Promise<void> {
+    await this.#last
+  }
 }

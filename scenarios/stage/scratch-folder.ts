@@ -1,8 +1,8 @@
 // A temporary folder for the data of a scenario's nodes.
+import { toHex } from '../../runtime/bytes/text-encodings.ts'
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
 import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
 import { tmpdir } from 'node:os'
-import { toHex } from '../../transports/libp2p/identity/byte-text.ts'
 
 export class ScratchFolder implements AsyncDisposable {
   readonly path: string = `${tmpdir()}/troupe-scenario-${toHex(secretBytes(8))}`

@@ -1,6 +1,7 @@
 // Structural equality for payloads. Refs are compared by path.
 import { isDeepStrictEqual } from 'node:util'
 import { isRef } from '../../runtime/messaging/ref.ts'
+import { isDictionary } from '../../runtime/predicates.ts'
 
 /** Deeply compares plain data, arrays, maps, sets and refs. Payloads must be acyclic. */
 export function isSamePayload(a: unknown, b: unknown): boolean {
@@ -10,7 +11,7 @@ export function isSamePayload(a: unknown, b: unknown): boolean {
   }
   if (a instanceof Map && b instanceof Map) return isSameCollection([...a], [...b])
   if (a instanceof Set && b instanceof Set) return isSameCollection([...a], [...b])
-  if (isRecord(a) && isRecord(b)) {
+  if (isDictionary(a) && isDictionary(b)) {
     const keys = Object.keys(a)
     return (
       keys.length === Object.keys(b).length &&
@@ -29,10 +30,4 @@ function isSameCollection(a: readonly unknown[], b: readonly unknown[]): boolean
     if (index >= 0) left.splice(index, 1)
     return index >= 0
   })
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null) return false
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null
 }

@@ -41,7 +41,7 @@ const log: readonly Mutant[] = [
   },
   {
     name: 'a short write counts as a whole one',
-    file: 'node/journal/log/write-all.ts',
+    file: 'runtime/contracts/disk-writes.ts',
     find: 'done += written',
     plant: 'done = bytes.length',
     tests: tests.failure,

@@ -3,6 +3,7 @@
 // 1. A route uses one link at a time, and leaves it only after its fence is acknowledged or the link is lost.
 // 2. After a receiver returns a message, it returns all later ones for that path on that link, until the fence.
 // 3. A fence waits for no lookup, only for the fence of the next hop.
+import { backoffMs } from '../../runtime/scheduling/backoff.ts'
 import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { LinkRegistry } from '../link/links.ts'
@@ -259,7 +260,7 @@ export class RemoteRouter {
     if (++route.failedAttempts < 2 || route.queue.length === 0) return this.#resolve(route)
     const { timers, clock } = this.#deps.host
     route.backoff = new Deadline(() => this.#resolve(route))
-    timers.add(route.backoff, clock.now() + Math.min(2 ** (route.failedAttempts - 2), routeRetryMsMax))
+    timers.add(route.backoff, clock.now() + backoffMs(1, route.failedAttempts - 2, routeRetryMsMax))
   }
 
   #resolve(route: Route): void {

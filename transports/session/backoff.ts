@@ -1,4 +1,5 @@
 // Exponential backoff with jitter for reconnecting.
+import { backoffMs } from '../../runtime/scheduling/backoff.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
 /** Initial and maximum delay. */
@@ -9,7 +10,7 @@ export const redialMsBounds = { min: 100, max: 15_000 } as const
  * @param failures consecutive failures; 0 gives the initial delay
  */
 export function redialMs(failures: number, random: Random, bounds: RedialBounds = redialMsBounds): number {
-  const wholeMs = Math.min(bounds.min * 2 ** Math.min(failures, 30), bounds.max)
+  const wholeMs = backoffMs(bounds.min, failures, bounds.max)
   return wholeMs / 2 + (random.next() * wholeMs) / 2
 }
 

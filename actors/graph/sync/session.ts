@@ -1,5 +1,6 @@
 // One connection: sends a peer the entries that it lacks, in log order, with one batch in flight.
 import { pack } from 'msgpackr'
+import { Mutex } from 'troupe'
 import { baseOf } from '../store/feed-names.ts'
 import { graphFrameEntriesMax, parseFrame } from './protocol.ts'
 import type { ChunkRequest, ChunkResponse } from '../attachments/chunk-store.ts'
@@ -21,7 +22,7 @@ export class Session {
   readonly #log: FeedLog
   /** Responses arrive in the order of their requests. */
   readonly #waiting: ((response?: ChunkResponse) => void)[] = []
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writing = new Mutex()
   #isAwaitingAck = false
   #isClosed = false
   #nextBatchDueAtMs = 0
@@ -58,7 +59,7 @@ export class Session {
 
   send(frame: Frame): void {
     const bytes = Buffer.from(pack(frame))
-    this.#writing = this.#writing.then(() => this.#channel.write(bytes)).catch(() => this.close())
+    void this.#writing.run(() => this.#channel.write(bytes).catch(() => this.close()))
   }
 
   /** Resolves to undefined if the connection ends first. */

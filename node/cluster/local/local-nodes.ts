@@ -1,10 +1,10 @@
 // Runs a development cluster on this machine, one process per node. Used by `troupe up`.
+import { toHex } from '../../../runtime/bytes/text-encodings.ts'
 import { checkLocalName, LocalTrust, passphraseFileIn } from './local-trust.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { LocalProcess } from './local-process.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { tmpdir } from 'node:os'
-import { toHex } from '../../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import type { JoinKind } from '../trust/join/token-store.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'

@@ -1,6 +1,7 @@
 // Messages of the node move protocol. Input is validated here or at the point of use.
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import { isPath } from '../../../runtime/path.ts'
+import { isCount } from '../../../runtime/predicates.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
 import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
 
@@ -84,10 +85,6 @@ function isSpawnRequest({ path, definition, version, args, options }: Record<str
 
 function fieldsOf(value: unknown): Record<string, unknown> {
   return Object(value) as Record<string, unknown>
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }
 
 function isThreadSlot(value: unknown): value is number | null {

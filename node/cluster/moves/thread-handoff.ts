@@ -1,4 +1,5 @@
 // Hands an incoming root from the main thread, which does the networking, to its worker thread.
+import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { pauseSubtree, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -12,7 +13,7 @@ export class ThreadHandoff {
   readonly #deps: Pick<ClusterDeps, 'coordinator' | 'definitions'>
   /** In-flight handoffs, by root path. */
   readonly #byRoot = new Map<string, Promise<void>>()
-  readonly #faults = new Map<string, Fault>()
+  readonly #faults = new BoundedMap<string, Fault>(strandedKeptMax)
   /** Number of failed handoffs. */
   stranded = 0
 
@@ -52,8 +53,6 @@ export class ThreadHandoff {
     this.stranded++
     unpause(subtree(root))
     root.host.events.emit('stranded', root, fault)
-    const [oldest] = this.#faults.keys()
-    if (this.#faults.size >= strandedKeptMax && oldest !== undefined) this.#faults.delete(oldest)
     this.#faults.set(rootPath, fault)
   }
 }

@@ -1,5 +1,6 @@
 // Starts roots that failed over to this node. Roots with pending lookups start first.
 import { Fault } from '../../../runtime/fault.ts'
+import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 
@@ -128,7 +129,7 @@ export class Takeovers {
     }
     const { clock } = this.#deps
     // `isStarting` stays set so that nothing bypasses the backoff.
-    clock.alarm(clock.now() + takeoverRetryMs * 2 ** (takeover.tries - 1), () => {
+    clock.alarm(clock.now() + backoffMs(takeoverRetryMs, takeover.tries - 1), () => {
       takeover.isStarting = false
       void this.#start(takeover)
     })

@@ -171,7 +171,7 @@ export class Shutdown {
     for (let at = 0; at < unfinished.length; at += namesPerLogLine) {
       const names = unfinished.slice(at, at + namesPerLogLine).join(', ')
       const message = `The stop timeout of ${stopTimeoutMs} ms interrupts ${names}`
-      runtime.host.events.emit('log', { path: name }, { level: 'warn', message })
+      runtime.host.events.log('warn', { path: name }, message)
     }
   }
 

@@ -1,4 +1,5 @@
 // The cluster's certificate authority and its key rotation.
+import { toHex } from '../../../runtime/bytes/text-encodings.ts'
 import {
   certificateFromPem,
   pemOf,
@@ -10,7 +11,6 @@ import {
   writeLeaf,
 } from '../../../transports/libp2p/identity/certificate-writer.ts'
 import { certificateBytesMax } from '../../../transports/libp2p/identity/der-reader.ts'
-import { toHex } from '../../../transports/libp2p/identity/byte-text.ts'
 import { PrivateKey, privateKeyBytesMax, sha256 } from '../../../transports/libp2p/identity/keys.ts'
 import { spiffeId } from '../../../transports/libp2p/identity/node-name.ts'
 import { fingerprintOf } from '../../../transports/libp2p/identity/verify-peer.ts'

@@ -1,5 +1,6 @@
 // Writes a generated passphrase to an owner-only file.
 import { dirname } from 'node:path'
+import { createFile } from '../../../runtime/contracts/disk-writes.ts'
 import { makePassphrase } from './passphrase.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 
@@ -9,14 +10,7 @@ import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
  */
 export async function writePassphrase(path: string, disk: DurableDisk): Promise<string> {
   const passphrase = makePassphrase()
-  const bytes = new TextEncoder().encode(`${passphrase}\n`)
-  const file = await disk.open(path, 'create')
-  try {
-    for (let at = 0; at < bytes.byteLength;) at += await file.write(bytes.subarray(at), at)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
+  await createFile(disk, path, new TextEncoder().encode(`${passphrase}\n`))
   await disk.syncFolder(dirname(path))
   return passphrase
 }

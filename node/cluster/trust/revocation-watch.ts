@@ -1,5 +1,6 @@
 // Publishes revocations from the local trust folder to the cluster, and applies the cluster's pardons locally.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { agreedName, isAgreed, ofAgreedName, readRevocations, revocationNames } from './revocations.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../cluster.ts'
@@ -24,7 +25,7 @@ export class RevocationWatch {
   #alarm: Alarm | undefined = undefined
   #isStopped = false
   /** Serializes operations, which modify the same files. */
-  #last: Promise<void> = Promise.resolve()
+  readonly #operations = new Mutex()
 
   /** Starts polling immediately. */
   constructor(deps: RevocationWatchDeps) {
@@ -45,7 +46,7 @@ export class RevocationWatch {
     this.#isStopped = true
     this.#end()
     this.#alarm?.cancel()
-    await this.#last
+    await this.#operations.idle()
   }
 
   #poll(): void {
@@ -56,7 +57,7 @@ export class RevocationWatch {
   }
 
   #enqueue(run: () => Promise<void>): void {
-    this.#last = this.#last.then(run).catch((fault: unknown) => this.#deps.failed(fault))
+    this.#operations.run(run).catch((fault: unknown) => this.#deps.failed(fault))
   }
 
   /** Applies pardons issued while this node was offline. */

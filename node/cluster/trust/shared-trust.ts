@@ -1,6 +1,8 @@
 // Distributes root certificates and revocations to all nodes through the council.
 import { createHash } from 'node:crypto'
-import { fromBase64, toBase64 } from '../../../transports/libp2p/identity/byte-text.ts'
+import { toBase64 } from '../../../runtime/bytes/text-encodings.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { fromBase64 } from '../../../transports/libp2p/identity/byte-text.ts'
 import { ofAgreedName } from './revocations.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -38,7 +40,7 @@ export class SharedTrust {
   #accepted = ''
   #revision = 0
   /** Serializes updates so that the latest wins. */
-  #work: Promise<void> = Promise.resolve()
+  readonly #work = new Mutex()
 
   constructor(deps: SharedTrustDeps) {
     this.#deps = deps
@@ -102,7 +104,7 @@ export class SharedTrust {
   }
 
   #enqueue(act: () => Promise<void>): void {
-    this.#work = this.#work.then(act).catch((fault: unknown) => this.#deps.failed(fault))
+    this.#work.run(act).catch((fault: unknown) => this.#deps.failed(fault))
   }
 }
 

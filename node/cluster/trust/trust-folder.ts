@@ -1,4 +1,5 @@
 // The trust folder: a node's encrypted identity files, written atomically and durably.
+import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
@@ -183,22 +184,9 @@ function readHead(bytes: Uint8Array): { readonly recipe: KeyDerivationParams; re
   }
 }
 
-/** Atomic replace: write a temporary file, sync, rename, sync the folder. */
-async function put(disk: DurableDisk, folder: string, name: string, bytes: Uint8Array): Promise<void> {
-  const beside = `${folder}/${name}.${Buffer.from(secretBytes(8)).toString('hex')}${temporary}`
-  const file = await disk.open(beside, 'create')
-  try {
-    await writeAll(file, bytes)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await disk.rename(beside, `${folder}/${name}`)
-  await disk.syncFolder(folder)
-}
-
-async function writeAll(file: DiskFile, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.byteLength;) at += await file.write(bytes.subarray(at), at)
+function put(disk: DurableDisk, folder: string, name: string, bytes: Uint8Array): Promise<void> {
+  const beside = `${name}.${Buffer.from(secretBytes(8)).toString('hex')}${temporary}`
+  return replaceDurably(disk, folder, name, bytes, beside)
 }
 
 async function get(disk: DurableDisk, path: string): Promise<Uint8Array | undefined> {

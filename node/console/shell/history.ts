@@ -1,5 +1,6 @@
 // Persistent command history. I/O errors are ignored.
 import { join } from 'node:path'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 
 /** Lines that are kept. */
@@ -21,7 +22,7 @@ export function historyPath(env: Readonly<Record<string, string | undefined>>): 
 export class History {
   readonly #disk: Disk
   readonly #path: string | undefined
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writing = new Mutex()
 
   constructor(disk: Disk, path: string | undefined) {
     this.#disk = disk
@@ -49,12 +50,11 @@ export class History {
 
   /** Waits until all is written. */
   close(): Promise<void> {
-    return this.#writing
+    return this.#writing.idle()
   }
 
   #write(write: () => Promise<void>): Promise<void> {
     // History is best effort.
-    this.#writing = this.#writing.then(write).catch(() => {})
-    return this.#writing
+    return this.#writing.run(write).catch(() => {})
   }
 }

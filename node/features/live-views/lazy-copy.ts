@@ -2,6 +2,7 @@
 //
 // Every object is a real one. Native comparisons and serializers misread a proxy, so a collection is copied whole.
 import { fill, freezeCopy, shellOf } from '../../../runtime/durable/state/copy-data.ts'
+import { isDictionary } from '../../../runtime/predicates.ts'
 import { frozenItemsOf } from './frozen-items.ts'
 
 /** A field with more members, at any depth, is copied at its first use. An object with more keys is a collection. */
@@ -62,13 +63,8 @@ function defer(owner: Fields, name: string, copyField: () => unknown): void {
   })
 }
 
-function isPlainObject(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null
-}
-
 function hasFewFields(value: object): boolean {
-  if (!isPlainObject(value) || knownLarge.has(value)) return false
+  if (!isDictionary(value) || knownLarge.has(value)) return false
   if (Object.keys(value).length <= eagerMembers) return true
   knownLarge.add(value)
   return false
@@ -78,7 +74,7 @@ function hasFewFields(value: object): boolean {
 function budgetAfter(value: unknown, budget: number): number {
   if (typeof value !== 'object' || value === null || budget < 0) return budget
   const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set
-  if (!isCollection && !hasFewFields(value)) return isPlainObject(value) ? -1 : budget
+  if (!isCollection && !hasFewFields(value)) return isDictionary(value) ? -1 : budget
   let left = budget
   for (const member of isCollection ? value.values() : Object.values(value)) {
     left = budgetAfter(member, left - 1)

@@ -1,5 +1,6 @@
 // The attributes of a room's callers, which the room never stores. A move of the running room takes them along. After a
 // recovery, the room asks the nodes that hold its sockets.
+import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import { outOfContext } from '../../../runtime/context.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { edgeRef } from './edge-channel.ts'
@@ -14,17 +15,17 @@ export type Attributes = Readonly<Record<string, unknown>>
 const roomsMost = 100_000
 /** The room handles no message meanwhile. */
 const fetchMs = beatMs
-const byHost = new WeakMap<Cell['host'], Map<string, Map<string, Attributes>>>()
+const byHost = new WeakMap<Cell['host'], BoundedMap<string, Map<string, Attributes>>>()
 
 export class LoginAttributes {
   /** By connection. */
   readonly all: Map<string, Attributes>
-  readonly #rooms: Map<string, Map<string, Attributes>>
+  readonly #rooms: BoundedMap<string, Map<string, Attributes>>
   readonly #host: Cell['host']
   readonly #path: string
 
   constructor({ host, path }: Cell) {
-    this.#rooms = byHost.get(host) ?? new Map<string, Map<string, Attributes>>()
+    this.#rooms = byHost.get(host) ?? new BoundedMap<string, Map<string, Attributes>>(roomsMost)
     byHost.set(host, this.#rooms)
     this.#host = host
     this.#path = path
@@ -53,9 +54,7 @@ export class LoginAttributes {
   set(id: string, attributes: Attributes): void {
     if (Object.keys(attributes).length === 0) return this.delete(id)
     this.all.set(id, attributes)
-    this.#rooms.delete(this.#path)
-    this.#rooms.set(this.#path, this.all)
-    if (this.#rooms.size > roomsMost) this.#rooms.delete(this.#rooms.keys().next().value ?? '')
+    this.#rooms.refresh(this.#path, this.all)
   }
 
   delete(id: string): void {

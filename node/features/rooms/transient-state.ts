@@ -109,6 +109,6 @@ export class TransientState {
   }
 
   #warn(message: string): void {
-    this.#cell.host.events.emit('log', this.#cell, { level: 'warn', message })
+    this.#cell.host.events.log('warn', this.#cell, message)
   }
 }

@@ -1,4 +1,5 @@
 // A bounded cache of recent root exits, for watchers that subscribe late.
+import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 
 /** Maximum cached exits. */
@@ -6,17 +7,14 @@ export const exitsKeptMax = 1_024
 
 export class LastExits {
   /** By path, oldest first. */
-  readonly #exits = new Map<string, Exit>()
+  readonly #exits = new BoundedMap<string, Exit>(exitsKeptMax)
 
   at(rootPath: string): Exit | undefined {
     return this.#exits.get(rootPath)
   }
 
   record(rootPath: string, exit: Exit): void {
-    this.#exits.delete(rootPath)
-    this.#exits.set(rootPath, exit)
-    const [oldest] = this.#exits.keys()
-    if (this.#exits.size > exitsKeptMax && oldest !== undefined) this.#exits.delete(oldest)
+    this.#exits.refresh(rootPath, exit)
   }
 
   /** Called when a new root takes the path. */

@@ -1,4 +1,5 @@
 // Backs off reactivation of a failed entity, so that a poison message cannot cause a tight loop.
+import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 
@@ -18,7 +19,7 @@ export interface Cooldown {
 export function nextCooldown(before: Cooldown | undefined, nowMs: number): Cooldown {
   const isRecent = before !== undefined && nowMs <= before.untilMs + cooldownMsMax
   const attempt = isRecent ? before.attempt + 1 : 1
-  return { attempt, untilMs: nowMs + Math.min(cooldownMsMax, cooldownMsMin * 2 ** (attempt - 1)) }
+  return { attempt, untilMs: nowMs + backoffMs(cooldownMsMin, attempt - 1, cooldownMsMax) }
 }
 
 export class Cooldowns {

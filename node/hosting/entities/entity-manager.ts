@@ -56,7 +56,7 @@ export class EntityManager {
     const message = isFull
       ? 'Memory is nearly full and no durable entity is idle, so new activations are refused'
       : 'Memory is available again, so activations continue'
-    this.#runtime.host.events.emit('log', { path: nodeName }, { level: isFull ? 'warn' : 'info', message })
+    this.#runtime.host.events.log(isFull ? 'warn' : 'info', { path: nodeName }, message)
   }
 
   /** Delegates activation to the thread coordinator. */
@@ -73,7 +73,7 @@ export class EntityManager {
     if (isNew) {
       const { isStrict, events } = this.#runtime.host
       for (const warning of isStrict ? optionWarnings(compiled(definition)) : [])
-        events.emit('log', { path: name }, { level: 'warn', message: `The definition ${warning}` })
+        events.log('warn', { path: name }, `The definition ${warning}`)
       this.#added(compiled(definition))
       this.defined(name)
     }

@@ -40,6 +40,6 @@ export class HungTable {
     const slot = queue === undefined ? '' : `, and holds a slot of the queue "${queue}"`
     const option = kind === 'step' ? 'the step a timeoutMs' : 'its definition stuckMs'
     const message = `The ${kind} "${name}" has not ended after ${Math.round((clock.wall() - sinceMs) / 1_000)} s${slot}; see "troupe stuck ls". If it needs that long, give ${option}.`
-    events.emit('log', { path }, { level: 'warn', message })
+    events.log('warn', { path }, message)
   }
 }

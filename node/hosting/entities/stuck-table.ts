@@ -134,7 +134,7 @@ export class StuckTable {
     const line = fault.line === undefined ? '' : ` (${fault.line})`
     const remedy = needsDecision === true ? 'waits for an operator' : 'continues after a fix or a rollback'
     const message = `The ${kind} "${name}" is stuck, and ${remedy}; see "troupe stuck ls". ${fault.message}${line}`
-    events.emit('log', { path }, { level: 'warn', message })
+    events.log('warn', { path }, message)
   }
 }
 

@@ -1,4 +1,5 @@
 // Counts and logs a node's entities whose records the loaded code cannot read, as after a return to an older release.
+import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
@@ -11,7 +12,7 @@ const logIntervalMs = 60_000
 export class UnreadableTable {
   readonly #host: Host
   readonly #isElsewhere: (path: string) => boolean
-  readonly #failedAtMsByPath = new Map<string, number>()
+  readonly #failedAtMsByPath = new BoundedMap<string, number>(countedMost)
   readonly #loggedAtMsByType = new Map<string, number>()
 
   /** @param isElsewhere whether another node owns the entity. During a rollout, old nodes cannot read those of new nodes. */
@@ -31,10 +32,7 @@ export class UnreadableTable {
   report(path: string, fault: FaultRecord): void {
     const { code, message } = (fault.code === 'restarts-exhausted' ? fault.cause : undefined) ?? fault
     if (!hasTrait({ code: String(code) }, 'incompatible') || this.#isElsewhere(path)) return
-    const failures = this.#failedAtMsByPath
-    failures.delete(path)
-    failures.set(path, this.#host.clock.now())
-    if (failures.size > countedMost) failures.delete(failures.keys().next().value ?? path)
+    this.#failedAtMsByPath.refresh(path, this.#host.clock.now())
     this.#log(path, message)
   }
 
@@ -45,6 +43,6 @@ export class UnreadableTable {
     if (loggedAtMs !== undefined && clock.now() < loggedAtMs + logIntervalMs) return
     this.#loggedAtMsByType.set(type, clock.now())
     const message = `This release cannot read stored entities of "${type}". Deploy the release that wrote them, or one that passes "troupe check". ${reason}`
-    events.emit('log', { path }, { level: 'error', message })
+    events.log('error', { path }, message)
   }
 }

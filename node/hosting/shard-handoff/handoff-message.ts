@@ -67,7 +67,7 @@ export function reportUnsent(
   const { to, name, origin } = envelope
   origin?.refuse(fault)
   const message = `The message "${name}" may have been lost in a handoff: ${fault.message}`
-  if (origin?.isAsk !== true) host.events.emit('log', { path: to.path }, { level: 'warn', message })
+  if (origin?.isAsk !== true) host.events.log('warn', { path: to.path }, message)
 }
 
 /** @param source a node, or any thread of this one */

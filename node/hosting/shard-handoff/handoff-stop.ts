@@ -26,10 +26,7 @@ export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void
       return
     }
     if (interrupted.length > 0)
-      cell.host.events.emit('log', cell, {
-        level: 'warn',
-        message: `The move of its shard interrupts ${interrupted.join(', ')}`,
-      })
+      cell.host.events.log('warn', cell, `The move of its shard interrupts ${interrupted.join(', ')}`)
     unpause(subtree(cell))
     const seats = cell.extrasIfAny?.durable?.room?.handover()
     const positions = capturePositions(cell)

@@ -90,6 +90,6 @@ export class MailTransfer {
   #warnIfEnded(member: number, entity: string, count: number): void {
     if (this.#deps.replica.facts.member(member) !== undefined) return
     const message = `This node has missed the end of a handoff, in which ${count} of the entity's messages may have been lost`
-    this.#deps.rootHost.endpoint.runtime.host.events.emit('log', { path: entity }, { level: 'warn', message })
+    this.#deps.rootHost.endpoint.runtime.host.events.log('warn', { path: entity }, message)
   }
 }

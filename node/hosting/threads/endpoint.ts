@@ -1,4 +1,5 @@
 // Connects one runtime to other threads and nodes: links, routing and RPC.
+import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
 import { ReplyRouter } from '../../../transports/rpc/reply-router.ts'
 import { InboundHandler } from '../../../transports/routing/inbound.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
@@ -178,7 +179,7 @@ export class Endpoint {
       for (let round = 1; round <= shutdownFenceRounds; round++) {
         const inFlight = [...router.routes.values()].filter(({ link }) => link !== undefined)
         if (inFlight.length > 0) await drainAll(router, inFlight)
-        else if (router.held > 0) await (awaitLookups?.() ?? pause(host.timers, 2 ** round))
+        else if (router.held > 0) await (awaitLookups?.() ?? pause(host.timers, backoffMs(1, round)))
         else return
       }
     }

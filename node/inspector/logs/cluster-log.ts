@@ -3,8 +3,10 @@
 // A node that is absent during an erasure learns of it from the others: at its start, every minute, and from each
 // reader, which passes on what it knows before the node answers.
 import { readFileSync } from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { packageVersion } from '../../platform/version.ts'
 import { lostNodes } from '../cluster-monitor.ts'
 import { groupKey, listedEntries, LogStore } from './log-store.ts'
@@ -33,7 +35,7 @@ export class ClusterLog {
   readonly #file: string
   readonly #store: LogStore
   #savedRevision = 0
-  #saving: Promise<void> = Promise.resolve()
+  readonly #saving = new Mutex()
 
   constructor(app: App) {
     this.#app = app
@@ -146,16 +148,14 @@ export class ClusterLog {
 
   /** Writes are in sequence, so that an earlier one cannot bring back what has been erased. */
   #save(): Promise<void> {
-    const write = async (): Promise<void> => {
+    return this.#saving.run(async () => {
       const { revision } = this.#store
       // A simulated node must not wait for real files.
       if (revision === this.#savedRevision || this.#app.clock.isSimulated) return
-      await writeFile(`${this.#file}.tmp`, JSON.stringify(this.#store), { mode: 0o600, flush: true })
-      await rename(`${this.#file}.tmp`, this.#file)
+      const [name, bytes] = [basename(this.#file), Buffer.from(JSON.stringify(this.#store))]
+      await replaceDurably(new SystemDurableDisk(), dirname(this.#file), name, bytes, `${name}.tmp`)
       this.#savedRevision = revision
-    }
-    this.#saving = this.#saving.then(write, write)
-    return this.#saving
+    })
   }
 }
 

@@ -1,5 +1,6 @@
 // A node's recent log entries, and its errors grouped by the line that threw, within a fixed size.
 import { pathToFileURL } from 'node:url'
+import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import { lineInStack, shortStack } from '../../../runtime/diagnostics/stack-head.ts'
 import { logLevels } from '../../platform/logging/log-record.ts'
 import type { LogRecord } from '../../platform/logging/log-record.ts'
@@ -74,7 +75,7 @@ export class LogStore {
   /** Each level has its own room, so that a stream of `info` entries does not push out the errors. */
   readonly #levels = new Map<string, Level>()
   /** The one that occurred longest ago first. */
-  readonly #groups = new Map<string, ErrorGroup>()
+  readonly #groups = new BoundedMap<string, ErrorGroup>(errorGroupsMax)
 
   constructor(saved?: SavedLog) {
     for (const entry of saved?.entries ?? []) this.#keep(entry)
@@ -91,8 +92,7 @@ export class LogStore {
     const folder = folderOf(entry)
     const key = groupKey({ folder, line })
     const { count = 0, firstMs = time, firstRelease = release() } = this.#groups.get(key) ?? {}
-    this.#groups.delete(key)
-    this.#groups.set(key, {
+    this.#groups.refresh(key, {
       line,
       folder,
       count: count + 1,
@@ -101,8 +101,6 @@ export class LogStore {
       lastMs: time,
       last: entry,
     })
-    const [oldest = key] = this.#groups.keys()
-    if (this.#groups.size > errorGroupsMax) this.#groups.delete(oldest)
   }
 
   read(filter: LogFilter): LogPage {

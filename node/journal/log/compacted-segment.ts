@@ -1,4 +1,5 @@
 // Writes a compacted segment to a temporary file and renames it when complete.
+import { writeAll } from '../../../runtime/contracts/disk-writes.ts'
 import { replaceSegment } from './displaced-segments.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
 import { rawRecords } from './frame.ts'
@@ -6,7 +7,6 @@ import { encodeSegmentHeader, identityMarks } from './segment-header.ts'
 import { formatVersion, segmentHeaderBytes, segmentName } from './layout.ts'
 import { Segment } from './segment.ts'
 import { unfinishedSuffix } from './list-segments.ts'
-import { writeAll } from './write-all.ts'
 import type { StoredRecord } from './stored-record.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Frame } from './frame.ts'

@@ -1,7 +1,7 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
+import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
-import { writeAll } from './write-all.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
@@ -112,23 +112,12 @@ function parsed(file: string, text: string): Readonly<Record<string, unknown>> {
   throw damaged(file, 'is not a JSON object', copyHint)
 }
 
-/** Writes atomically through a temporary file. */
 async function writeIdentity(
   disk: DurableDisk,
   folder: string,
   own: LogIdentity,
   { format, idSecret }: { readonly format: number; readonly idSecret?: string },
 ): Promise<void> {
-  const beside = `${folder}/${name}.new`
-  if ((await disk.names(folder)).includes(`${name}.new`)) await disk.remove(beside)
-  const file = await disk.open(beside, 'create')
-  try {
-    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node, idSecret })
-    await writeAll(file, Buffer.from(`${text}\n`), 0)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await disk.rename(beside, `${folder}/${name}`)
-  await disk.syncFolder(folder)
+  const text = JSON.stringify({ format, cluster: own.cluster, node: own.node, idSecret })
+  await replaceDurably(disk, folder, name, Buffer.from(`${text}\n`))
 }

@@ -1,9 +1,9 @@
 // Writes the active segment, rotates it when full, and handles disk failures.
+import { writeAll } from '../../../runtime/contracts/disk-writes.ts'
 import { beginningHeader, encodeSegmentHeader } from './segment-header.ts'
 import { segmentHeaderBytes, segmentName } from './layout.ts'
 import { failed, failedBefore, full, troubleOf, writeDiscarded } from './log-faults.ts'
 import { Segment } from './segment.ts'
-import { writeAll } from './write-all.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Group } from './group.ts'

@@ -1,5 +1,6 @@
 // Notes how far a lone node's log has reached. After a crash, the index can be far behind, and there is no mirror, so
 // nothing else would show that the log has lost its end.
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import {
   createEndMark,
@@ -24,7 +25,7 @@ export class TipMark {
   readonly #place: Place
   #file: DiskFile | undefined
   #alarm: Alarm | undefined
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writing = new Mutex()
   #position = 0
 
   constructor(place: Place) {
@@ -42,7 +43,7 @@ export class TipMark {
     this.#alarm ??= clock.alarm(clock.now() + lagMs, () => {
       this.#alarm = undefined
       // The log's own writes report a failing disk.
-      this.#writing = this.#writing.then(() => this.#write(position)).catch(() => undefined)
+      this.#writing.run(() => this.#write(position)).catch(() => undefined)
       if (this.#position > position) this.reached(this.#position)
     })
   }
@@ -50,7 +51,7 @@ export class TipMark {
   /** Call once the index has every record. */
   async close(): Promise<void> {
     this.#alarm?.cancel()
-    await this.#writing
+    await this.#writing.idle()
     await this.#file?.close()
     await removeEndMark(this.#place)
   }

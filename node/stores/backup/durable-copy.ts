@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
 import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
+import { writeAll } from '../../../runtime/contracts/disk-writes.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
-import { writeAll } from '../../journal/log/write-all.ts'
 
 const disk = new SystemDurableDisk()
 

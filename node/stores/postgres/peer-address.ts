@@ -18,7 +18,7 @@ export function peerListenAddresses(
     const message =
       'This node listens for other nodes on loopback only, so an instance on another machine or in another container, ' +
       'such as the next release, cannot start beside it. To allow that, set --listen 0.0.0.0:4001.'
-    host.events.emit('log', { path: host.name }, { level: isDeployed ? 'warn' : 'info', message })
+    host.events.log(isDeployed ? 'warn' : 'info', { path: host.name }, message)
   }
   return addresses
 }

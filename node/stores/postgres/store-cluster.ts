@@ -42,7 +42,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
   const { options, database, journal, keys } = parts
   const { authority } = keys
   const { name, clock, random, runtime } = deps
-  database.warn = (message) => runtime.host.events.emit('log', { path: name }, { level: 'warn', message })
+  database.warn = (message) => runtime.host.events.log('warn', { path: name }, message)
   const identity = IdentityKey.make()
   const issue = (): Leaf => issueOwnLeaf(authority, identity, clock.wall(), 'trusted')
   const credentials = new NodeCredentials({

@@ -1,4 +1,5 @@
 // Durable storage for a voter's term, vote and log.
+import { writeAll } from '../../contracts/disk-writes.ts'
 import { Fault } from '../../fault.ts'
 import { diskErrorKindOf } from '../../contracts/disk-fault.ts'
 import { damaged } from './council-faults.ts'
@@ -187,11 +188,6 @@ function lastIncarnation({ self, lives, entries }: Stored): number {
 function generationOf(name: string): number[] {
   const digits = namePattern.exec(name)?.[1]
   return digits === undefined ? [] : [Number(digits)]
-}
-
-async function writeAll(file: DiskFile, bytes: Uint8Array, offset: number): Promise<void> {
-  let written = 0
-  while (written < bytes.length) written += await file.write(bytes.subarray(written), offset + written)
 }
 
 async function readGeneration(

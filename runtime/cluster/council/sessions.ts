@@ -1,4 +1,5 @@
 // Replicated client sessions that deduplicate each member's proposals.
+import { BoundedMap } from '../../bounded-map.ts'
 import type { ByteReader } from '../../bytes/byte-reader.ts'
 import type { ByteWriter } from '../../bytes/byte-writer.ts'
 import type { Proposal } from '../raft/entry.ts'
@@ -17,7 +18,7 @@ interface Session {
 
 export class Sessions {
   /** In LRU order, which is the same on all nodes because they apply the same log. */
-  readonly #sessions = new Map<number, Session>()
+  readonly #sessions = new BoundedMap<number, Session>(sessionsMax)
 
   get size(): number {
     return this.#sessions.size
@@ -65,12 +66,7 @@ export class Sessions {
 
   #used(member: number): Session {
     const session = this.#sessions.get(member) ?? { floor: 0, applied: new Set<number>() }
-    this.#sessions.delete(member)
-    this.#sessions.set(member, session)
-    for (const [oldest] of this.#sessions) {
-      if (this.#sessions.size <= sessionsMax) break
-      this.#sessions.delete(oldest)
-    }
+    this.#sessions.refresh(member, session)
     return session
   }
 

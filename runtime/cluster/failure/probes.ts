@@ -1,4 +1,5 @@
 // Indirect probing: asks peers to ping a suspected member, and serves their probes.
+import { BoundedMap } from '../../bounded-map.ts'
 import { probeHelpersMax } from './timing.ts'
 import type { Random } from '../../contracts/random.ts'
 import type { FailureMessage, Probe } from './failure-message.ts'
@@ -16,7 +17,7 @@ export class Probes {
   readonly #random: Random
   readonly #send: (to: MemberNumber, message: FailureMessage) => void
   /** By the nonce of the ping. */
-  readonly #asked = new Map<number, PendingPing>()
+  readonly #asked = new BoundedMap<number, PendingPing>(pingsMax)
   #nonce = 0
   /** Probes dropped at the limit. */
   dropped = 0
@@ -40,11 +41,7 @@ export class Probes {
   }
 
   ping(subject: MemberNumber, onPong: () => void): void {
-    if (this.#asked.size >= pingsMax) {
-      const [oldest] = this.#asked.keys()
-      if (oldest !== undefined) this.#asked.delete(oldest)
-      this.dropped++
-    }
+    if (this.#asked.size === pingsMax) this.dropped++
     const own = ++this.#nonce
     this.#asked.set(own, { subject, onPong })
     this.#send(subject, { type: 'ping', nonce: own })

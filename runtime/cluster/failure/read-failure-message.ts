@@ -1,4 +1,5 @@
 // Validates failure detection messages from peers.
+import { isCount } from '../../predicates.ts'
 import { suspicionsMax, phiMax } from './suspicion.ts'
 import type { Heartbeat, FailureMessage } from './failure-message.ts'
 import type { Suspicion } from './suspicion.ts'
@@ -52,10 +53,6 @@ function readSuspicion(value: unknown): Suspicion | undefined {
 
 function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }
 
 function isTime(value: unknown): value is number {

@@ -4,6 +4,7 @@ import { messageName } from '../../messaging/call-message.ts'
 import { detached, ended } from '../../cell-flags.ts'
 import { refAt } from '../../messaging/ref.ts'
 import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
+import { backoffMs } from '../../scheduling/backoff.ts'
 import type { Cell } from '../../cell.ts'
 import type { ReliableMessage } from '../../contracts/commit.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
@@ -158,7 +159,7 @@ export class SendWindow implements TimerEntry {
     new Operation(operations, this.#ref.remoteAddress, name)
       .sentBy(this.#cell)
       .end({ code: 'letters-waiting', message })
-    if (this.#attempt === overdueAttempt) events.emit('log', this.#cell, { level: 'warn', message })
+    if (this.#attempt === overdueAttempt) events.log('warn', this.#cell, message)
   }
 
   #send(number: number, isForced = false): void {
@@ -171,7 +172,7 @@ export class SendWindow implements TimerEntry {
   #arm(): void {
     const { timers, clock, random } = this.#cell.host
     timers.remove(this)
-    const waitMs = bounded(this.#waitMs * 2 ** Math.min(this.#attempt, 16))
+    const waitMs = bounded(backoffMs(this.#waitMs, Math.min(this.#attempt, 16)))
     // Jitter spreads out senders that retry the same receiver.
     timers.add(this, clock.now() + waitMs * (1 + random.next() / 4))
   }

@@ -1,4 +1,5 @@
 // Schedules an incarnation's durable timers by wall time. Each firing is a message from the actor to itself.
+import { backoffMs } from '../../scheduling/backoff.ts'
 import { decidedTimer } from '../transaction/protocol.ts'
 import { afterFiring, afterActivation } from '../catch-up.ts'
 import { detached, closed, down, ended } from '../../cell-flags.ts'
@@ -177,9 +178,9 @@ export class Reminders implements TimerEntry, ReminderHandler {
     let failures = this.#sent.get(key)?.failures ?? 0
     let delayMs = retryMs
     if (outage !== undefined) {
-      delayMs = Math.min(retryMs * 2 ** failures++, clockCheckMs, periodMs)
+      delayMs = backoffMs(retryMs, failures++, Math.min(clockCheckMs, periodMs))
       const message = `Durable timer "${key}" is retried in ${delayMs} ms: ${outage.message}`
-      events.emit('log', this.#cell, { level: 'warn', message })
+      events.log('warn', this.#cell, message)
     }
     this.#sent.set(key, { dueMs, resendMs: clock.wall() + delayMs, failures })
     this.arm()

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../../runtime/fault.ts'
 import { isRunning, thisProcess } from '../../../node/platform/process-identity.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import type { ProcessIdentity } from '../../../node/platform/process-identity.ts'
 
 /** A resource created by a run. Removal is idempotent. */
@@ -37,7 +38,7 @@ export class RunRecord {
   readonly folder: string
   readonly #owner: ProcessIdentity
   readonly #traces: Resource[]
-  #written: Promise<void> = Promise.resolve()
+  readonly #writing = new Mutex()
 
   private constructor(prefix: string, { owner, traces }: StoredRecord) {
     this.prefix = prefix
@@ -69,8 +70,7 @@ export class RunRecord {
   /** Await this before creating the resources. */
   async note(...traces: readonly Resource[]): Promise<void> {
     this.#traces.push(...traces)
-    this.#written = this.#written.then(() => this.#write())
-    await this.#written
+    await this.#writing.run(() => this.#write())
   }
 
   /** Removes the resources in reverse order, then the record. Ignores missing resources. */

@@ -1,6 +1,7 @@
 // Runs an app through many seeds of cluster failures, and reports the first that fails.
 import { App } from '../../../node/apps/app.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { outsideKinds, socketKinds } from '../injected-fault.ts'
 import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
@@ -31,7 +32,7 @@ const optionNames =
 const firstFaultMsMax = 300
 
 /** Simulations replace `fetch` and the clock, so they take turns. */
-let last: Promise<unknown> = Promise.resolve()
+const turns = new Mutex()
 
 /**
  * Runs an app on a simulated cluster of three nodes, in virtual time, while nodes, connections and outside services
@@ -41,9 +42,7 @@ export function simulateApp<A extends App, S = undefined>(
   app: A,
   options: SimulateAppOptions<A, S>,
 ): Promise<void> {
-  const done = last.then(() => runSeeds(app, options))
-  last = done.catch(() => undefined)
-  return done
+  return turns.run(() => runSeeds(app, options))
 }
 
 async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A, S>): Promise<void> {

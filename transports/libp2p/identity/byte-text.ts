@@ -1,19 +1,10 @@
-// Hex and Base64 encoding. Decoding accepts only the canonical form.
-
-/** In lower case. */
-export function toHex(bytes: Uint8Array): string {
-  return viewOf(bytes).toString('hex')
-}
+// Decodes hex and Base64, but only in their canonical form.
+import { toBase64, toHex } from '../../../runtime/bytes/text-encodings.ts'
 
 /** Undefined unless it is pairs of lower-case digits. */
 export function fromHex(text: string): Uint8Array | undefined {
   const bytes = Uint8Array.from(Buffer.from(text, 'hex'))
   return toHex(bytes) === text ? bytes : undefined
-}
-
-/** `base64url` is unpadded and safe in shells and URLs. */
-export function toBase64(bytes: Uint8Array, alphabet: 'base64' | 'base64url' = 'base64'): string {
-  return viewOf(bytes).toString(alphabet)
 }
 
 /** Undefined unless it is what `toBase64` writes. */
@@ -23,8 +14,4 @@ export function fromBase64(
 ): Uint8Array | undefined {
   const bytes = Uint8Array.from(Buffer.from(text, alphabet))
   return toBase64(bytes, alphabet) === text ? bytes : undefined
-}
-
-function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -1,6 +1,6 @@
 // A sequential reader for untrusted DER.
+import { toHex } from '../../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { toHex } from './byte-text.ts'
 import { tag } from './der-writer.ts'
 
 /** The longest value, in bytes. */

@@ -1,4 +1,5 @@
 // Maintains this node's relay reservations and replaces lost ones.
+import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
 import { withPeer } from '../node-address.ts'
 import type { Listener, Transport, Upgrader } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -88,8 +89,7 @@ export class RelayReservations {
     const [least, most] = relayRetryMsBounds
     reservation.failures++
     reservation.state = 'resting'
-    const waitMs =
-      Math.min(most, least * 2 ** Math.min(reservation.failures - 1, 16)) * (0.5 + random.next() / 2)
+    const waitMs = backoffMs(least, reservation.failures - 1, most) * (0.5 + random.next() / 2)
     reservation.alarm = clock.alarm(clock.now() + waitMs, () => {
       reservation.state = 'free'
       void Promise.all(this.#fill())

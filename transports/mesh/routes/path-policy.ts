@@ -1,4 +1,5 @@
 // Pure decisions about paths: what a path costs and when another one is worth a switch.
+import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 
 /** Relays on one path. */
@@ -58,5 +59,5 @@ export function betterPath(current: Path, candidates: readonly Path[]): Path | u
 
 /** @param failures how often the connection recently had to take a longer path */
 export function returnHoldMs(failures: number): number {
-  return Math.min(switchHoldMsMin * 2 ** Math.max(0, failures - 1), switchHoldMsMax)
+  return backoffMs(switchHoldMsMin, Math.max(0, failures - 1), switchHoldMsMax)
 }

@@ -1,4 +1,5 @@
 // The state machine that chooses the path to one node: failover, switching to a better path, and return.
+import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
 import { DialRace } from './dial-race.ts'
 import { DirectProbe } from './direct-probe.ts'
 import { PathMonitor } from './path-monitor.ts'
@@ -280,7 +281,7 @@ export class PeerRoute {
   #markFailed(via: Via): void {
     const key = via.join(' ')
     const count = this.#failed.get(key)?.count ?? 0
-    const retryMs = this.#deps.awakeMs() + Math.min(pathRetryMs.min * 2 ** count, pathRetryMs.max)
+    const retryMs = this.#deps.awakeMs() + backoffMs(pathRetryMs.min, count, pathRetryMs.max)
     this.#failed.set(key, { count: count + 1, retryMs })
   }
 

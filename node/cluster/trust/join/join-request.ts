@@ -1,5 +1,6 @@
 // The join request: a certificate request with proof of key possession, authorized by a token or an earlier
 // certificate.
+import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
 import { certificateBytesMax } from '../../../../transports/libp2p/identity/der-reader.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { provenKey } from '../../../../transports/libp2p/identity/identity-proof.ts'
@@ -14,7 +15,7 @@ import {
 import { isClusterId } from '../cluster-id.ts'
 import { peerIdOf } from '../../../../transports/libp2p/identity/node-name.ts'
 import { readCertificate } from '../../../../transports/libp2p/identity/certificate-reader.ts'
-import { toHex, fromHex } from '../../../../transports/libp2p/identity/byte-text.ts'
+import { fromHex } from '../../../../transports/libp2p/identity/byte-text.ts'
 import { field, malformed, readFields, textBytes, textField, writeFields } from '../tlv.ts'
 import { tokenIdBytes } from './join-token.ts'
 import type { PrivateKey } from '../../../../transports/libp2p/identity/keys.ts'

@@ -1,5 +1,6 @@
 // Stores the hashes of issued join tokens and which peer spent each.
-import { toHex } from '../../../../transports/libp2p/identity/byte-text.ts'
+import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
 import { secretBytes, sha256 } from '../../../../transports/libp2p/identity/keys.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import {
@@ -48,8 +49,7 @@ export type TokenRecords = Pick<TrustFolder, 'cluster' | 'read' | 'write' | 'rem
 
 export class TokenStore {
   readonly #folder: TokenRecords
-  /** Serializes concurrent calls to `spend`. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #spending = new Mutex()
 
   constructor(folder: TokenRecords) {
     this.#folder = folder
@@ -83,9 +83,7 @@ export class TokenStore {
    * @throws {Fault} `token-unknown` · `token-expired` · `token-spent` · `disk-failed`
    */
   spend(token: PresentedToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
-    const spent = this.#last.then(() => this.#spend(token, peer, nowMs))
-    this.#last = spent.catch(() => undefined)
-    return spent
+    return this.#spending.run(() => this.#spend(token, peer, nowMs))
   }
 
   /** The peer that spent a token, if any. */

@@ -1,4 +1,5 @@
 // Replicates the certificate authority's key to the voters, so that every quorum can issue certificates.
+import { backoffMs } from '../../../../runtime/scheduling/backoff.ts'
 import { Authority } from '../authority.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { voterIdOf } from '../../consensus/voter-id.ts'
@@ -55,7 +56,7 @@ export class AuthoritySync {
     if (this.#isStopped) return
     if (this.#failures === failuresBeforeWarning)
       warn("No node has shared the certificate authority's key, so this node cannot issue certificates")
-    const delayMs = Math.min(checkEveryMs * 2 ** this.#failures, backoffLimitMs)
+    const delayMs = backoffMs(checkEveryMs, this.#failures, backoffLimitMs)
     this.#alarm = clock.alarm(clock.now() + delayMs, () => {
       this.#running = this.#check()
     })

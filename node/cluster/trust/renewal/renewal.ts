@@ -1,5 +1,6 @@
 // Renews the certificate after two thirds of its lifetime, retrying with backoff.
 import { Fault } from '../../../../runtime/fault.ts'
+import { backoffMs } from '../../../../runtime/scheduling/backoff.ts'
 import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Leaf } from '../leaf.ts'
 
@@ -69,7 +70,7 @@ export class Renewal {
       if (this.#isStopped) return
       const [min, max] = renewalRetryMsBounds
       const leftMs = leaf().endsMs - clock.wall()
-      this.#scheduleCheck(Math.min(min * 2 ** this.#failures++, leftMs > 0 ? max : expiredRetryMsMax))
+      this.#scheduleCheck(backoffMs(min, this.#failures++, leftMs > 0 ? max : expiredRetryMsMax))
       failed(Fault.wrap(error, 'renewal-failed', 'Cannot renew the certificate'), leftMs)
     }
   }

@@ -1,4 +1,5 @@
 // Refuses requests that keep failing, and lets one through each second to notice the recovery.
+import { BoundedMap } from '../../../../runtime/bounded-map.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 
 const failuresToOpen = 10
@@ -9,7 +10,9 @@ const breakerCircuitsMax = 10_000
 /** Each message name and `breakerKey` has its own circuit, so that the requests that work stay available. */
 export class CircuitBreaker {
   readonly #code: string
-  readonly #circuits = new Map<string, { failures: number; probeMs: number; cause: string }>()
+  readonly #circuits = new BoundedMap<string, { failures: number; probeMs: number; cause: string }>(
+    breakerCircuitsMax,
+  )
 
   /** @param code the fault that counts as a failure; any other is an answer */
   constructor(code: string) {
@@ -42,7 +45,6 @@ export class CircuitBreaker {
     this.#circuits.delete(key)
     if ((Fault.is(error) ? error.code : 'handler-failed') !== this.#code) return
     const cause = error instanceof Error ? error.message.slice(0, 200) : 'unknown error'
-    const [oldest = key] = this.#circuits.set(key, { failures: failures + 1, probeMs, cause }).keys()
-    if (this.#circuits.size > breakerCircuitsMax) this.#circuits.delete(oldest)
+    this.#circuits.set(key, { failures: failures + 1, probeMs, cause })
   }
 }

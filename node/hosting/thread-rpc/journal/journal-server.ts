@@ -1,4 +1,5 @@
 // Serves journal requests from worker threads.
+import { BoundedMap } from '../../../../runtime/bounded-map.ts'
 import { threadTable } from '../rpc-table.ts'
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import { requestPermit } from '../../../../runtime/durable/writes/write-budget.ts'
@@ -27,7 +28,7 @@ export class JournalServer {
   readonly #clock: Clock | undefined
   /** By `THREAD NUMBER`. */
   readonly #permits = new Map<string, WritePermit>()
-  readonly #owners = new Map<string, Owner>()
+  readonly #owners = new BoundedMap<string, Owner>(remoteOwnersMax)
 
   /** @param isAlive whether a thread still runs @param clock without it, every permit is granted at once */
   constructor(journal: Journal, isAlive: (thread: number) => boolean, clock?: Clock) {
@@ -119,10 +120,6 @@ export class JournalServer {
     const last = this.#owners.get(id)
     // Concurrent claims may complete out of order; keep the higher epoch.
     if (last !== undefined && last.epoch > owner.epoch) return
-    if (last === undefined && this.#owners.size >= remoteOwnersMax) {
-      const [oldest = id] = this.#owners.keys()
-      this.#owners.delete(oldest)
-    }
     this.#owners.set(id, owner)
   }
 

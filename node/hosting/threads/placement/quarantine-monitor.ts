@@ -86,11 +86,11 @@ export class QuarantineMonitor {
       await ready.promise
       await move(path, slot)
       const message = `sent to the quarantine thread ${slot}: ${why}`
-      host.events.emit('log', subject, { level: 'warn', message })
+      host.events.log('warn', subject, message)
     } catch (error) {
       // The next sample retries the move.
       const { code } = Fault.wrap(error, 'move-failed', `Cannot move "${path}"`)
-      host.events.emit('log', subject, { level: 'warn', message: `stays, though ${why}: ${code}` })
+      host.events.log('warn', subject, `stays, though ${why}: ${code}`)
     }
   }
 }

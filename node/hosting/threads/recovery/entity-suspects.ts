@@ -1,4 +1,5 @@
 // Remembers the thread losses of entities between their activations, and which of them run in quarantine.
+import { BoundedMap } from '../../../../runtime/bounded-map.ts'
 import type { LossDecision, LossRecord } from './loss-policy.ts'
 
 /** Entities whose thread losses are remembered; the oldest is forgotten first. */
@@ -7,7 +8,10 @@ export const entitySuspectsMax = 100_000
 export const suspectIsolationMsMax = 600_000
 
 export class EntitySuspects {
-  readonly #byPath = new Map<string, { readonly record: LossRecord; readonly isolatedUntilMs: number }>()
+  readonly #byPath = new BoundedMap<
+    string,
+    { readonly record: LossRecord; readonly isolatedUntilMs: number }
+  >(entitySuspectsMax)
 
   recordOf(path: string): LossRecord | undefined {
     return this.#byPath.get(path)?.record
@@ -22,8 +26,6 @@ export class EntitySuspects {
     const isCulprit =
       act === 'end' || (act === 'quarantine' && isBlamed === true) || this.isIsolated(path, Number.MAX_VALUE)
     const suspectUntilMs = act === 'quarantine' ? nowMs + suspectIsolationMsMax : 0
-    this.#byPath.delete(path)
-    this.#byPath.set(path, { record, isolatedUntilMs: isCulprit ? Infinity : suspectUntilMs })
-    if (this.#byPath.size > entitySuspectsMax) this.#byPath.delete(this.#byPath.keys().next().value as string)
+    this.#byPath.refresh(path, { record, isolatedUntilMs: isCulprit ? Infinity : suspectUntilMs })
   }
 }

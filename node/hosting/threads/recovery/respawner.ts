@@ -1,4 +1,5 @@
 // Respawns or ends the roots of a lost thread, as the loss policy decides.
+import { backoffMs } from '../../../../runtime/scheduling/backoff.ts'
 import { EntitySuspects } from './entity-suspects.ts'
 import { decideAfterLoss } from './loss-policy.ts'
 import { Fault } from '../../../../runtime/fault.ts'
@@ -137,7 +138,7 @@ export class Respawner {
       // The thread may have reported it as placed before the start failed.
       entry.state = 'returning'
       if (tries === returnTriesMax) directory.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
-      else await pause(host.timers, returnRetryMs * 2 ** (tries - 1))
+      else await pause(host.timers, backoffMs(returnRetryMs, tries - 1))
     }
   }
 }

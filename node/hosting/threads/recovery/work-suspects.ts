@@ -1,5 +1,7 @@
 // Remembers the stored work that has lost a thread, and the handlers whose other work may do the same.
+import { BoundedMap } from '../../../../runtime/bounded-map.ts'
 import { stuckRetryMsBounds } from '../../../../runtime/contracts/stuck.ts'
+import { backoffMs } from '../../../../runtime/scheduling/backoff.ts'
 import { handlerKey, workKey } from './withheld-work.ts'
 import type { StoredAttempt, StuckFault } from '../../../../runtime/contracts/stuck.ts'
 
@@ -18,10 +20,10 @@ interface SuspectHandler {
 }
 
 export class WorkSuspects {
-  readonly #culprits = new Map<
+  readonly #culprits = new BoundedMap<
     string,
     { readonly fault: StuckFault; readonly losses: number; readonly retryMs: number }
-  >()
+  >(culpritsMost)
   readonly #handlers = new Map<string, SuspectHandler>()
 
   /** What the workers must withhold. */
@@ -46,10 +48,8 @@ export class WorkSuspects {
     { nowMs, wasTrial }: { readonly nowMs: number; readonly wasTrial: boolean },
   ): void {
     const losses = this.#culprits.get(workKey(work))?.losses ?? 0
-    const retryMs = nowMs + Math.min(stuckRetryMsBounds.max, firstRetryMs * 2 ** losses)
+    const retryMs = nowMs + backoffMs(firstRetryMs, losses, stuckRetryMsBounds.max)
     this.#culprits.set(workKey(work), { fault, losses: losses + 1, retryMs })
-    if (this.#culprits.size > culpritsMost)
-      this.#culprits.delete(this.#culprits.keys().next().value as string)
     // A known culprit says nothing new about the handler's other work.
     if (losses > 0) return
     this.#handlers.set(handlerKey(work), {

@@ -1,5 +1,6 @@
 // The journal requests of untrusted nodes, and their validation.
 import { recordBytesMax, recordTagsMax } from '../../../../runtime/contracts/journal.ts'
+import { isCount } from '../../../../runtime/predicates.ts'
 import { batchClaims, batchOperations } from '../journal/writer.ts'
 import type {
   BatchActor,
@@ -23,7 +24,6 @@ export type JournalRequest =
 
 type Check = (value: unknown) => boolean
 
-const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
 /** PostgreSQL rejects NUL, and would store a lone surrogate as another character. */
 const isId: Check = (value) => typeof value === 'string' && !value.includes('\0') && value.isWellFormed()
 

@@ -1,5 +1,6 @@
 // Council requests of untrusted nodes. A message is a version byte, a u32 length, a JSON header and a binary body.
 import { commandBytesMax } from '../../../../runtime/cluster/raft/entry.ts'
+import { isCount } from '../../../../runtime/predicates.ts'
 import { storeLeaseMsMax, storeLeaseMsMin } from '../../../store-options.ts'
 import type { LogEntry, LogPage } from '../council/council-backend.ts'
 
@@ -96,8 +97,4 @@ export function decodePage(result: unknown, body: Uint8Array): LogPage {
     return { index, id, command: body.subarray(end - bytes, end) }
   })
   return { ...page, entries }
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }
