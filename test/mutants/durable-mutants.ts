@@ -206,7 +206,7 @@ const journals: readonly Mutant[] = [
   },
   {
     name: 'an accepted loss is reported before it is durable',
-    file: 'node/journal/damage-tracker.ts',
+    file: 'runtime/contracts/disk-writes.ts',
     find: 'await file.sync()',
     plant: '',
     tests: tests.disk,

@@ -1,10 +1,10 @@
 // An agent's manifest, and the rule that a grant never exceeds it.
 import { Cron } from 'croner'
-import { Fault } from 'troupe'
 import * as v from 'valibot'
 import { flag, list, object, record } from '../../shared/schemas.ts'
 import { messageOf } from '../../shared/values.ts'
-import { name, names, text, Validator } from '../validation.ts'
+import { name, names, text } from '../validation.ts'
+import { check } from './agent-check.ts'
 
 export interface Permissions {
   /** Node types, or `*`. */
@@ -27,13 +27,6 @@ export interface Manifest {
 
 export const noPermissions: Permissions = { read: [], write: [], messaging: [], hosts: [], timers: false }
 const lists = ['read', 'write', 'messaging', 'hosts'] as const
-
-export const check: Validator = new Validator(
-  (problem) =>
-    new Fault('graph-agent-invalid', `Invalid agent: ${problem}`, {
-      hint: 'See docs/apps/graph/graph-agents.md.',
-    }),
-)
 
 export function allows(granted: readonly string[], wanted: string): boolean {
   return granted.includes('*') || granted.includes(wanted)

@@ -1,26 +1,12 @@
 // The messenger's encrypted records, and its mail to and from other devices.
 import { pack, unpack } from 'msgpackr'
-import { Fault } from 'troupe'
-import * as v from 'valibot'
-import { list } from '../../shared/schemas.ts'
 import { decrypt, encrypt } from '../keys/crypto.ts'
-import { Validator } from '../validation.ts'
-import type { Schema } from '../../shared/schemas.ts'
+import { check } from './chat-check.ts'
 import type { Peer } from '../keys/roster.ts'
 import type { Entry, FeedLog } from '../store/feed-log.ts'
 
 /** The longest chat message, in characters. */
 export const chatMessageLengthMax = 16_384
-/** The most members of a chat. */
-const chatMembersMax = 64
-export const memberList: Schema<unknown[]> = list(v.unknown(), chatMembersMax)
-
-export const check: Validator = new Validator(
-  (problem) =>
-    new Fault('chat-invalid', `Cannot use the chat: ${problem}`, {
-      hint: 'See "graph chats" and "graph devices".',
-    }),
-)
 
 export interface Group {
   readonly id: string

@@ -6,7 +6,7 @@ import type { SQLInputValue, StatementSync } from 'node:sqlite'
 const cachedStatements = 256
 
 /** Early releases of Node.js 24 lack these methods. */
-export interface Serializable extends DatabaseSync {
+export type Serializable = DatabaseSync & {
   serialize(): Uint8Array
   deserialize(image: Uint8Array): void
 }

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { object, whole } from '../../shared/schemas.ts'
 import { headers, listOf, parseSetting, text, texts, url } from '../../shared/settings.ts'
 import { errorText } from '../../shared/values.ts'
-import { remedies } from './metric-rules.ts'
+import { remedies } from './remedies.ts'
 import type { AppContext } from 'troupe'
 import type { Remedy } from '../finding.ts'
 

@@ -1,9 +1,9 @@
 // Limits for application metrics and sensors.
 import * as v from 'valibot'
-import { finite, flag, object, record } from '../../shared/schemas.ts'
+import { finite, flag, object } from '../../shared/schemas.ts'
 import { listOf, parseSetting, text } from '../../shared/settings.ts'
+import { remedies } from './remedies.ts'
 import { isWithin } from './usual-range.ts'
-import type { Schema } from '../../shared/schemas.ts'
 import type { Finding, Remedy } from '../finding.ts'
 import type { UsualRange } from './usual-range.ts'
 
@@ -27,10 +27,6 @@ export interface Sensor extends Limits {
   /** Called on the main thread for each sample. */
   read(signal: AbortSignal): number | Promise<number>
 }
-
-export const remedies: Schema<Remedy[]> = listOf(
-  object({ action: text, args: v.nullish(record, () => ({})) }),
-)
 
 const ruleSchema = v.pipe(
   object({

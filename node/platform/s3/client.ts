@@ -1,5 +1,5 @@
 // The S3 operations that backups and pipelines need. The AWS SDK is loaded at the first request.
-import { Fault } from '../../../runtime/fault.ts'
+import { loadS3 } from './load.ts'
 import type { S3Connection } from './connection.ts'
 
 /** A bucket and its credentials. */
@@ -16,17 +16,6 @@ export interface S3Options {
 
 /** Brief, because the caller may be within an ask or a task, and has its own way to handle a failure. */
 const retryDelaysMs = [40, 80, 160]
-
-/** @throws {Fault} `library-missing` @internal */
-export async function loadS3(): Promise<typeof S3Connection> {
-  const loaded = await import('./connection.ts').catch((cause: unknown) => {
-    throw new Fault('library-missing', 'S3 needs the package @aws-sdk/client-s3, which is not installed', {
-      hint: 'Run: npm install --include=optional',
-      cause,
-    })
-  })
-  return loaded.S3Connection
-}
 
 /**
  * A small client for S3 and compatible stores. It uses its options alone, and no AWS variable, profile or role.

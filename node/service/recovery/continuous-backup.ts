@@ -12,7 +12,7 @@ import { flushErasures, readPassphrase } from '../../stores/backup/continuous/of
 import { Shipper } from '../../stores/backup/continuous/shipper.ts'
 import { timeOfCut } from '../../stores/backup/continuous/timeline.ts'
 import { Writer } from '../../stores/backup/continuous/writer.ts'
-import { loadS3 } from '../../platform/s3/client.ts'
+import { loadS3 } from '../../platform/s3/load.ts'
 import { BackupCoordinator } from './backup-coordinator.ts'
 import { BackupHealth } from './backup-health.ts'
 import type { Takeover } from '../../stores/backup/continuous/writer.ts'
