@@ -46,6 +46,15 @@ type State =
   | ({ readonly phase: 'writing'; readonly writtenMs: number } & StoredHead)
   | { readonly phase: 'released' }
 
+/** A write of the head passes through `unknown`, as do a takeover and a node that stands by. */
+const nextPhases: Readonly<Record<State['phase'], readonly State['phase'][]>> = {
+  unknown: ['unknown', 'waiting', 'refused', 'writing', 'released'],
+  waiting: ['unknown', 'waiting', 'refused', 'released'],
+  refused: ['unknown', 'released'],
+  writing: ['unknown', 'released'],
+  released: ['unknown', 'released'],
+}
+
 export class Writer {
   readonly #deps: WriterDeps
   readonly #mutex = new Mutex()
@@ -126,7 +135,7 @@ export class Writer {
       try {
         await this.#deps.access.changePassphrase()
       } catch (error) {
-        this.#state = { phase: 'unknown' }
+        this.#enter({ phase: 'unknown' })
         throw error
       }
       await this.#write(head)
@@ -135,7 +144,7 @@ export class Writer {
 
   /** For a node that no longer coordinates: another node of its cluster changes the head from now on. */
   standBy(): Promise<void> {
-    return this.#mutex.run(async () => void (this.#state = { phase: 'unknown' }))
+    return this.#mutex.run(async () => this.#enter({ phase: 'unknown' }))
   }
 
   /** Ends the lease, so that a restored service need not wait. */
@@ -146,8 +155,16 @@ export class Writer {
         // A short run ends before its first check, and nothing can be restored without the header.
         await this.#deps.access.repairHeader()
       }
-      this.#state = { phase: 'released' }
+      this.#enter({ phase: 'released' })
     })
+  }
+
+  #enter(next: State): void {
+    invariant(
+      nextPhases[this.phase].includes(next.phase),
+      `A writer went from ${this.phase} to ${next.phase}`,
+    )
+    this.#state = next
   }
 
   async #hold(): Promise<Head> {
@@ -165,7 +182,7 @@ export class Writer {
     if (state.phase === 'waiting') return await this.#claim()
     if (state.phase === 'writing') {
       const { store } = await this.#deps.access.current()
-      if ((await store.get('latest'))?.version !== state.version) this.#state = { phase: 'unknown' }
+      if ((await store.get('latest'))?.version !== state.version) this.#enter({ phase: 'unknown' })
     }
     return await this.#hold()
   }
@@ -183,11 +200,12 @@ export class Writer {
       : await lineage.waitMs(archive, stored.head, holder)
     if (waitMs !== undefined && waitMs <= 0) return await this.#begin(archive, stored)
     const other = stored.head.holder?.name ?? 'another service'
-    this.#state =
+    const next: State =
       waitMs === undefined
         ? { phase: 'refused', fault: refusal(archive.store.location, other) }
         : { phase: 'waiting', token, untilMs: clock.now() + waitMs, fault: stillLeased(other) }
-    throw this.#state.fault
+    this.#enter(next)
+    throw next.fault
   }
 
   async #begin(archive: Archive, stored: StoredHead): Promise<Head> {
@@ -222,11 +240,11 @@ export class Writer {
       holder,
     }
     const writtenMs = clock.now()
-    this.#state = { phase: 'unknown' }
+    this.#enter({ phase: 'unknown' })
     await lineage.record(tokenOf(stored.head), token)
     const version = await (await access.current()).putIf('latest', JSON.stringify(head), stored.version)
     if (version === undefined) throw changedMeanwhile('latest')
-    this.#state = { phase: 'writing', head, version, writtenMs }
+    this.#enter({ phase: 'writing', head, version, writtenMs })
     return head
   }
 }
