@@ -3,9 +3,9 @@
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
-import { typeIn } from '../mirrors/commit-status/uncommitted-records.ts'
+import { typeIn } from '../mirrors/commit-status/commit-reads.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { InheritedRecords } from '../mirrors/commit-status/inherited-records.ts'
+import type { CommitReads } from '../mirrors/commit-status/commit-reads.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 const pageRecords = 256
@@ -16,7 +16,7 @@ export interface EventCluster {
   readonly facts: ClusterFacts
   readonly member: number
   readonly mayAct: boolean
-  readonly mirrors?: { readonly inherited: InheritedRecords } | undefined
+  readonly mirrors?: { readonly reads: CommitReads } | undefined
   isEntity(path: string): boolean
   call(member: number, method: string, input: unknown): Promise<unknown>
 }
@@ -96,7 +96,7 @@ export async function readCommitted(
 async function areInheritedCommitted({ mirrors }: EventCluster, ids: readonly string[]): Promise<boolean> {
   if (mirrors === undefined) return true
   const waits = Array.from(Map.groupBy(ids, typeIn), ([type, paths]) =>
-    mirrors.inherited.beforeShowing({ type, paths }),
+    mirrors.reads.beforeShowing({ type, paths }),
   )
   return (await Promise.allSettled(waits)).every(({ status }) => status === 'fulfilled')
 }

@@ -3,7 +3,7 @@ import { claimNext } from './next-claim.ts'
 import { decodeReplicationMessage, encodeReplicationMessage, isResponse } from './replication-protocol.ts'
 import { DamagedCopies } from './failover/damaged-copies.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
-import { InheritedRecords } from './commit-status/inherited-records.ts'
+import { CommitStatus } from './commit-status/commit-status.ts'
 import { JournalRegistration } from './in-sync/journal-registration.ts'
 import { actorPages, listActors } from './list-records.ts'
 import { MirrorMonitor } from './mirror-monitor.ts'
@@ -27,6 +27,7 @@ import { CopyMonitor } from './in-sync/copy-monitor.ts'
 import { StoppedCopies } from './in-sync/stopped-copies.ts'
 import type { Append, Claim, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
+import type { CommitReads } from './commit-status/commit-reads.ts'
 import type { Erasures } from './erasure/erasures.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Mirroring } from './mirrored-journal.ts'
@@ -46,7 +47,9 @@ export class Mirrors implements Mirroring {
   readonly pool: ReplicatorPool
   readonly sets: ReplicaSets
   readonly fetcher: RecordFetcher
-  readonly inherited: InheritedRecords
+  /** For this folder. All others use `reads`. */
+  readonly commitStatus: CommitStatus
+  readonly reads: CommitReads
   readonly server: ReplicationServer
   readonly baselines: BaselineRenewal
   readonly copies: CopyMonitor
@@ -80,16 +83,17 @@ export class Mirrors implements Mirroring {
       beforeReset: (id, isDiverged) => this.sets.exclude(peer, id, isDiverged),
       damaged: (id) => void this.replaceDamaged([id]),
     }))
-    this.inherited = new InheritedRecords({
+    this.commitStatus = new CommitStatus({
       ...this.#context,
       commit: async (id, seq) => {
         await this.#commitStored(id, seq)
         if (!this.#running.has(id)) this.#forget(id)
       },
     })
+    this.reads = this.commitStatus
     const shared = {
       ...this.#context,
-      inherited: this.inherited,
+      commitStatus: this.commitStatus,
       pool: this.pool,
       updates: new UpdateQueue(this.#context),
       query: new ReplicaQuery(this.#context),
@@ -156,6 +160,25 @@ export class Mirrors implements Mirroring {
     return this.sets.has(key, member()) || holdersOf(facts().replicas(key)).length === 0
   }
 
+  isInSync(key: string, member: number): boolean {
+    return this.sets.has(key, member)
+  }
+
+  /** See `ReadLeases.grant`. */
+  grantReadLease(node: string, keys: ReadonlySet<string>): boolean {
+    return this.sets.leases.grant(node, keys)
+  }
+
+  /** See `BaselineRenewal.matchSoon`. */
+  matchSoon(): void {
+    this.baselines.matchSoon()
+  }
+
+  /** See `CommitStatus.handOver`. */
+  handOver(keys: readonly string[]): void {
+    this.commitStatus.handOver(keys)
+  }
+
   /** Waits for the records of a root that failed over to this node, for as long as it is assigned here. */
   async awaitRecords({ top, epoch }: Home): Promise<void> {
     const { clock, facts, warn } = this.#context
@@ -188,8 +211,8 @@ export class Mirrors implements Mirroring {
   mayDiffer(id: string): void {
     const key = this.ownership.keyOf(id) ?? ''
     if (shardIn(key) === undefined) return
-    this.baselines.matches.appendFailed(key)
-    this.inherited.add(key, id)
+    this.commitStatus.apply(key, { type: 'append-failed' })
+    this.commitStatus.add(key, id)
   }
 
   keep(append: Append, settle: Settle): void {
@@ -215,7 +238,7 @@ export class Mirrors implements Mirroring {
     if (claim.seq > 0 && this.isWanted(id)) {
       const fault = await this.#commitStored(id, claim.seq)
       if (fault !== undefined) throw fault
-      this.inherited.delete(id)
+      this.commitStatus.delete(id)
     }
     this.#running.set(id, claim.epoch)
     return claim
@@ -241,7 +264,7 @@ export class Mirrors implements Mirroring {
   /** Called while a change is applied. */
   changed(change: ClusterChange): void {
     this.sets.leases.changed(change)
-    this.inherited.changed(change)
+    this.commitStatus.changed(change)
     if (change.type !== 'load-changed') this.copies.stateChanged()
     if (change.type === 'replicas-changed') this.#stopped.review(change.key)
     if (change.type === 'shard-changed') this.server.releaseFormerOwners(shardKey(change.shard))
@@ -341,7 +364,7 @@ export class Mirrors implements Mirroring {
           facts().replicas(unit.key).inSync.length === 0 || this.fetcher.stoppedRootOf(peer, id) !== undefined
         )
       },
-      storing: (peer, records, ended) => this.inherited.late.storing(peer, records, ended),
+      storing: (peer, records, ended) => this.commitStatus.late.storing(peer, records, ended),
       refused: () => this.malformed++,
     })
   }

@@ -96,7 +96,7 @@ export function openMirrors(
     (change) => mirrors.changed(change),
     () => {
       mirrors.sets.leases.changed()
-      mirrors.inherited.changed()
+      mirrors.commitStatus.changed()
       mirrors.renewed()
     },
   )
@@ -127,13 +127,15 @@ function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: Mirro
   peerRpc.extraMethods.set(
     'list-streams',
     rpcMethod('trusted', parseListing, async (listing) => {
-      if (listing.type === 'tip') await mirrors.inherited.late.ended(listing.epochs ?? [])
+      if (listing.type === 'tip') await mirrors.commitStatus.late.ended(listing.epochs ?? [])
       return await listStreams(local, listing)
     }),
   )
   peerRpc.extraMethods.set(
     'handoff-notes',
-    rpcMethod('trusted', parseHandoffNotes, (notes) => mirrors.inherited.notes.receive(notes)),
+    rpcMethod('trusted', parseHandoffNotes, (notes) => {
+      for (const note of notes) mirrors.commitStatus.apply(note[0], { type: 'note-received', note })
+    }),
   )
   peerRpc.extraMethods.set(
     'stored-actors',

@@ -35,7 +35,7 @@ export function openShardHandoff(
     member: () => cluster.member,
     propose: (command: Command) => {
       if (command.type === 'shed')
-        cluster.mirrors?.inherited.handOver(command.shards.map(({ shard }) => shardKey(shard)))
+        cluster.mirrors?.handOver(command.shards.map(({ shard }) => shardKey(shard)))
       return cluster.councilClient.proposals.propose(command)
     },
   }

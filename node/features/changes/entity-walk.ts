@@ -81,7 +81,7 @@ export class EntityWalk {
     const cluster = this.#deps.cluster()
     return whileServing(cluster, request, async () => {
       const page = await this.#localPage(request)
-      await cluster?.mirrors?.inherited.beforeShowing(request)
+      await cluster?.mirrors?.reads.beforeShowing(request)
       return page
     })
   }

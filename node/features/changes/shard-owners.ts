@@ -34,7 +34,7 @@ export function servesShard(cluster: Cluster | undefined, type: string, position
   if (cluster === undefined) return true
   const shard = shardAt(cluster, type, position)
   if (shard === undefined || !cluster.mayAct || writerOf(shard) !== cluster.member) return false
-  return cluster.mirrors?.sets.has(shardKey(shard.shard), cluster.member) ?? true
+  return cluster.mirrors?.isInSync(shardKey(shard.shard), cluster.member) ?? true
 }
 
 /** @throws {Fault} `shard-moved` unless this node serves the shards both before and after the read */

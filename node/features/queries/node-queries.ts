@@ -129,8 +129,9 @@ export class NodeQueries {
       const store = (update: IndexUpdate): void => this.indexes?.update(update)
       this.#replica = {
         journal: mirrored,
+        reads: mirrors.reads,
         signatureOf,
-        grants: new CopyGrants({ clock, cluster, mirrors, journal: mirrored, signatureOf }),
+        grants: new CopyGrants({ clock, cluster, mirrors, signatureOf }),
         rows: new CommittedRows({ clock, cluster, codec, signatureOf, store }),
       }
     }

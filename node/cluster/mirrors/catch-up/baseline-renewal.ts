@@ -3,7 +3,6 @@
 import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
 import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
 import { wantedCopiesOf } from '../ownership.ts'
-import { MatchedCopies } from '../commit-status/matched-copies.ts'
 import type { ComparisonDeps } from './shard-comparison.ts'
 
 /** Baselines are renewed after this many local records, and after this time if there were fewer. */
@@ -30,7 +29,6 @@ interface ExtraStream {
 export class BaselineRenewal {
   /** Streams that were looked up or transferred. */
   visited = 0
-  readonly matches: MatchedCopies
   readonly #deps: ComparisonDeps
   /** By shard. Comparing it again is useless until it has another owner, and would read ever more of the log. */
   readonly #extraStreams = new Map<string, ExtraStream>()
@@ -45,7 +43,6 @@ export class BaselineRenewal {
 
   constructor(deps: ComparisonDeps) {
     this.#deps = deps
-    this.matches = new MatchedCopies(deps)
     this.#last = { tip: 1, atMs: deps.clock.now(), hasFailed: false }
   }
 
@@ -79,7 +76,7 @@ export class BaselineRenewal {
     if (this.#isRunning) return
     this.#isMatchWanted = false
     const pairs = this.#pairs().filter((pair) => {
-      const extraTypes = this.matches.extraTypesOf(pair.key, pair.peer)
+      const extraTypes = this.#deps.commitStatus.extraTypesOf(pair.key, pair.peer)
       return extraTypes === undefined || (extraTypes.size > 0 && !this.#hasLastingExtra(pair))
     })
     if (!(await this.#compareAll(pairs))) this.#matchFromMs = this.#deps.clock.now() + retryMs
@@ -148,7 +145,8 @@ export class BaselineRenewal {
 
   /** @returns whether all shards were compared */
   async #compare(keys: readonly string[], peer: number): Promise<boolean> {
-    const stamps = keys.map((key) => [key, this.matches.stampOf(key)] as const)
+    const { commitStatus } = this.#deps
+    const stamps = keys.map((key) => [key, commitStatus.stampOf(key)] as const)
     const comparison = new ShardComparison(this.#deps, {
       keys,
       peer,
@@ -156,9 +154,10 @@ export class BaselineRenewal {
       visited: () => this.visited++,
     })
     await comparison.run()
-    for (const [key, stamp] of stamps)
-      if (!comparison.failures.has(key))
-        this.matches.compared(key, peer, stamp, comparison.extraTypes.get(key) ?? new Set())
+    for (const [key, stamp] of stamps) {
+      const extraTypes = comparison.extraTypes.get(key) ?? new Set<string>()
+      if (!comparison.failures.has(key)) commitStatus.apply(key, { type: 'matched', peer, stamp, extraTypes })
+    }
     for (const [key, id] of comparison.extraStreams) {
       const isLasting = this.#extraStreams.get(key)?.id === id
       this.#extraStreams.set(key, { peer, id, isLasting, epoch: this.#deps.ownership.ofKey(key)?.epoch })

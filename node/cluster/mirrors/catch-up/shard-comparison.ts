@@ -64,10 +64,10 @@ export class ShardComparison {
 
   /** @throws {Fault} if a listing fails, and with it all shards */
   async run(): Promise<void> {
-    const { facts, inherited, journal, member, ownership, propose } = this.#deps
+    const { commitStatus, facts, journal, member, ownership, propose } = this.#deps
     const { keys, peer } = this.#request
     const epochs = keys.map((key) => [key, ownership.ofKey(key)?.epoch ?? 0] as const)
-    await inherited.late.ended(epochs)
+    await commitStatus.late.ended(epochs)
     const owner = { member: member(), position: journal.tip }
     const shards = epochs.map(([key, epoch]) => ({ key, epoch, version: facts().replicas(key).version }))
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
@@ -81,7 +81,7 @@ export class ShardComparison {
     const { tip: reached } = await this.#list('peer', { type: 'tip' })
     const isEqual = ({ key }: { readonly key: string }): boolean =>
       this.#isActive(key) && !this.extraStreams.has(key)
-    for (const unit of units.filter(isEqual)) inherited.notes.compared(unit, peer)
+    for (const unit of units.filter(isEqual)) commitStatus.apply(unit.key, { type: 'compared', unit, peer })
     const equal = shards.filter((shard) => isEqual(shard) && committed.has(shard.key))
     if (equal.length === 0) return
     // The copy does not wait for this. If it fails, the previous baseline still holds.

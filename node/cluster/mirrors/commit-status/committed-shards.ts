@@ -1,14 +1,14 @@
 // A baseline may cover only committed records, because a later owner looks for uncommitted ones only after its baseline.
 import { holdersOf, inSyncMembers } from '../../../../runtime/cluster/state/replica-set.ts'
 import { within } from '../../../../runtime/scheduling/timeout.ts'
-import type { InheritedRecords } from './inherited-records.ts'
+import type { CommitStatus } from './commit-status.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 
 /** Short, because the writes in flight may be waiting for the catch-up that has made the comparison. */
 const commitWaitMs = 250
 
 export interface CommittedShardsDeps extends ReplicationContext {
-  readonly inherited: InheritedRecords
+  readonly commitStatus: CommitStatus
 }
 
 /**
@@ -20,14 +20,14 @@ export function watchCommits(
   keys: readonly string[],
   peer: number,
 ): () => Promise<ReadonlySet<string>> {
-  const { appends, clock, inherited, ownership } = deps
+  const { appends, clock, commitStatus, ownership } = deps
   const inFlight = Map.groupBy(appends?.uncommitted.ids() ?? [], (id) => ownership.keyOf(id))
   // The comparison itself gives the peer this node's inherited records.
   const shared = new Set(keys.filter((key) => hasThirdCopy(deps, key, peer)))
   // A comparison is no reason to drop a replica that is down.
   const reachable = new Set(shared.values().filter((key) => !hasAbsentCopy(deps, key)))
   const inheriting =
-    reachable.size === 0 ? undefined : inherited.commitShards(reachable).catch(() => undefined)
+    reachable.size === 0 ? undefined : commitStatus.commitShards(reachable).catch(() => undefined)
   const committed = new Set(keys.filter((key) => !inFlight.has(key)))
   const writing = keys.map(async (key) => {
     const ids = inFlight.get(key)
@@ -36,7 +36,9 @@ export function watchCommits(
   return async () => {
     await within(clock, { ms: commitWaitMs }, Promise.all([inheriting, ...writing]))
     if (shared.size === 0) return committed
-    return committed.difference(shared.intersection(await inherited.uncommittedShards().catch(() => shared)))
+    return committed.difference(
+      shared.intersection(await commitStatus.uncommittedShards().catch(() => shared)),
+    )
   }
 }
 

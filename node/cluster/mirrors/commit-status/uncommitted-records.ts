@@ -6,7 +6,7 @@ export interface UncommittedRecord extends Pick<Append, 'id' | 'seq'> {
   readonly from: number
 }
 
-const none: ReadonlySet<UncommittedRecord> = new Set()
+export const noRecords: ReadonlySet<UncommittedRecord> = new Set()
 
 export class UncommittedRecords {
   /** By the first segment of their paths, which is an entity's type. */
@@ -24,7 +24,7 @@ export class UncommittedRecords {
   }
 
   of(type: string): ReadonlySet<UncommittedRecord> {
-    return this.#byType.get(type) ?? none
+    return this.#byType.get(type) ?? noRecords
   }
 
   ids(): string[] {

@@ -17,7 +17,7 @@ import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.
 import { findInAncestors } from '../../../../runtime/path.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
-import type { InheritedRecords } from '../commit-status/inherited-records.ts'
+import type { CommitStatus } from '../commit-status/commit-status.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { ReplicaQuery } from './replica-query.ts'
 import type { ReplicaSet } from '../../../../runtime/cluster/state/replica-set.ts'
@@ -32,7 +32,7 @@ export const fetchRetryMs = 250
 const mergeRetryMs = 2_000
 
 export interface RecordFetcherDeps extends ReplicationContext {
-  readonly inherited: InheritedRecords
+  readonly commitStatus: CommitStatus
   readonly query: ReplicaQuery
   readonly sets: ReplicaSets
   readonly updates: UpdateQueue
@@ -190,7 +190,7 @@ export class RecordFetcher {
   }
 
   async #fetch(fetches: readonly Fetch[]): Promise<void> {
-    const { inherited, sets, updates } = this.#deps
+    const { commitStatus, sets, updates } = this.#deps
     const pulls = await Promise.all(
       fetches.map(async (fetch) =>
         (await this.#sourcesOf(fetch)).map((source) => ({ source, key: fetch.key })),
@@ -207,7 +207,7 @@ export class RecordFetcher {
       // An unused shard has no records, so the mirrors are in sync already.
       const isUnused = shardIn(key) !== undefined && holdersOf(set).length === 0
       const add = isUnused ? sets.mirrorsOf(fetch) : []
-      if (isUnused) inherited.hasNone(fetch)
+      if (isUnused) commitStatus.apply(key, { type: 'has-none', unit: fetch })
       return updates.submit({ key, epoch, version: set.version, add, remove: [] })
     })
     await Promise.all(submitted)

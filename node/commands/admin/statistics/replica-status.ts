@@ -30,7 +30,7 @@ export async function replicaStatus(
   const isMirror = facts.member(home)?.mirrors.includes(member) === true
   const part = home === member ? 'home' : isMirror ? 'mirror' : 'former'
   if (head === undefined && (top === undefined || part === 'former')) return undefined
-  const isHeir = part !== 'home' && mirrors?.sets.has(mirrors.ownership.keyOf(id) ?? '', member) === true
+  const isHeir = part !== 'home' && mirrors?.isInSync(mirrors.ownership.keyOf(id) ?? '', member) === true
   return { part, seq: head?.seq ?? 0, behind: part === 'home' ? 0 : null, isHeir }
 }
 

@@ -44,7 +44,8 @@ export class OwnerQueries {
   constructor(deps: OwnerQueriesDeps) {
     this.follower = deps.follower
     this.#deps = deps
-    this.#own = deps.mirrored && new OwnRecords(deps.mirrored)
+    const { mirrored, cluster } = deps
+    this.#own = mirrored && cluster.mirrors && new OwnRecords(mirrored, cluster.mirrors.reads)
   }
 
   /** @returns `isSettled` if the parts come from the owners that the follower checks */
@@ -90,7 +91,7 @@ export class OwnerQueries {
   }
 
   #commitInherited(type: string, { paths, timeoutMs }: QueryPlan): Promise<void> | undefined {
-    return this.#deps.cluster.mirrors?.inherited.beforeShowing({ type, paths }, timeoutMs)
+    return this.#deps.cluster.mirrors?.reads.beforeShowing({ type, paths }, timeoutMs)
   }
 
   async #readSettled(type: string, plan: QueryPlan): Promise<readonly Matches[] | undefined> {

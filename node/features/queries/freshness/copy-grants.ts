@@ -6,7 +6,6 @@ import { groupOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { readLeaseMs } from '../../../cluster/mirrors/in-sync/read-leases.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
-import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { Mirrors } from '../../../cluster/mirrors/mirrors.ts'
 import type { ShardLayout } from './shard-layout.ts'
 
@@ -42,8 +41,7 @@ export interface CopyAnswer {
 export interface CopyGrantsDeps {
   readonly clock: Clock
   readonly cluster: Cluster
-  readonly mirrors: Mirrors
-  readonly journal: MirroredJournal
+  readonly mirrors: Pick<Mirrors, 'reads' | 'isInSync' | 'matchSoon' | 'grantReadLease'>
   signatureOf(type: string): string
 }
 
@@ -66,9 +64,9 @@ export class CopyGrants {
   /** @param layout one in which this node has vouched for its shards */
   answer(layout: ShardLayout, reader: number, { grantId, types }: CopyRequest): CopyAnswer {
     const { grant, keys, lacksMatches } = this.#grantTo(layout, reader)
-    if (lacksMatches) this.#deps.mirrors.baselines.matchSoon()
+    if (lacksMatches) this.#deps.mirrors.matchSoon()
     const uncommitted = types.map((type) => {
-      const records = this.#deps.journal.uncommitted.of(type)
+      const records = this.#deps.mirrors.reads.inFlight(type)
       if (records.size > listedRecordsMost || grant.signatures.length === 0) return null
       return Array.from(records, ({ id, seq }): RecordName => [id, seq % numberingSpan])
     })
@@ -81,12 +79,12 @@ export class CopyGrants {
     // A successor may show records that this node never had, so no read lease outlasts this node's own lease.
     const ownUntilMs = cluster.monitorDriver?.failureMonitor.lease.untilMs ?? 0
     if (keys.size === 0 || member?.status !== 'up' || ownUntilMs - clock.now() < readLeaseMs) return false
-    return mirrors.sets.leases.grant(member.name, keys)
+    return mirrors.grantReadLease(member.name, keys)
   }
 
   #grantTo(layout: ShardLayout, reader: number): Computed {
     const { cluster, mirrors } = this.#deps
-    const [{ applied }, matches] = [cluster.councilClient.council, mirrors.baselines.matches.version]
+    const [{ applied }, matches] = [cluster.councilClient.council, mirrors.reads.matchVersion]
     if (applied !== this.#grants.applied || matches !== this.#grants.matches)
       this.#grants = { applied, matches, byReader: new Map() }
     const computed = this.#grants.byReader.get(reader) ?? this.#compute(layout, reader)
@@ -96,22 +94,22 @@ export class CopyGrants {
 
   #compute(layout: ShardLayout, reader: number): Computed {
     const { cluster, mirrors, signatureOf } = this.#deps
-    const { matches } = mirrors.baselines
+    const { reads } = mirrors
     const shardsByGroup = Map.groupBy(layout.storedShardsOf(cluster.member), groupOf)
     const signatures: [string, string][] = []
     const granted: string[] = []
     let lacksMatches = false
     for (const [group, types] of Map.groupBy(cluster.facts.shardGroups, ([, number]) => number)) {
       const keys = shardsByGroup.get(group)?.map(shardKey) ?? []
-      if (!keys.every((key) => mirrors.sets.has(key, reader))) continue
-      const isMatched = keys.every((key) => matches.isMatched(key))
-      const extraTypes = new Set(keys.flatMap((key) => [...(matches.extraTypesOf(key, reader) ?? [])]))
+      if (!keys.every((key) => mirrors.isInSync(key, reader))) continue
+      const isMatched = keys.every((key) => reads.isMatched(key))
+      const extraTypes = new Set(keys.flatMap((key) => [...(reads.extraTypesOf(key, reader) ?? [])]))
       lacksMatches ||= !isMatched || extraTypes.size > 0
       if (!isMatched) continue
       for (const [type] of types) if (!extraTypes.has(type)) signatures.push([type, signatureOf(type)])
       granted.push(...keys)
     }
-    const stamps = granted.map((key) => matches.stampOf(key))
+    const stamps = granted.map((key) => reads.stampOf(key))
     const id = signatures.length === 0 ? '' : digestOf(JSON.stringify([signatures, stamps]))
     return { grant: { id, signatures }, keys: new Set(granted), lacksMatches }
   }

@@ -16,6 +16,7 @@ import { MirroredOwner } from './mirrored-owner.ts'
 import { OwnRecords } from './own-records.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
+import type { CommitReads } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { ShardLayout } from './shard-layout.ts'
 import type { CopyAnswer, CopyRequest } from './copy-grants.ts'
@@ -33,6 +34,7 @@ export interface HeldCopiesDeps {
   readonly clock: Clock
   readonly cluster: Cluster
   readonly journal: MirroredJournal
+  readonly reads: CommitReads
   readonly layout: ShardLayout
   signatureOf(type: string): string
   /** Resolves after a check of the owner that began after the call. Never rejects. */
@@ -74,7 +76,7 @@ export class HeldCopies {
 
   constructor(deps: HeldCopiesDeps) {
     this.#deps = deps
-    this.#own = new OwnRecords(deps.journal)
+    this.#own = new OwnRecords(deps.journal, deps.reads)
   }
 
   /** Whether some of the type's shards are read from a copy. */
@@ -203,7 +205,7 @@ export class HeldCopies {
 
   /** A read through the owners commits those records. */
   #hasInherited(scope: Scope): boolean {
-    return this.#deps.cluster.mirrors?.inherited.areCommitted(scope) === false
+    return !this.#deps.reads.areCommitted(scope)
   }
 
   #isOverdue(read: LocalRead, member: number): boolean {

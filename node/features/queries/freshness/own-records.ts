@@ -1,14 +1,16 @@
 // An owner's memory follows its own disk, so a read of it may see records that the mirrors do not have yet.
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
-import type { UncommittedRecord } from '../../../cluster/mirrors/commit-status/uncommitted-records.ts'
+import type { CommitReads, UncommittedRecord } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
 
 export class OwnRecords {
   readonly #journal: MirroredJournal
+  readonly #reads: CommitReads
   /** When a read first met each record. */
   readonly #seenMs = new WeakMap<UncommittedRecord, number>()
 
-  constructor(journal: MirroredJournal) {
+  constructor(journal: MirroredJournal, reads: CommitReads) {
+    this.#reads = reads
     this.#journal = journal
   }
 
@@ -19,7 +21,7 @@ export class OwnRecords {
     end: number = this.#journal.tip,
   ): UncommittedRecord[] {
     const found: UncommittedRecord[] = []
-    for (const record of this.#journal.uncommitted.of(type)) {
+    for (const record of this.#reads.inFlight(type)) {
       const { id, seq, from } = record
       if (from >= end || paths?.includes(id) === false) continue
       const recent = this.#journal.recent(type, from)
@@ -37,7 +39,7 @@ export class OwnRecords {
   /** How long reads have known of the oldest uncommitted record of some or all entities. */
   ageMs(type: string, paths: readonly string[] | undefined, clock: Clock): number {
     let ageMs = 0
-    for (const record of this.#journal.uncommitted.of(type)) {
+    for (const record of this.#reads.inFlight(type)) {
       const seenMs = this.#seenMs.get(record)
       if (seenMs === undefined) this.#seenMs.set(record, clock.now())
       else if (paths?.includes(record.id) !== false) ageMs = Math.max(ageMs, clock.now() - seenMs)

@@ -10,6 +10,7 @@ import { SharedCheck } from './shared-check.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
+import type { CommitReads } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { CommittedRow, CommittedRows } from './committed-rows.ts'
 import type { CopyAnswer, CopyGrants, CopyRequest } from './copy-grants.ts'
@@ -49,6 +50,7 @@ export interface OwnerFollowerDeps extends RecordDecoder {
 
 export interface Replica {
   readonly journal: MirroredJournal
+  readonly reads: CommitReads
   readonly grants: CopyGrants
   readonly rows: CommittedRows
   /** Two nodes index a type in the same way if its signatures are equal. */
@@ -233,6 +235,7 @@ export class OwnerFollower implements ChangeFollower {
         cluster,
         layout,
         journal: replica.journal,
+        reads: replica.reads,
         signatureOf: replica.signatureOf,
         check: (member) => this.#checkOf(view, member).wait(),
         isCurrent: () => this.#currentView() === view,

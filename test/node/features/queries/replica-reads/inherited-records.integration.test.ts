@@ -137,7 +137,7 @@ test('a baseline does not hide an inherited record from a replica that is down',
 
 /** The streams that reads of all entities make the owners replicate. */
 async function replicatedByReads(cluster: ShelfCluster): Promise<string[]> {
-  const spies = cluster.running.map((one) => vi.spyOn(one.cluster.mirrors.inherited, 'add'))
+  const spies = cluster.running.map((one) => vi.spyOn(one.cluster.mirrors.commitStatus, 'add'))
   for (const { node } of cluster.running)
     await cluster.through(node.queries.query('rack', { count: true, limit: 1 }))
   return spies.flatMap(({ mock }) => mock.calls.map(([, id]) => id))
@@ -180,11 +180,11 @@ test('a handoff passes on a record that is still uncommitted', async () => {
   const { cluster, nodes } = await inherit({ mirrors: 1 })
   const [, second, third] = nodes
   await cluster.through(second.node.queries.query('shelf', {}))
-  const note = vi.spyOn(third.cluster.mirrors.inherited.notes, 'receive')
+  const events = vi.spyOn(third.cluster.mirrors.commitStatus, 'apply')
   await cluster.through(second.cluster.drain(second.cluster.member))
   await cluster.until(() => third.cluster.mirrors.ownership.ofActor(path) !== undefined)
-  expect(note.mock.calls.flat(2).flatMap(([, , ids]) => ids)).toEqual([path])
-  expect(third.cluster.mirrors.inherited.areCommitted({ type: 'rack', paths: [path] })).toBe(false)
+  expect(events.mock.calls.flatMap(([, { note }]) => note?.[2] ?? [])).toEqual([path])
+  expect(third.cluster.mirrors.reads.areCommitted({ type: 'rack', paths: [path] })).toBe(false)
   await cluster.advance(2_000)
   expect(await cluster.shown(path)).toEqual([both])
 })

@@ -76,7 +76,7 @@ test('a write waits for the lease of a node that the council has taken out of th
     phase: 'copying',
     missed: new Set(),
   }))
-  mirrors.baselines.matches.version++
+  mirrors.commitStatus.matchVersion++
   await cluster.through(cluster.add(owner, path, 'second'))
   expect(await cluster.through(itemsByKey(mirror))).toBe('first,second')
 })

@@ -121,14 +121,14 @@ test('the cache of get follows a node from its copy to the owner and back', asyn
   const cluster = await ShelfCluster.open({ mirrors: 1 })
   const path = 'shelf/r-0'
   const [owner, mirror] = cluster.holdersOf(path)
-  const { baselines } = owner.cluster.mirrors
+  const { reads } = owner.cluster.mirrors
   await cluster.shown(path)
   // The mirror caches a state that the owner has already reported as outdated, and then loses its grant.
   const heal = cluster.slowSyncs(mirror, 300)
   const adding = cluster.add(owner, path, 'second')
   await cluster.advance(20)
   expect(await cluster.shown(path, [mirror])).toEqual(['first'])
-  const unmatched = vi.spyOn(baselines.matches, 'isMatched').mockReturnValue(false)
+  const unmatched = vi.spyOn(reads, 'isMatched').mockReturnValue(false)
   owner.cluster.mirrors.mayDiffer(path)
   await cluster.through(mirror.node.queries.query('rack', {}))
   await cluster.through(adding)

@@ -1,35 +1,32 @@
-// Commits the records that this node has as a shard's owner, but that nobody may have acknowledged: those of an earlier
-// owner, and those of a failed append. An entity commits its own when it recovers, but a read does not activate it.
+// Owns the commit status of this node's shards: which records may be uncommitted, and which copies equal this node's.
 //
-// A baseline covers only committed records, so the candidates are the streams that this node has logged since its newest
-// baseline. They are listed once for each ownership, and committed like recovered records when a read first needs them.
+// Besides its appends in flight, an owner may have records that nobody has acknowledged: those of an earlier owner, and
+// those of a failed append. An entity commits its own when it recovers, but a read does not activate it. So their streams
+// are candidates: listed once for each ownership, and committed like recovered records when a read first needs them.
 // A handoff passes the list on. A record that is still being synced is in no listing, and is a candidate too.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { holdersOf, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
-import { listStreams, versionIn } from '../catch-up/stream-listing.ts'
-import { HandoffNotes } from './handoff-notes.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
+import { holdersOf, inSyncMembers, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { noteFor } from './handoff-notes.ts'
 import { LateRecords } from './late-records.ts'
+import { listInherited } from './list-inherited.ts'
+import { initialStatus, isListed, nextStatus } from './shard-status.ts'
 import { transfersAtOnceMax } from '../transfer-records.ts'
-import { typeIn } from './uncommitted-records.ts'
+import { noRecords, typeIn } from './uncommitted-records.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
-import type { Listing, StreamPage } from '../catch-up/stream-listing.ts'
+import type { CommitReads, StreamScope, UncommittedRecord } from './commit-reads.ts'
 import type { ReplicationContext } from '../replication-context.ts'
+import type { ShardEvent, ShardStatus } from './shard-status.ts'
 import type { Unit } from '../ownership.ts'
 
 /** A read waits this long even if its timeout is shorter. */
-export const inheritedWaitMs = 1_000
+const inheritedWaitMs = 1_000
 
-export interface InheritedRecordsDeps extends ReplicationContext {
+export interface CommitStatusDeps extends ReplicationContext {
   /** Resolves once the replicas have the stream up to this number, or this node no longer owns it. */
   commit(id: string, seq: number): Promise<unknown>
-}
-
-/** Some or all streams of an entity type. */
-export interface StreamScope {
-  readonly type: string
-  readonly paths?: readonly string[] | undefined
 }
 
 interface Candidate {
@@ -40,38 +37,43 @@ interface Candidate {
   committing: Promise<void> | undefined
 }
 
-export class InheritedRecords {
-  readonly notes: HandoffNotes
+export class CommitStatus implements CommitReads {
+  matchVersion = 0
   readonly late: LateRecords
-  readonly #deps: InheritedRecordsDeps
-  /** By shard key, the first epoch of the ownership for which the candidates are known. */
-  readonly #listed = new Map<string, number>()
-  /** By type and by id. */
+  readonly #deps: CommitStatusDeps
+  /** By shard key. Only `apply` changes it. */
+  readonly #shards = new Map<string, ShardStatus>()
+  /** By type and by id, because that is how reads ask for them. */
   readonly #candidates = new Map<string, Map<string, Candidate>>()
   /** This node's number, if all its shards were found listed since the cluster's state last changed. */
   #allListedAs: number | undefined = undefined
   #listing: Promise<void> | undefined = undefined
-  /** The running commits, each for a type or for some streams, and since when there has always been one. */
-  readonly #work = { count: 0, sinceMs: 0 }
   readonly #committingTypes = new Map<string, Promise<void>>()
 
-  constructor(deps: InheritedRecordsDeps) {
+  constructor(deps: CommitStatusDeps) {
     this.#deps = deps
-    this.notes = new HandoffNotes(deps)
     this.late = new LateRecords(deps)
   }
 
-  /** Whether a read of this node's own shards can show no such record. */
+  statusOf(key: string): ShardStatus {
+    return this.#shards.get(key) ?? initialStatus
+  }
+
+  apply(key: string, event: ShardEvent): void {
+    this.#shards.set(key, nextStatus(this.statusOf(key), event))
+    if (event.type === 'matched' || event.type === 'append-failed') this.matchVersion++
+  }
+
+  inFlight(type: string): ReadonlySet<UncommittedRecord> {
+    return this.#deps.appends?.uncommitted.of(type) ?? noRecords
+  }
+
   areCommitted(scope: StreamScope): boolean {
     if (!this.#isListed()) return false
     const candidates = this.#candidates.get(scope.type)
     return candidates === undefined || scope.paths?.some((path) => candidates.has(path)) === false
   }
 
-  /**
-   * Call when a read has ended. The caller must then check that this node still owns the shards.
-   * @throws {Fault} `records-unreachable`
-   */
   async beforeShowing(scope: StreamScope, timeoutMs: number = 0): Promise<void> {
     const { clock } = this.#deps
     if (this.areCommitted(scope)) return
@@ -83,6 +85,27 @@ export class InheritedRecords {
     const problem = await within(clock, { ms }, committing)
     if (problem !== undefined)
       throw notReplicated(scope.type, problem === expired ? 'a replica has not stored them yet' : problem)
+  }
+
+  isMatched(key: string): boolean {
+    const facts = this.#deps.facts()
+    const owner = this.#deps.ownership.ofKey(key)?.member
+    const replicas = facts.replicas(key)
+    const members = inSyncMembers(facts, replicas)
+    return (
+      members.length === replicas.inSync.length &&
+      members.every(({ number }) => number === owner || this.extraTypesOf(key, number) !== undefined)
+    )
+  }
+
+  extraTypesOf(key: string, peer: number): ReadonlySet<string> | undefined {
+    const { matched } = this.statusOf(key)
+    return matched?.stamp === this.stampOf(key) ? matched.peers.get(peer) : undefined
+  }
+
+  stampOf(key: string): string {
+    const { member = 0, epoch = 0 } = this.#deps.ownership.ofKey(key) ?? {}
+    return `${member} ${epoch} ${this.#deps.facts().replicas(key).version} ${this.statusOf(key).failures}`
   }
 
   /** The shards that have candidates. @throws {Fault} those of the journal */
@@ -99,6 +122,7 @@ export class InheritedRecords {
 
   /** The local journal may have a record of the stream that a replica lacks. */
   add(key: string, id: string, ...appends: Promise<unknown>[]): void {
+    invariant(shardIn(key) !== undefined, 'Only the streams of a shard are read without a recovery')
     const type = typeIn(id)
     const candidates = this.#candidates.get(type) ?? new Map<string, Candidate>()
     const storing = [...(candidates.get(id)?.storing ?? []), ...appends]
@@ -117,41 +141,35 @@ export class InheritedRecords {
     this.#allListedAs = undefined
     if (change?.type !== 'replicas-changed' || shardIn(change.key) === undefined) return
     const unit = this.#deps.ownership.ofKey(change.key)
-    if (unit !== undefined && this.#isOnlyCopy(unit)) this.hasNone(unit)
-  }
-
-  /** The shard has no inherited records under this ownership, which saves listing them. */
-  hasNone({ key, firstEpoch }: Unit): void {
-    this.#listed.set(key, firstEpoch)
+    if (unit !== undefined && this.#isOnlyCopy(unit)) this.apply(unit.key, { type: 'has-none', unit })
   }
 
   /** Call right before a handoff of these shards is proposed. */
   handOver(keys: readonly string[]): void {
-    const { appends, ownership } = this.#deps
+    const { appends, call, ownership } = this.#deps
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
     for (const unit of units) this.#applyNote(unit)
     const ids = [...this.#allCandidates().map(({ id }) => id), ...(appends?.uncommitted.ids() ?? [])]
     const idsByKey = Map.groupBy(ids, (id) => ownership.keyOf(id))
-    const listed = units.filter(({ key, firstEpoch }) => this.#listed.get(key) === firstEpoch)
-    for (const [member, some] of Map.groupBy(listed, ({ recipient = 0 }) => recipient))
-      this.notes.send(
-        member,
-        some
-          .map((unit) => this.notes.noteFor(unit, idsByKey.get(unit.key) ?? []))
-          .filter((note) => note !== undefined),
-      )
+    const listed = units.filter((unit) => isListed(this.statusOf(unit.key), unit))
+    for (const [member, some] of Map.groupBy(listed, ({ recipient = 0 }) => recipient)) {
+      const notes = some
+        .map((unit) => noteFor(this.statusOf(unit.key), unit, idsByKey.get(unit.key) ?? []))
+        .filter((note) => note !== undefined)
+      if (notes.length > 0) call(member, 'handoff-notes', notes).catch(() => undefined)
+    }
   }
 
   #applyNote(unit: Unit): void {
-    const ids = this.notes.take(unit)
-    if (ids === undefined) return
-    for (const id of ids) this.add(unit.key, id)
+    const { note } = this.statusOf(unit.key)
+    if (note?.[1] !== unit.firstEpoch) return
+    for (const id of note[2]) this.add(unit.key, id)
     this.#addLate([unit])
-    this.#listed.set(unit.key, unit.firstEpoch)
+    this.apply(unit.key, { type: 'note-applied', unit })
   }
 
   #addLate(units: readonly Unit[]): void {
-    for (const { key, id, ended } of this.late.of(keysOf(units))) this.add(key, id, ended)
+    for (const { key, id, ended } of this.late.of(units.map((unit) => unit.key))) this.add(key, id, ended)
   }
 
   #commitScope(scope: StreamScope): Promise<void> {
@@ -165,17 +183,12 @@ export class InheritedRecords {
   }
 
   async #commitUntilDone(scope: StreamScope): Promise<void> {
-    if (this.#work.count++ === 0) this.#work.sinceMs = this.#deps.clock.now()
-    try {
-      while (!this.areCommitted(scope)) {
-        await this.#listAll()
-        const all = this.#candidates.get(scope.type)
-        await this.#commitAll(
-          scope.paths?.flatMap((path) => all?.get(path) ?? []) ?? [...(all?.values() ?? [])],
-        )
-      }
-    } finally {
-      this.#work.count--
+    while (!this.areCommitted(scope)) {
+      await this.#listAll()
+      const all = this.#candidates.get(scope.type)
+      await this.#commitAll(
+        scope.paths?.flatMap((path) => all?.get(path) ?? []) ?? [...(all?.values() ?? [])],
+      )
     }
   }
 
@@ -222,7 +235,7 @@ export class InheritedRecords {
     return ownership
       .shardKeys()
       .flatMap((key) => ownership.ofKey(key) ?? [])
-      .filter(({ key, firstEpoch }) => this.#listed.get(key) !== firstEpoch)
+      .filter((unit) => !isListed(this.statusOf(unit.key), unit))
       .filter((unit) => facts.replicas(unit.key).inSync.includes(name) && !this.#isOnlyCopy(unit))
   }
 
@@ -241,42 +254,16 @@ export class InheritedRecords {
   }
 
   async #list(units: readonly Unit[]): Promise<void> {
-    const { facts, member } = this.#deps
     this.#addLate(units)
-    const name = facts().member(member())?.name ?? ''
-    const sinceOf = ({ key }: Unit): number => facts().newestBaselineOf(shardIn(key) ?? -1, name) ?? 0
-    const { known = [], unknown = [] } = Object.groupBy(units, (unit) =>
-      sinceOf(unit) > 0 ? 'known' : 'unknown',
-    )
-    const since = known.map(sinceOf)
-    const changed = { type: 'changed', keys: keysOf(known), since, from: Math.min(...since) } as const
-    const whole = known.length === 0 || (await this.#addListed(known, changed)) ? unknown : units
-    if (whole.length > 0) await this.#addListed(whole, { type: 'all', keys: keysOf(whole), after: '' })
-    for (const { key, firstEpoch } of units) this.#listed.set(key, firstEpoch)
-  }
-
-  /** @returns false if a part of the log is unreadable */
-  async #addListed(units: readonly Unit[], listing: Listing): Promise<boolean> {
-    const byKey = new Map(units.map((unit) => [unit.key, unit]))
-    const marks = new Map<string, string>()
-    let next: StreamPage['next'] = listing
-    while (typeof next === 'object') {
-      const page: StreamPage = await listStreams(this.#deps, next)
-      for (const [id, mark] of page.streams) marks.set(id, mark)
-      next = page.next
+    for (const unit of units) this.apply(unit.key, { type: 'listing-began', unit })
+    try {
+      await listInherited(this.#deps, units, (key, id) => this.add(key, id))
+    } catch (error) {
+      for (const { key } of units) this.apply(key, { type: 'listing-failed' })
+      throw error
     }
-    for (const [id, mark] of marks) {
-      const unit = byKey.get(this.#deps.ownership.keyOf(id) ?? '')
-      const { epoch } = versionIn(mark)
-      // An entity that has written under this ownership had recovered first.
-      if (unit !== undefined && !(epoch >= unit.firstEpoch && epoch <= unit.lastEpoch)) this.add(unit.key, id)
-    }
-    return next === 'end'
+    for (const unit of units) this.apply(unit.key, { type: 'listing-ended', unit })
   }
-}
-
-function keysOf(units: readonly Unit[]): string[] {
-  return units.map(({ key }) => key)
 }
 
 function notReplicated(type: string, problem: string): Fault {
