@@ -434,6 +434,7 @@ export class Node implements AsyncDisposable {
     this.stopTimeoutMs ??= stopTimeoutMsDefault
     cluster.shardHandoff.taskWaitMs = () => this.stopTimeoutMs
     this.queries.serve(cluster)
+    this.sql.serve(cluster)
     this.entityManager.stuck.isElsewhere = (path) =>
       ![undefined, 0, cluster.member].includes(ownerOf(cluster, path))
     const serveLive = async (request: unknown): Promise<unknown> =>

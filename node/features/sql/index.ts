@@ -1,7 +1,10 @@
 // What other folders use of SQL. Its code is loaded by the first statement, so that other nodes pay nothing for it.
 import { entityPath } from '../../../runtime/entity-key.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
 import { liveHubOf } from '../live-views/live-hub.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { EngineLink, SqlResult } from './engine/protocol.ts'
 import type { NodeSql, Statement } from './node-sql.ts'
 
@@ -27,8 +30,23 @@ export class LazySql {
     return await (await (this.#loading ??= this.#load())).run(statement)
   }
 
-  async erase(paths: readonly string[]): Promise<void> {
-    ;(await this.#loading)?.erase(paths)
+  serve({ peerRpc }: Cluster): void {
+    const erase = (path: unknown): Promise<null> => this.#eraseOwn(String(path))
+    peerRpc.extraMethods.set('eraseSql', rpcMethod('trusted', anyInput, erase))
+  }
+
+  /** Drops the copies on all nodes. One that does not answer deletes the rows in its next catch-up. */
+  async erase(path: string, cluster: Cluster | undefined): Promise<void> {
+    const others = [...(cluster?.facts.members() ?? [])].filter(
+      (one) => isTrusted(one) && one.number !== cluster?.member,
+    )
+    for (const { number } of others) cluster?.call(number, 'eraseSql', path).catch(() => undefined)
+    await this.#eraseOwn(path)
+  }
+
+  async #eraseOwn(path: string): Promise<null> {
+    ;(await this.#loading)?.erase([path])
+    return null
   }
 
   async close(): Promise<void> {

@@ -78,7 +78,7 @@ describe.skipIf(!hasChromium)('the inspector', () => {
     await ui.goto('actor?path=diary')
     await page.getByLabel('Payload').fill('{broken')
     await click('Send')
-    await page.getByRole('alert').getByText('JSON5').waitFor()
+    await page.getByRole('alert').getByText('This is not JSON').waitFor()
     await page.getByLabel('Payload').fill("'hello'")
     await click('Send')
     await see('0: "hello"')

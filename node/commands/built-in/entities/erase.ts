@@ -189,7 +189,7 @@ async function eraseWithCopies(input: EraseInput, context: MainContext): Promise
     progress = { erasedOn: [name], pending: [], absent: [] }
   }
   if (input.status) return progress
-  await context.node.sql.erase([input.actor])
+  await context.node.sql.erase(input.actor, cluster)
   await apps.eraseCopies(input.actor, true)
   await withoutService(context, 'recordOfflineErasure', input.actor)
   return progress

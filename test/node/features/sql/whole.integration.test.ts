@@ -1,7 +1,9 @@
 // Under constant transfers, every sum over the accounts is 0: in one thread, with workers, and on three nodes with kills.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { outOfContext } from '../../../../runtime/context.ts'
+import { Lock } from '../../../../runtime/durable/transaction/lock.ts'
+import { EngineClient } from '../../../../node/features/sql/engine/engine-client.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { account, app } from './clinic.ts'
 
@@ -98,18 +100,32 @@ test('half a transfer is not shown when it falls between the list of changes and
   expect(turns).toBeGreaterThan(2)
 })
 
-test.each(reads)(
-  'half a transfer is not shown by %s while one side is decided and the other only prepared',
-  async (read) => {
-    await using opened = await bank(read)
-    const { node, transfer, sum } = opened
-    const { journal } = node.runtime.host.durability
+/** Each delays the commit of the side that is only prepared. */
+const delays = {
+  message(later: (run: () => void) => void): Disposable {
+    const { take } = Lock.prototype
+    return vi.spyOn(Lock.prototype, 'take').mockImplementation(async function (this: Lock, step, envelope) {
+      if (step.type === 'commit') await new Promise<void>(later)
+      return await take.call(this, step, envelope)
+    })
+  },
+  write(later: (run: () => void) => void, journal: any): Disposable {
     const append = journal.append.bind(journal)
-    journal.append = (record: any, done: unknown) => {
+    return vi.spyOn(journal, 'append').mockImplementation((record: any, done: unknown) => {
       if (record.id !== 'account/b' || record.seq !== 2) return append(record, done)
       const late = { ...record, body: new Uint8Array(record.body) }
-      node.clock.alarm(node.clock.now() + 1_500, () => append(late, done))
-    }
+      later(() => append(late, done))
+    })
+  },
+}
+
+test.each(reads.flatMap((read) => Object.keys(delays).map((delay) => [read, delay])))(
+  'half a transfer is not shown by %s while one side is decided and the %s of the other is late',
+  async (read, delay) => {
+    await using opened = await bank(read)
+    const { node, transfer, sum } = opened
+    const later = (run: () => void): void => void node.clock.alarm(node.clock.now() + 1_500, run)
+    using _ = delays[delay](later, node.runtime.host.durability.journal)
     const transferring = transfer('a', 'b')
     await node.advance(10)
     expect(await sum()).toBe(0)
@@ -132,7 +148,10 @@ test('an erased entity leaves the copy of another node', async () => {
   for (const name of ['balance', 'erase']) await a.apps.describe(name)
   for (const key of ['one', 'two']) await cluster.through(a.entity(account, key).ask('add', 5))
   expect(await cluster.through(b.apps.call('balance', {}))).toEqual([{ sum: 10 }])
+  using closed = vi.spyOn(EngineClient.prototype, 'close')
   await cluster.through(a.apps.call('erase', { actor: 'account/one' }))
+  await cluster.advance(100)
+  expect(closed).toHaveBeenCalledOnce()
   expect(await cluster.through(b.apps.call('balance', {}))).toEqual([{ sum: 5 }])
 })
 
