@@ -34,6 +34,18 @@ const account = defineActor('account', {
   },
 })
 
+/** Large enough to be stored as patches. */
+const diary =
+  'defineEntity' in troupe
+    ? troupe.defineEntity('diary', {
+        state: () => ({ lines: Array.from({ length: 200 }, (_, line) => `an empty line ${line}`) }),
+        on: {
+          write: ({ state }, line: string) => void state.lines.splice(100, 0, line),
+          read: ({ state }) => state.lines.slice(100, -100).toReversed(),
+        },
+      })
+    : undefined
+
 const book = defineWorkflow('book', (flow, amount: number) =>
   flow.step(
     'deposit',
@@ -55,5 +67,5 @@ const invoice = defineWorkflow('invoice', async (flow) => {
 
 export const app = defineApp({
   name: 'bank',
-  entities: [total, account, book, invoice, ...(queue ? [queue] : [])],
+  entities: [total, account, book, invoice, ...(queue ? [queue] : []), ...(diary ? [diary] : [])],
 })

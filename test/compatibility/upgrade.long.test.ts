@@ -95,9 +95,17 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
       using load = startLoad(cluster)
       const finalize = () => cluster.post('commands/cluster/finalize', {}, 'a')
       const advice = async () => JSON.stringify(await cluster.post('commands/service/check', {}, 'a'))
+      const ask = askerOf(cluster)
+      const lines: string[] = []
+      async function write(): Promise<void> {
+        const line = `line ${lines.length}`
+        lines.push(line)
+        for (const key of names) await ask(`diary/${key}`, 'write', line, line)
+        for (const key of names) expect(await ask(`diary/${key}`, 'read')).toEqual(lines)
+      }
       for (const release of ['current', old, 'current'])
         for (const name of names) {
-          await load.progress()
+          await Promise.all([load.progress(), write()])
           await cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')
           await cluster.start(name, release)
           if (release === 'current' && name === 'b')
@@ -110,7 +118,12 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
       await cluster.stop('c')
       await expect(cluster.start('c', old)).rejects.toThrow(/cluster version/)
       await cluster.start('c', 'current')
-      await load.progress()
+      for (const name of names) {
+        await Promise.all([load.progress(), write().then(write)])
+        await cluster.stop(name, 'SIGKILL')
+        await cluster.start(name, 'current')
+      }
+      await write()
       await load.verify()
     })
 
