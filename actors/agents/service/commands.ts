@@ -27,7 +27,7 @@ const requestParameters = {
     ),
   ),
   full: param.optional(
-    param.flag("let the request choose the mode, cursor and schedule; default with '0.5'"),
+    param.flag("let the request choose the mode, cursor and schedule; default true"),
   ),
   explore: param.optional(
     param.flag("send masked values of the sources to the model's provider; default agents.explore"),

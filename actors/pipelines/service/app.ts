@@ -41,7 +41,7 @@ export const app: App = defineApp({
       10,
     ),
     backup: param.optional(
-      param.flag("include the projects' files and the stored rows in backups; default with '0.6'"),
+      param.flag("include the projects' files and the stored rows in backups; default true"),
     ),
     alerts: param.option(param.json<unknown[]>('webhook, Slack or SMTP targets for failed and unusual runs')),
     url: param.option(param.text("the inspector's address, for the links in alerts")),
