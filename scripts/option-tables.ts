@@ -5,10 +5,16 @@ import { summaryOf } from './api-reference.ts'
 import { docstringBefore } from './source-tree.ts'
 import type { SourceFile } from './source-tree.ts'
 
-export const pagesWithOptions: readonly string[] = [
-  'docs/reference/configuration.md',
-  'docs/reference/workflows.md',
-]
+export const pagesWithOptions: readonly string[] = ['docs/reference/configuration.md']
+
+/** The manual leaves these options to the API reference, so each needs a docstring. */
+const linkedOptions =
+  'NodeOptions StoreOptions ActorSpec MailboxOptions SnapshotOptions SupervisionSpec ChildSpec Backoff EntitySpec EntityOptions StepOptions RetryPolicy QueuedAs'
+
+/** @throws {Error} if an interface is not unique, or an option has no docstring */
+export function checkLinkedOptions(files: readonly SourceFile[]): void {
+  for (const name of linkedOptions.split(' ')) rowsOf(name, files)
+}
 
 /** @throws {Error} if an interface is not unique, or an option has no docstring */
 export function withOptionTables(page: string, files: readonly SourceFile[]): string {

@@ -1,4 +1,5 @@
 // The manual's pages in the order of a reader's tasks, for its index, the site's navigation and llms.txt.
+import { posix } from 'node:path'
 import { pathsUnder, readText } from './source-tree.ts'
 
 export interface Section {
@@ -8,11 +9,15 @@ export interface Section {
 }
 
 const order: readonly (readonly [title: string, folder: string, pages: string])[] = [
-  ['Start', '', 'getting-started getting-started-cluster comparison glossary'],
+  [
+    'Your first production app',
+    '',
+    'getting-started build/building build/entities build/workflows build/live build/access build/queries build/sql build/releases operations/checklist operations/service operations/backup',
+  ],
   [
     'Build',
-    'build/',
-    'building entities timers transactions workflows queries live reads sql rooms access errors simulation testing releases',
+    '',
+    'build/timers build/transactions build/reads build/rooms build/errors build/simulation build/testing comparison',
   ],
   ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [
@@ -23,12 +28,12 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate',
     'operations/',
-    'checklist sizing service hosts deployment backup staging revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
+    'sizing hosts deployment staging revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
   ],
   [
     'Operate a cluster',
     'operations/',
-    'cluster postgres replication upgrade upgrade-troupe recovery chaos scenarios',
+    '../getting-started-cluster cluster postgres replication upgrade upgrade-troupe recovery chaos scenarios',
   ],
   [
     'Advanced actors',
@@ -43,7 +48,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
+    '../glossary api/README commands console configuration entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
   ],
   [
     'Internals',
@@ -57,7 +62,7 @@ export function sections(): Section[] {
   const listed = order.map(([title, folder, names]) => ({
     title,
     pages: names.split(' ').map((name) => ({
-      path: `${folder}${name}.md`,
+      path: posix.join(folder, `${name}.md`),
       title: /^# (.*)/.exec(readText(`docs/${folder}${name}.md`))?.[1] ?? name,
     })),
   }))
@@ -70,10 +75,24 @@ export function sections(): Section[] {
 }
 
 export function pageIndex(): string {
-  return sections()
-    .map(
-      ({ title, pages }) =>
-        `## ${title}\n\n${pages.map((page) => `- [${page.title}](${page.path})`).join('\n')}`,
-    )
-    .join('\n\n')
+  const [first, ...others] = sections()
+  const lookUpStart = others.findIndex(({ title }) => title === 'Reference')
+  return [
+    `## ${first!.title}`,
+    'Read these twelve pages in order. They are enough to build an app with logins and reports, deploy it on one server, and back it up.',
+    first!.pages.map((page, index) => `${index + 1}. ${linkTo(page)}`).join('\n'),
+    '## For later',
+    'Read one of these when your app needs it.',
+    ...others.slice(0, lookUpStart).map(listOf),
+    '## For look-up',
+    ...others.slice(lookUpStart).map(listOf),
+  ].join('\n\n')
+}
+
+function listOf({ title, pages }: Section): string {
+  return `### ${title}\n\n${pages.map((page) => `- ${linkTo(page)}`).join('\n')}`
+}
+
+function linkTo({ title, path }: Section['pages'][number]): string {
+  return `[${title}](${path})`
 }

@@ -3,7 +3,7 @@ import type { Backoff } from '../runtime/supervision.ts'
 import { knownKeys, numberField, recordField, invalidField } from './spec-field.ts'
 import type { NumberRange } from './spec-field.ts'
 
-/** The longest delay that Node.js timers support: about 24.8 days. */
+/** The longest delay of a backoff, which is the limit of Node.js's timers: about 24.8 days. */
 export const delayMsMax = 2_147_483_647
 
 /** `resetAfterMs` defaults to the mean of `minMs` and `maxMs`, as in Pekko. */

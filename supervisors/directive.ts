@@ -6,7 +6,7 @@ import { knownKeys, memberField, recordField, invalidField } from './spec-field.
 /** Every directive, for validation and for the console's completion. */
 export const directives: readonly Directive[] = ['resume', 'restart', 'stop', 'escalate']
 
-/** Maximum rules per table; each failure scans it linearly. */
+/** Rules in one list of `directives`. Each failure scans the list. */
 export const directiveRulesMax = 1_000
 
 const ruleKeys: readonly (keyof DirectiveRule)[] = ['code', 'error', 'directive']

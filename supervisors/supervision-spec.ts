@@ -9,7 +9,7 @@ import { flagField, knownKeys, memberField, numberField, recordField, invalidFie
 import { strategies } from './strategy.ts'
 import type { NumberRange } from './spec-field.ts'
 
-/** Bounds a restart window to 8 MB. Use backoff to allow more restarts. */
+/** A supervisor's highest `intensity`, whose restart times take 8 MB. Use a backoff to allow more restarts. */
 export const intensityMax = 1_000_000
 /** Longest restart window: one day. */
 export const periodMsMax = 86_400_000

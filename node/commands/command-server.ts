@@ -10,9 +10,9 @@ import type { Command } from './framework/define.ts'
 
 /** Maximum records per batch. Batches are pulled, so a stream cannot flood the wire. */
 export const batchRecordsMax = 256
-/** Maximum open streams; equal to the event subscriber limit. */
+/** Streaming commands that are open on one thread. It equals the limit on subscribers to events. */
 export const streamsOpenMax = 64
-/** Maximum concurrent single-result commands. */
+/** Commands with a single result that run at once on one thread. */
 export const commandsRunningMax = 256
 
 /** An open stream. Its feed buffers unfetched records and counts overflow. */

@@ -4,7 +4,7 @@ import { tagsLength } from './log/group.ts'
 import type { Append, JournalRecord, RecordKind } from '../../runtime/contracts/journal.ts'
 import type { StoredRecord } from './log/stored-record.ts'
 
-/** Tail size at which appends are rejected until the index catches up. */
+/** Bytes of the journal's log that its index may lack. Further writes are rejected until it catches up. */
 export const tailBytesMax = 16_777_216
 /** Tail size that triggers a checkpoint. */
 export const tailBytesMin = 4_194_304

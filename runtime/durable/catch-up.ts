@@ -1,7 +1,7 @@
 // Pure functions that compute a durable timer's next firing under its catch-up policy.
 import type { DurableTimer } from './delivery-state.ts'
 
-/** Missed firings delivered under `each`; older ones are skipped. */
+/** Missed ticks that a timer with `catchUp: 'each'` delivers. Older ones are skipped. */
 export const catchUpBeatsMax = 1_000
 
 /** `timer` is undefined if the timer has finished. */

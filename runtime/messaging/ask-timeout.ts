@@ -3,7 +3,7 @@ import { Fault } from '../fault.ts'
 
 /** Default timeout of an ask or offer, in milliseconds. */
 export const timeoutMsDefault = 5_000
-/** Maximum timeout: 2^31 - 1 ms, about 24.8 days. */
+/** The longest timeout of an ask or an offer: about 24.8 days. */
 export const timeoutMsMax = 2_147_483_647
 
 /**

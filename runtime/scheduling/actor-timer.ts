@@ -9,7 +9,7 @@ import type { TimerEntry } from './timer-queue.ts'
 
 /** Active timers per actor. */
 export const timersMax = 100_000
-/** The longest delay: 2^31 - 1 ms, about 24.8 days. */
+/** The longest delay of a timer that is not durable: about 24.8 days. */
 const delayMsMax = 2_147_483_647
 
 export interface TimerMessage {

@@ -7,7 +7,7 @@ import type { WorkflowStatus } from '../../node/features/workflows/types.ts'
 
 /** Real time that a running step gets for real I/O before time is skipped. */
 const stepGraceMs = 1_000
-/** Skips in a row that change nothing, each twice as long as the last, before the run counts as stuck. */
+/** Skips of a test node's clock that change nothing, each twice as long, before a run counts as stuck. */
 const idleSkipsMax = 30
 
 /** @throws {Fault} `workflow-pending` `workflow-unknown` */

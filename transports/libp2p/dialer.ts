@@ -15,7 +15,7 @@ import type { FailedAttempt } from './dial-failure.ts'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Stack } from './stack.ts'
 
-/** Maximum concurrent dials. */
+/** Connections to other nodes that one node dials at once. */
 export const dialsUnderWayMax: number = 1_024
 
 /** The pause before a failed WebSocket is dialled again. Several attempts fit into the default lease. */

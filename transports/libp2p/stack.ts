@@ -24,7 +24,7 @@ export const unreadBytesMax: number = 8_388_608
 export const queuedBytesMax: number = 16_777_216
 /** Streams that may arrive before libp2p attaches its handler. */
 export const earlyStreamsMax: number = 64
-/** Inbound and outbound connections together. */
+/** A node's connections to and from other nodes. */
 export const connectionsMax: number = 10_000
 /** Limits on pending inbound and outbound connections. */
 export const incomingConnectionsMax: number = 1_024

@@ -2,7 +2,7 @@
 
 /** Interned strings per lane. When the ids run out, the dictionary is reset. */
 export const dictionaryTextsMax = 65_536
-/** Total characters a reader keeps: enough for a dictionary full of maximum-length paths. */
+/** Characters of the paths and names that one link's reader keeps: a full dictionary of the longest paths. */
 export const dictionaryCharactersMax = 33_554_432
 /** Strings per record. */
 const recordTexts = 3

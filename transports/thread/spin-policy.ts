@@ -3,7 +3,7 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 
 /** Spins in a row that may find nothing before the reader starts to skip them. */
 const missesTolerated = 2
-/** Most spins skipped between two attempts. */
+/** How often in a row an idle thread's busy wait for messages is skipped. */
 const skipsMax = 64
 
 /**

@@ -26,9 +26,7 @@ const requestParameters = {
       'further sources with their options, such as [{"path": "pay.csv", "hide": ["salary"]}]',
     ),
   ),
-  full: param.optional(
-    param.flag("let the request choose the mode, cursor and schedule; default true"),
-  ),
+  full: param.optional(param.flag('let the request choose the mode, cursor and schedule; default true')),
   explore: param.optional(
     param.flag("send masked values of the sources to the model's provider; default agents.explore"),
   ),

@@ -36,7 +36,7 @@ const retried = { retry: true } as const
 
 /** Characters in a request for a pipeline. */
 const pipelineRequestLengthMax = 4_000
-/** Files and connections in one request. */
+/** Files and connections in one request for a pipeline. */
 const sourcesMax = 20
 
 export type Context = AppCommandContext<AgentsConfig>

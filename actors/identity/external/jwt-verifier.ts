@@ -5,7 +5,7 @@ import type { AppClock } from 'troupe'
 
 /** How long a node uses an issuer's keys before it reloads them. */
 const issuerKeysMsMax = 60_000
-/** How long a node keeps using those keys while the issuer is unreachable. */
+/** How long a node keeps using an issuer's signing keys while the issuer is unreachable. */
 const issuerKeysStaleMsMax = 3_600_000
 /** The longest JWT of another issuer, in characters. */
 const externalTokenLengthMax = 16_384

@@ -6,7 +6,7 @@ import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/en
 import { Fault } from 'troupe'
 
 const markBytes = 3
-/** A stream that stays valid UTF-8 for this long after its first character beyond ASCII is UTF-8. */
+/** Bytes of valid UTF-8, from a file's first character beyond ASCII, after which the file counts as UTF-8. */
 const heldBytesMax = 2 ** 20
 
 /** What a page offers for a file that does not decode. */

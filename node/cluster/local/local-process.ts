@@ -9,13 +9,13 @@ import type { ChildProcessByStdio } from 'node:child_process'
 import type { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 
-/** Startup timeout. */
+/** How long a node of a local cluster may take to start. */
 export const localStartMsMax = 60_000
 /** Grace period before SIGKILL. It covers the wait for requests in progress, an app's `stop` hook and the handover. */
 export const localEndMsMax = 30_000
 /** Lines of stderr retained for fault messages. */
 export const localStderrLinesMax = 8
-/** Maximum pending commands. */
+/** Commands that may wait for one node of a local cluster. */
 export const localLinesMax = 1_000
 
 export interface LocalProcessOptions {

@@ -6,7 +6,7 @@ import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Command, Join } from '../../../runtime/cluster/commands/command.ts'
 
-/** Join timeout. */
+/** How long a starting node tries to join its cluster. */
 export const joinMsMax = 60_000
 export const joinRetryMs = 250
 /** Timeout for committing a leave. */

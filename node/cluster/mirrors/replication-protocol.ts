@@ -19,7 +19,7 @@ import type { BinarySchema } from '../../../runtime/bytes/schema.ts'
 
 const format = 1
 const journalId = ascii(journalIdBytesMax, isJournalId, 'a path')
-/** Actors or roots per message. */
+/** Actors or roots in one message between nodes. */
 export const namesPerMessageMax = 1_024
 
 /** An `open` with this epoch only closes the replica. */

@@ -7,7 +7,7 @@ import type { PeerStream } from '../../../runtime/contracts/transport.ts'
 import type { FaultCode } from '../../../runtime/fault.ts'
 
 export const peerHelloBytesMax = 2_048
-/** Timeout for the peer's hello. */
+/** How long a node waits for another node's hello on a new connection. */
 export const peerHandshakeMsMax = 5_000
 /** Magic prefix and protocol version. */
 const magic = 'meet1'

@@ -17,7 +17,7 @@ export const controlTags = {
 } as const
 export type ControlKind = Exclude<keyof typeof controlTags, 'barrier'>
 
-/** Maximum bytes buffered behind barriers. Exceeding it closes the session. */
+/** Bytes from one peer that wait until this node has applied the council's log. More close the session. */
 export const barrierBytesMax = 67_108_864
 
 const kinds = new Map<number, keyof typeof controlTags>(

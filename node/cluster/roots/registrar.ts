@@ -11,7 +11,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 
 /** Maximum in-flight commands of one kind. */
 export const batchesUnderWayMax = 4
-/** Maximum queued claims and releases combined. */
+/** Claims and releases of roots' names that wait for the council on one node. */
 export const claimsWaitingMax = 100_000
 /** Retry delay while the council is unavailable. */
 export const releaseRetryMs = 1_000

@@ -6,7 +6,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 
 /** Concurrency of background starts, limited to keep the node responsive. */
 export const takeoversAtOnceMax = 32
-/** Start attempts before the name is released. */
+/** Attempts to start a root after a failover, before its name is released. */
 export const takeoverTriesMax = 6
 /** Initial retry delay; doubles with each attempt. */
 export const takeoverRetryMs = 500

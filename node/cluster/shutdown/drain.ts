@@ -12,7 +12,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Cluster } from '../cluster.ts'
 
-/** Attempts for rejected moves: a root may have just arrived, or its target may be shutting down too. */
+/** Attempts of a stopping node to repeat rejected moves. A root may be new, or its target stopping too. */
 export const shutdownDrainTriesMax = 3
 /** Minimum time to stay after the last move, for senders with stale routes. */
 const lingerMs = 100

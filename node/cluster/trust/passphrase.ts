@@ -6,7 +6,7 @@ import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 import type { PathGuard } from './path-guard.ts'
 
-/** Shorter passphrases are too easy to guess. */
+/** Characters in the shortest passphrase. A shorter one is too easy to guess. */
 export const passphraseCharactersMin = 12
 export const passphraseCharactersMax = 1_024
 

@@ -4,7 +4,7 @@ import { Fault } from '../../../runtime/fault.ts'
 /** Values by tag, 1 to 255. */
 export type Fields = ReadonlyMap<number, Uint8Array>
 
-/** Fields of one message. */
+/** Fields of one message of the join protocol. */
 export const fieldsMax: number = 32
 
 const headBytes = 3

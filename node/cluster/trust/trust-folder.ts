@@ -32,7 +32,7 @@ export interface TrustFolderOptions {
   readonly deriving?: () => void
 }
 
-/** Size limit of an encrypted file. */
+/** Bytes of one encrypted file in a node's trust folder. */
 export const trustFileBytesMax: number = 65_536
 
 /**

@@ -1,11 +1,11 @@
 // Limits for commands that scan many actors.
 import { Fault } from '../../../runtime/fault.ts'
 
-/** Maximum actors per scan; blocks the thread for about 50 ms. */
+/** Actors that a command scans in one thread, which blocks it for about 50 ms. */
 export const scannedActorsMax = 200_000
 /** Default row limit. */
 export const listedDefault = 100
-/** Maximum row limit. */
+/** Rows that a command lists. */
 export const listedMax = 10_000
 
 /** Counts visited actors and throws at the limit. */

@@ -1,7 +1,7 @@
 // Tracks callers waiting for a projection to reach a position.
 import { Fault } from '../../../runtime/fault.ts'
 
-/** Maximum waiters per projection. */
+/** Calls of `reached` that wait for one projection. */
 export const positionWaitsMax = 10_000
 
 interface Wait {

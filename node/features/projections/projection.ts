@@ -22,7 +22,7 @@ export const turnEventsMax = 256
 export const passedMax = 10_000
 /** Record bytes after which a cluster-wide projection checkpoints, since it keeps them in memory until then. */
 export const retainedBytesMax = 16_777_216
-/** How long `stop` waits for a handler, in milliseconds. */
+/** How long a projection's `stop` waits for its handler. */
 export const stopMsMax = 5_000
 
 export type ProjectionStatus = 'running' | 'failed' | 'stopped'

@@ -4,7 +4,7 @@ import { outsideOfActors } from '../../../runtime/context.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { Host } from '../../../runtime/cell.ts'
 
-/** Maximum waiters per node. */
+/** Requests that wait on one node for room to activate an entity. */
 export const activationWaitersMax = 10_000
 /** Poll interval for entities becoming idle. A stopped entity triggers a retry immediately. */
 const retryMs = 50

@@ -6,7 +6,7 @@ import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 /** Initial cooldown; doubles with each failure. */
 export const cooldownMsMin = 1_000
 export const cooldownMsMax = 60_000
-/** Maximum entities tracked. Beyond it, the oldest cooldown is dropped. */
+/** Failing entities whose cooldown a node remembers. The oldest is dropped. */
 export const cooldownsKeptMax = 10_000
 
 export interface Cooldown {

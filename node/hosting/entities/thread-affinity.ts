@@ -2,7 +2,7 @@
 
 /** How long affinity lasts after passivation; long enough for in-flight messages and any moves that delay them. */
 export const affinityMsMax = 60_000
-/** Maximum entities tracked. Beyond it, the oldest entries are dropped. */
+/** Passivated entities whose last thread a node remembers. The oldest are dropped. */
 export const affinitiesMax = 100_000
 
 interface Pin {

@@ -4,9 +4,9 @@ import type { ThreadUsage } from '../../../runtime/contracts/threads.ts'
 
 /** A thread blocked this long is replaced; detection and replacement take under two seconds in total. */
 export const threadStallMsDefault = 1_000
-/** A lower limit could be triggered by a GC pause. */
+/** The lowest `threadStallMs`. A garbage collection could exceed a lower one. */
 export const threadStallMsMin = 100
-/** One day, which effectively disables detection. */
+/** The highest `threadStallMs`, which in effect turns the detection of stalls off. */
 export const threadStallMsMax = 86_400_000
 /** How long a thread may block while starting or loading modules. */
 export const threadStartMsMax = 10_000

@@ -3,9 +3,9 @@ import { Fault } from '../../../runtime/fault.ts'
 import { threadStallMsMax, threadStallMsMin } from './stall-detector.ts'
 import { threadsMax } from './worker-pool.ts'
 
-/** Below it a thread could hardly hold its own code. */
+/** The lowest `threadHeapMiBMax`. With less, a thread could hardly hold its own code. */
 export const heapMiBMin = 64
-/** More than V8 can address anyway. */
+/** The highest `threadHeapMiBMax`, which is more than V8 can address. */
 export const heapMiBMaxMax = 1_048_576
 
 /** @throws {Fault} `threads-invalid` */

@@ -9,7 +9,7 @@ import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journ
 
 /** Incremented on incompatible changes. */
 export const exportFormat = 1
-/** Maximum line length: five times the largest record in base64. Records too long as JSON fall back to base64. */
+/** Characters in a line of a journal export: five times the largest record in base64. */
 export const exportLineMax = 134_217_728
 
 /** The first line. */

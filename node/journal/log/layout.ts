@@ -8,7 +8,7 @@ export const formatVersion = 1
 export const segmentBytesMax = 67_108_864
 /** Bytes of one group, unless a single record is larger. */
 export const groupBytesMax = 1_048_576
-/** Maximum bytes waiting to become durable. */
+/** Bytes of journal records that wait to become durable. */
 export const journalWaitingBytesMax = 67_108_864
 /** Bytes of a record's tags, with two for the length of each. */
 export const tagBytesMax = 16_384

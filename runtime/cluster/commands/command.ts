@@ -5,7 +5,7 @@ import type { Decision } from '../state/decision.ts'
 import type { OnLoss } from '../state/home.ts'
 import type { Member } from '../state/member.ts'
 
-/** Claims, releases or moves in one command; also as many as fit, see `claimsThatFit`. */
+/** Claims, releases or moves of roots in one council command. `claimsThatFit` also limits their size. */
 export const batchMax = 96
 
 /** A request for a root name. */
@@ -201,7 +201,7 @@ export interface RegisterJournal {
   readonly importedTypes: readonly string[]
 }
 
-/** Replica sets changed by one command. */
+/** Replica sets that one council command changes. */
 export const replicaUpdatesMax = 256
 
 /** Applies only at the given ownership epoch and set version. */

@@ -2,7 +2,7 @@
 import { full, stopped, unreachable } from './council-faults.ts'
 import { leaderRetryMs } from './proposer.ts'
 
-/** Limit on this node's pending reads. */
+/** Reads of the council's state that may wait on one node. */
 export const readersWaitingMax = 10_000
 
 const attempted = 'Cannot read'

@@ -3,7 +3,7 @@ import { fromBytes, flag, list, record, toBytes, variants, uint, constant } from
 import * as field from '../state/field-schemas.ts'
 import type { BinarySchema } from '../../bytes/schema.ts'
 
-/** Changes in one message. */
+/** Changes of groups in one message between nodes. */
 export const deltaChangesMax = 1_024
 /** Message size limit, which bounds the delay for signals queued behind it. */
 export const deltaBytesMax = 65_536

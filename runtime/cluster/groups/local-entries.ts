@@ -2,7 +2,7 @@
 import { deltaBytesMax, deltaChangesMax } from './group-message.ts'
 import type { GroupChange, GroupDelta, DeltaRequest } from './group-message.ts'
 
-/** Entries of one node; all others keep them too. */
+/** Memberships in groups that one node adds. All other nodes keep them too. */
 export const entriesMax = 100_000
 /** Tombstones retained. A peer that missed more needs a full resync. */
 export const tombstonesMax = 10_000

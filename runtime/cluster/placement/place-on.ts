@@ -7,7 +7,7 @@ import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
 import type { NodeKind } from '../../contracts/transport.ts'
 
-/** Nodes listed in a fault. */
+/** Nodes that the fault of an impossible placement names. */
 const namedMax = 8
 
 /**

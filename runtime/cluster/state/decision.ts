@@ -1,8 +1,8 @@
 // Records of why members ended, with the evidence at the time.
 
-/** Decisions that are kept; the oldest goes first. */
+/** Removals of members whose reasons the council keeps. The oldest goes first. */
 export const decisionsMax = 128
-/** Facts per decision; a few per observer. */
+/** Facts that the council keeps about one removal: a few for each observer. */
 export const decisionFactsMax = 128
 
 /** One piece of evidence. */

@@ -16,7 +16,7 @@ import type { TimerMessage, TimerSchedule } from '../../scheduling/actor-timer.t
 
 /** Durable timers per actor; each commit scans them all. */
 export const durableTimersMax = 1_000
-/** The longest delay and period in milliseconds: 100 years. */
+/** The longest delay or period of a durable timer: 100 years. */
 export const durableDelayMsMax = 3_155_760_000_000
 
 const catchUps: ReadonlySet<unknown> = new Set(['skip', 'once', 'each'])

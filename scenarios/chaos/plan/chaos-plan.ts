@@ -36,7 +36,7 @@ export interface ChaosStep {
 
 /** Faults of one run. */
 export const stepsMax = 10_000
-/** Nodes of one run. */
+/** Nodes of one chaos run. */
 export const chaosNodesMax = 9
 /** Maximum duration of fault injection, in milliseconds. */
 export const chaosMsMax = 24 * 3_600_000

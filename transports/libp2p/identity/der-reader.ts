@@ -3,7 +3,7 @@ import { toHex } from '../../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { tag } from './der-writer.ts'
 
-/** The longest value, in bytes. */
+/** Bytes of a certificate. */
 export const certificateBytesMax: number = 16_384
 
 /**

@@ -9,7 +9,7 @@ import type { DialTarget, PeerId, Purpose } from '../../../runtime/contracts/tra
 
 export const connectBackProtocol = '/troupe/connect-back/1'
 
-/** Addresses per request. */
+/** Addresses that a node offers when it asks a peer to connect directly. */
 export const backAddressesMax: number = 8
 /** Request size, including separators. */
 export const connectBackBytesMax: number = 8_192

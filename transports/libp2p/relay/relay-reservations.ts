@@ -7,9 +7,9 @@ import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 
-/** Concurrent reservations. With two, the node stays reachable when one relay fails. */
+/** Relays at which a node has a reservation. With two, it stays reachable when one relay fails. */
 export const relayReservationsMax: number = 2
-/** Backoff range after a relay fails. */
+/** The shortest and longest wait before a node tries a failed relay again, in milliseconds. */
 export const relayRetryMsBounds: readonly [number, number] = [500, 30_000]
 
 export interface ReservationsInit {

@@ -25,7 +25,7 @@ import type { ReplicaSets } from '../in-sync/replica-sets.ts'
 import type { Unit } from '../ownership.ts'
 import type { UpdateQueue } from '../in-sync/update-queue.ts'
 
-/** Attempts to find a source and fetch from it. */
+/** Attempts to fetch an actor's records from another node. */
 export const fetchAttemptsMax = 3
 export const fetchRetryMs = 250
 /** Delay before shards are merged again after all attempts failed. */

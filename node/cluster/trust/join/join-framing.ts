@@ -6,7 +6,7 @@ import type { PeerStream } from '../../../../runtime/contracts/transport.ts'
 import type { FaultCode } from '../../../../runtime/fault.ts'
 
 export const joinFrameBytesMax = 65_536
-/** Response timeout. */
+/** How long a node waits for the response to its request for a certificate. */
 export const joinResponseMsMax = 15_000
 
 export function encodeJoinFrame(bytes: Uint8Array): Uint8Array {

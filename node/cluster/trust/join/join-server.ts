@@ -18,7 +18,7 @@ export const joinTriesMax = 240
 export const joinTryWindowMsDefault = 60_000
 /** Tracked sources; the least recently seen is evicted. */
 export const joinSourcesMax = 1_000
-/** Limit on concurrent requests. */
+/** Requests for a certificate that a node handles at once. */
 export const joinsAtOnceMax = 64
 
 const internalCodes: ReadonlySet<string> = new Set([

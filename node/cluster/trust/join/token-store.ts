@@ -20,7 +20,7 @@ import type { TrustFolder } from '../trust-folder.ts'
 
 export const tokenLifeMsDefault = 3_600_000
 export const tokenLifeMsBounds: readonly [number, number] = [1_000, 604_800_000]
-/** Tokens that are kept at once, spent or not. */
+/** Join tokens that a node keeps at once, spent or not. */
 export const tokensMax = 1_000
 
 /** Node kinds that a token can grant; only the founder is `initial`. */

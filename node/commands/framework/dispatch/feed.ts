@@ -1,6 +1,6 @@
 // A bounded queue that adapts pushed records to an async iterator.
 
-/** Buffer limit; further records are dropped and counted. */
+/** Unread records of a streaming command. Further records are dropped and counted. */
 export const feedRecordsMax = 10_000
 
 /** Single-consumer. After `end` the buffer is drained; if the consumer stops iterating, the feed ends immediately. */

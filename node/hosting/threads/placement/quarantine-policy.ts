@@ -1,9 +1,9 @@
 // Pure policy that identifies roots using too much CPU on a shared thread.
 import { Fault } from '../../../../runtime/fault.ts'
 
-/** Lowest configurable threshold. */
+/** The lowest `cpuShare` of the option `quarantine`. */
 const cpuShareMin = 0.1
-/** Bounds of `forMs`. */
+/** The shortest `forMs` of the option `quarantine`. */
 const forMsMin = 1_000
 const forMsMax = 86_400_000
 
