@@ -86,6 +86,7 @@ export class Lock {
     this.#durable = owner.durable
     this.#atomic = owner.durable.atomic as Atomic
     this.#origin = origin
+    invariant(origin !== undefined || owner.prepared !== undefined, 'Only a prepared lock is taken again')
     if (origin === undefined) this.#phase = 'prepared'
     else this.#phase = request.once === undefined ? 'granted' : 'checking-key'
     this.#lockedMs = owner.cell.host.clock.now()
@@ -166,6 +167,7 @@ export class Lock {
 
   #enter(phase: Phase): void {
     invariant(nextPhases[this.#phase].includes(phase), `A lock went from ${this.#phase} to ${phase}`)
+    invariant(phase !== 'prepared' || this.#owner.prepared !== undefined, 'A lock prepared without a change')
     this.#phase = phase
   }
 

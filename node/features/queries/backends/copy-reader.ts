@@ -2,6 +2,7 @@
 import { readCommitted } from '../../../cluster/commit-feed/committed-records.ts'
 import { typeOf } from '../indexes/entity-write.ts'
 import { isConclusive } from '../indexes/match-checks.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import type { RecordPage } from '../../../cluster/commit-feed/committed-records.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { LocalQueries } from './local-queries.ts'
@@ -48,6 +49,7 @@ export class CopyReader {
 
   /** For a read that involves no other shards. Only the owners decide that a query does not fit the index. */
   async findWhole(copies: HeldCopies, read: LocalRead, plan: QueryPlan): Promise<Matches | undefined> {
+    invariant(read.others.length === 0, 'A copy answered for shards that this node does not hold')
     const part = await this.findPart(copies, read, plan)
     return part !== undefined && isConclusive(read.type, plan, [part]) ? part : undefined
   }

@@ -5,6 +5,7 @@ import { queryRowsMax } from '../plan/query-plan.ts'
 import { ResultCache } from './result-cache.ts'
 import { encodeFields } from '../indexes/row-data.ts'
 import { writeEffect } from '../plan/write-effect.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
@@ -88,6 +89,7 @@ export class ClusterCache implements WriteListener {
     this.results.dropMatching(id, fields, compared, (result, plan) => {
       const [part] = result.parts
       if (part === undefined || result.precedesReportedWrites?.() !== true) return undefined
+      invariant(result.parts.length === 1, 'A new entity was added to one of several parts')
       // Only the table can tell whether there is a column for a further field.
       if (compared.some((field) => !part.fields.includes(field))) return undefined
       try {

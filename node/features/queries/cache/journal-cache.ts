@@ -149,7 +149,11 @@ export class JournalCache implements IndexListener {
       // A reset has passed over the remaining records.
       for (const record of records ?? []) if (this.rows.memory === memory) this.#takeRecord(record)
     }
-    return this.#pending.size === 0 || !this.#pending.keys().some((path) => shards.has(shardOf(path)))
+    return !this.#hasPending(shards)
+  }
+
+  #hasPending(shards: ShardSet): boolean {
+    return this.#pending.size > 0 && this.#pending.keys().some((path) => shards.has(shardOf(path)))
   }
 
   /** The position from which no record has had an effect on a cached result. */
@@ -191,6 +195,7 @@ export class JournalCache implements IndexListener {
   }
 
   #findInRows(plan: QueryPlan, shards: ShardSet): Promise<Matches | undefined> | undefined {
+    invariant(!this.#hasPending(shards), 'Memory answered while a write was pending')
     if (shards.isAll) return this.rows.find(plan)
     if (this.#deps.clock.now() < this.#rowsFromMs) return undefined
     return this.rows.find({ ...plan, timeoutMs: Math.min(plan.timeoutMs, otherShardsMs) }, shards)

@@ -247,7 +247,7 @@ export class ResultCache<Result extends Cached> {
 
   #add(key: string, matcher: PlanMatcher, result: Result, unreadAdditions = 0): void {
     invariant(this.#writing === 0 || unreadAdditions > 0, 'A result that was read during a write was cached')
-    invariant(result.isProvisional !== true, 'A provisional result was cached')
+    invariant(result.isProvisional !== true && result.skipped === undefined, 'A partial result was cached')
     const { rows, tallies = [], counted = [] } = result
     const fixed =
       overheadBytes.entry +

@@ -16,6 +16,7 @@ import { keyOf } from '../indexes/stored-states.ts'
 import { ShardSet } from '../plan/shard-set.ts'
 import { sortKey, valueOfKey } from '../plan/sort-key.ts'
 import { groupValueOf, RowMemory } from './row-memory.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
@@ -186,6 +187,7 @@ export class RowCache implements WriteListener {
     const { readTable, storedStamp, rowsMost } = this.#deps
     const { memory } = this
     const stored = storedStamp?.() ?? -1
+    invariant(memory.evictedStamp <= memory.forgottenStamp, 'Memory counts an evicted row as present')
     const isAsStored = stored >= memory.forgottenStamp
     const readStamp = isAsStored ? stored : this.#lastStamp
     // Writes are kept from now on, because the read may lack them.

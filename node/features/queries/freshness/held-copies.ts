@@ -14,6 +14,7 @@ import { within } from '../../../../runtime/scheduling/timeout.ts'
 import { ShardSet } from '../plan/shard-set.ts'
 import { MirroredOwner } from './mirrored-owner.ts'
 import { OwnRecords } from './own-records.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { CommitReads } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
@@ -140,6 +141,7 @@ export class HeldCopies {
   async confirm(read: LocalRead, end: number = this.#deps.journal.tip): Promise<boolean> {
     const { clock, cluster, check, isCurrent } = this.#deps
     const { type, paths, held, holding } = read
+    for (const member of held) invariant(holding.owners.has(member), 'A copy was read without a grant')
     const own = held.includes(cluster.member) ? this.#own.visible(type, paths, end) : []
     const committing = own.length === 0 ? undefined : this.#own.committed(own)
     if (this.#holdings.get(type) !== holding) return false

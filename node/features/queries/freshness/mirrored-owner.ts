@@ -1,6 +1,7 @@
 // What a mirror has learned from its checks of one owner: its grant, its lease, and which records of its copy may be uncommitted.
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { readLeaseMs } from '../../../cluster/mirrors/in-sync/read-leases.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { CopyAnswer, CopyGrant, CopyRequest, RecordName } from './copy-grants.ts'
@@ -37,6 +38,7 @@ export class MirroredOwner {
   /** When the last check began. */
   askedMs: number | undefined = undefined
   #grant = noGrant
+  #checks = 0
   /** When the check that brought the lease was sent. Only the wall clock counts the time in which a machine is suspended. */
   #lease: { readonly sinceMs: number; readonly sinceWallMs: number } | undefined = undefined
   readonly #deps: MirroredOwnerDeps
@@ -88,9 +90,11 @@ export class MirroredOwner {
     const { tip } = journal
     const lease = { sinceMs: clock.now(), sinceWallMs: clock.wall() }
     this.askedMs = lease.sinceMs
+    const check = ++this.#checks
     return {
       request: { grantId: this.#grant.id, types },
       take: ({ grant, uncommitted, isLeased }) => {
+        invariant(check === this.#checks, 'Two checks of one owner overlapped')
         this.#lease = isLeased ? lease : undefined
         for (const [index, type] of types.entries())
           this.#types.set(type, this.#checked(type, tip, uncommitted[index] ?? null))

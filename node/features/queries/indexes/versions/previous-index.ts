@@ -11,6 +11,7 @@ import { comparePlaces, hasWords, isOnPage, usedFields } from '../../plan/query-
 import { decodeFields, encodeFields, withoutFields } from '../row-data.ts'
 import { computeFields } from '../stored-states.ts'
 import { searchField } from '../../../../../runtime/durable/state/index-fields.ts'
+import { invariant } from '../../../../../runtime/invariant.ts'
 import type { ActorDefinition } from '../../../../../runtime/definition.ts'
 import type { EntityIndexDeps } from '../entity-index.ts'
 import type { FoundRow } from '../../plan/found.ts'
@@ -78,6 +79,7 @@ export class PreviousIndex {
   }
 
   async read(plan: QueryPlan, shards: readonly number[], isChecked: boolean): Promise<Matches> {
+    invariant(this.canAnswer(plan), 'The previous table was asked about a field that it may lack')
     const { added, removed } = this.#previous
     if (plan.limit === 0 || [...added, ...removed].every((field) => field === searchField))
       return await this.reader.read(plan, shards, isChecked)

@@ -19,6 +19,7 @@ import { PreviousIndex } from './previous-index.ts'
 import { RowReview } from './row-review.ts'
 import { canAnswerMeanwhile, chooseTable, declarationOf } from './table-choice.ts'
 import { cleanUpTables } from './table-cleanup.ts'
+import { invariant } from '../../../../../runtime/invariant.ts'
 import type { ActorDefinition } from '../../../../../runtime/definition.ts'
 import type { EntityIndexDeps } from '../entity-index.ts'
 import type { EntityWrite, WriteListener } from '../entity-write.ts'
@@ -171,6 +172,7 @@ export class TypeIndex implements WriteListener {
       fields,
       declaration: declarationOf(definition),
     })
+    invariant(table.name !== previous?.table.name, "Another release's table was rebuilt in place")
     if ((await notesOf(database, table.name)).properties === undefined)
       await saveNote(database, table.name, 'properties', propertyDigest(definition))
     if (witnesses[0] !== undefined) {
