@@ -1,6 +1,6 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
-import type { IndexDatabase } from './features/queries/indexes/index-database.ts'
+import type { IndexDatabase } from './features/queries/index.ts'
 import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
 import type { LogOptions } from './platform/logging/node-log.ts'
@@ -116,6 +116,8 @@ export interface NodeContracts {
   readonly idSecret?: string
   /** Where a shared journal's indexes are. */
   readonly indexDatabase?: IndexDatabase
+  /** The memory for the cached index rows of one type. Default 16 MiB. */
+  readonly cachedRowBytesMax?: number | undefined
   /** See `AppSettings.clusterKey`. */
   readonly clusterKey?: string
   /** See `Node.storeEnvironment`. */

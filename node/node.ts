@@ -109,6 +109,7 @@ export class Node implements AsyncDisposable {
     types: this.entityManager.register,
     folder: this.#contracts.journalUpkeep?.folder,
     database: this.#contracts.indexDatabase,
+    rowBytesMax: this.#contracts.cachedRowBytesMax,
     cluster: () => this.#cluster,
     coordinator: () => this.#coordinator,
   }))

@@ -53,6 +53,7 @@ export async function openNode(
     requiresListing = given.data !== undefined && (given.apps?.length ?? 0) > 0,
     isForCommand = false,
   }: Purpose = {},
+  limits: Pick<NodeContracts, 'cachedRowBytesMax'> = {},
 ): Promise<Node> {
   requireNodeJs()
   checkOptions(given)
@@ -84,7 +85,15 @@ export async function openNode(
   const random = new SystemRandom()
   const node = await createNode(
     { ...options, name },
-    { clock, random, idSecret: newIdSecret(random, clock.wall()), ...threads, ...journal, onStopping },
+    {
+      clock,
+      random,
+      idSecret: newIdSecret(random, clock.wall()),
+      ...threads,
+      ...journal,
+      ...limits,
+      onStopping,
+    },
   )
   if (requiresListing)
     node.listedTypes = new ListedTypes(node.definitions, (names) =>

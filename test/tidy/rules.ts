@@ -42,7 +42,7 @@ function queryLayerProblem(path: string, target: string): string | undefined {
   const placeOf = (file: string): number => queryLayers.indexOf(file.slice(queryFolder.length).split('/')[0])
   if (path.startsWith(queryFolder))
     return placeOf(target) < placeOf(path) ? 'the import goes up inside queries/' : undefined
-  const isOpen = /^(index\.ts|plan\/|indexes\/)/.test(target.slice(queryFolder.length))
+  const isOpen = target === `${queryFolder}index.ts`
   return isOpen && !path.startsWith('node/features/changes/') ? undefined : 'the import reaches into queries/'
 }
 
@@ -68,6 +68,9 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
     return isUserCode && specifier.startsWith('.') ? 'the import bypasses the public API' : undefined
   }
   if (target.startsWith('runtime/cluster/') && from[1] !== 'cluster') return 'the kernel imports the cluster'
+  const isCommitStatus = /\/commit-status\/(?!commit-reads\.ts)/.test(target)
+  if (isCommitStatus && !path.startsWith('node/cluster/mirrors/'))
+    return 'the import bypasses commit-reads.ts'
   const goesUp = from[0] === 'node' && nodeRank(target) > nodeRank(path)
   return goesUp ? 'the import goes up inside node/' : queryLayerProblem(path, target)
 }

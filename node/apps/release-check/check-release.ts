@@ -12,7 +12,7 @@ import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../journal/
 import { familyNames } from '../../platform/modules/families.ts'
 import { isActive } from '../../features/workflows/history.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
-import { canAnswerMeanwhile, chooseTable } from '../../features/queries/indexes/versions/table-choice.ts'
+import { loadTables } from '../../features/queries/index.ts'
 import { TypeFindings } from './findings.ts'
 import {
   indexProblem,
@@ -25,7 +25,7 @@ import {
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../../runtime/definition-options.ts'
-import type { IndexStore } from '../../features/queries/indexes/stored-states.ts'
+import type { IndexDatabase, IndexRow, IndexStore, TableChoice } from '../../features/queries/index.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
@@ -33,9 +33,6 @@ import type { DeliveryState } from '../../../runtime/durable/delivery-state.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { History } from '../../features/workflows/history.ts'
-import type { IndexDatabase } from '../../features/queries/indexes/index-database.ts'
-import type { IndexRow } from '../../features/queries/indexes/index-table.ts'
-import type { TableChoice } from '../../features/queries/indexes/versions/table-choice.ts'
 import type { Problem, ReleaseFinding } from './findings.ts'
 
 const checkedAtOnce = 32
@@ -166,6 +163,7 @@ class ReleaseCheck {
 
   /** Has a `previous` table only if that table would answer queries. */
   async #tablesIn(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
+    const { canAnswerMeanwhile, chooseTable } = await loadTables()
     const { previous, ...choice } = await chooseTable(store, definition)
     const isOnline = previous !== undefined && canAnswerMeanwhile(store.database, previous)
     return { ...choice, previous: isOnline ? previous : undefined }

@@ -18,7 +18,7 @@ import { PostgresJournal } from '../../stores/postgres/journal/postgres-journal.
 import { newestCopy, openSource } from '../../stores/postgres/store-transfer/source.ts'
 import { supportedVersion } from '../../stores/postgres/schema.ts'
 import { parseStoreUrl } from '../../store-options.ts'
-import { SqliteDatabase } from '../../features/queries/indexes/sqlite/sqlite-database.ts'
+import { loadTables } from '../../features/queries/index.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { CheckedStore } from './check-release.ts'
@@ -69,6 +69,7 @@ export async function openStores(places: readonly string[], options: OpenOptions
   for (const { place, copy } of copies) folders.push(...(await copyNodes(place, copy, options)))
   const source = await openSource(folders, cleanup).catch(explainIncomplete)
   const journals = folders.map((folder) => join(folder, 'journal')).filter((folder) => existsSync(folder))
+  const { SqliteDatabase } = await loadTables()
   return source.nodes.map((node, index) => {
     const hasIndexes = indexFiles.some((name) => existsSync(join(journals[index] ?? '', name)))
     const indexes = hasIndexes

@@ -1,8 +1,7 @@
 // Tracks the queries and entities that a live value was computed from, and wakes it when a write can affect them.
-import { PlanMatcher } from '../queries/plan/plan-matcher.ts'
+import { PlanMatcher } from '../queries/index.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
-import type { QueryAccess } from '../queries/plan/query-access.ts'
-import type { QueryPlan } from '../queries/plan/query-plan.ts'
+import type { QueryAccess, QueryPlan } from '../queries/index.ts'
 import type { LiveQuery } from './query-waker.ts'
 
 /** Each returns a function that removes the listener. */

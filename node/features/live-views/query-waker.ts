@@ -1,11 +1,9 @@
 // Wakes the live queries of one type that a write can affect: those that had the entity, and those that match it now.
-import { queryRowsMax, comparePlaces } from '../queries/plan/query-plan.ts'
+import { comparePlaces, MatchedRow, MatcherSet, placeOf, queryRowsMax } from '../queries/index.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
-import { MatchedRow, MatcherSet, placeOf } from '../queries/plan/plan-matcher.ts'
-import type { PlanMatcher } from '../queries/plan/plan-matcher.ts'
+import type { Place, PlanMatcher } from '../queries/index.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
 import type { ChangeMonitor } from './change-monitor.ts'
-import type { Place } from '../queries/plan/query-plan.ts'
 
 /** The least time between two runs of a live query. */
 export const liveQueryIntervalMsMin = 100

@@ -8,6 +8,8 @@ import { memoryBudget } from '../../platform/memory-budget.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
 import type { ChangedPathsRequest, EntityChange } from '../changes/entity-changes.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
+import type * as sqlite from './indexes/sqlite/sqlite-database.ts'
+import type * as choice from './indexes/versions/table-choice.ts'
 import type { Backlog } from './indexes/entity-index.ts'
 import type { EntityPage, ShardWalk, WalkRequest } from '../changes/entity-walk.ts'
 import type { QueryAccess } from './plan/query-access.ts'
@@ -22,9 +24,29 @@ import type { WritesRequest } from './freshness/owner-follower.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
 import type { DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
 
+export { changesPerCheck, typeOf } from './indexes/entity-write.ts'
+export { sharedTablesPolicy } from './indexes/index-policy.ts'
+export { decodedRecordBytes, type ChangedRecord } from './indexes/record-writes.ts'
+export { decodeFields, encodeFields, withoutFields } from './indexes/row-data.ts'
+export { MatchedRow, MatcherSet, placeOf, PlanMatcher } from './plan/plan-matcher.ts'
+export { seesAllRows, type QueryAccess } from './plan/query-access.ts'
+export * from './plan/query-plan.ts'
+export { indexFieldsMax } from './plan/query-sql.ts'
+export { missingKey, sortKey } from './plan/sort-key.ts'
 export type { FollowedTypes } from './cache/change-follower.ts'
+export type * from './indexes/index-database.ts'
+export type { IndexRow } from './indexes/index-table.ts'
+export type { IndexStore } from './indexes/stored-states.ts'
+export type { TableChoice } from './indexes/versions/table-choice.ts'
+export type { SqlValue } from './plan/index-items.ts'
 
 const progressWaitMs = 1_000
+
+/** For the check of a release, which reads tables without a node. */
+export async function loadTables(): Promise<typeof sqlite & typeof choice> {
+  const { SqliteDatabase } = await import('./indexes/sqlite/sqlite-database.ts')
+  return { SqliteDatabase, ...(await import('./indexes/versions/table-choice.ts')) }
+}
 
 export class LazyQueries implements Indexer {
   /** Set by the test kit, because an import takes real time that a simulated clock cannot wait for. */

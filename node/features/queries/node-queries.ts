@@ -24,6 +24,7 @@ import { StoreSource } from './backends/store-source.ts'
 import { FollowedTypes } from './cache/change-follower.ts'
 import { typeOf } from './indexes/entity-write.ts'
 import { LoneFollower } from './freshness/lone-follower.ts'
+import { OwnRecords } from './freshness/own-records.ts'
 import { OwnerFollower } from './freshness/owner-follower.ts'
 import { StoreFollower } from './freshness/store-follower.ts'
 import { OwnerQueries } from './backends/owner-queries.ts'
@@ -52,6 +53,7 @@ export interface NodeQueriesDeps extends WholeDeps {
   readonly folder: string | undefined
   /** The database of a shared store. */
   readonly database: IndexDatabase | undefined
+  readonly rowBytesMax?: number | undefined
 }
 
 export class NodeQueries {
@@ -91,6 +93,7 @@ export class NodeQueries {
       decoder: { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition },
       followed: this.followed,
       budget: new RowBudget(caches),
+      rowBytesMax: deps.rowBytesMax,
       indexes: this.indexes,
       definitionOf: (type) => this.#definitionOf(type),
       run: (...query) => this.#run(...query),
@@ -145,7 +148,8 @@ export class NodeQueries {
     })
     const reader = new CopyReader({ follower, local, journal: mirrored })
     const readLocal = (request: ShardQuery): Promise<Matches> => this.#readLocal(request)
-    const owners = new OwnerQueries({ cluster, follower, journal, mirrored, local, reader, readLocal })
+    const own = replica && new OwnRecords(replica.journal, replica.reads)
+    const owners = new OwnerQueries({ cluster, follower, journal, own, local, reader, readLocal })
     this.#backend = new ReplicaQueries(this.#context, { owners, local, reader })
     this.#reader = reader
     this.#owners = owners

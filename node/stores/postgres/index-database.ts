@@ -1,5 +1,5 @@
 // Keeps the cluster's indexes in tables of the store.
-import { sharedTablesPolicy } from '../../features/queries/indexes/index-policy.ts'
+import { sharedTablesPolicy } from '../../features/queries/index.ts'
 import { IndexStatistics } from './index-statistics.ts'
 import { PostgresRecordTail } from './record-tail.ts'
 import { SqlIndexBuilder, unlessLocked } from './online-ddl.ts'
@@ -14,9 +14,9 @@ import type {
   RecordTail,
   RowWrite,
   SqlIndex,
+  SqlValue,
   Upsert,
-} from '../../features/queries/indexes/index-database.ts'
-import type { SqlValue } from '../../features/queries/plan/index-items.ts'
+} from '../../features/queries/index.ts'
 import type { Database } from './database.ts'
 
 const positionsAtOnce = 20_000

@@ -2,7 +2,7 @@
 // so these give up quickly, and their callers try again later.
 import { Client } from 'pg'
 import { databaseFault } from './database-faults.ts'
-import type { SqlIndex } from '../../features/queries/indexes/index-database.ts'
+import type { SqlIndex } from '../../features/queries/index.ts'
 import type { Database } from './database.ts'
 
 const lockTimeoutMs = 50

@@ -3,11 +3,9 @@
 // Positions commit out of order, so each read remembers the missing positions below the highest that it saw, and looks
 // at them again. A gap is forgotten by the first read that begins after the journal's safe tip has passed it. A record
 // that is deleted before it is read has been replaced by a later one of the same entity, which is read instead.
-import { changesPerCheck } from '../../features/queries/indexes/entity-write.ts'
-import { decodedRecordBytes } from '../../features/queries/indexes/record-writes.ts'
+import { changesPerCheck, decodedRecordBytes } from '../../features/queries/index.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
-import type { ChangedRecord } from '../../features/queries/indexes/record-writes.ts'
-import type { RecordTail } from '../../features/queries/indexes/index-database.ts'
+import type { ChangedRecord, RecordTail } from '../../features/queries/index.ts'
 import type { Database } from './database.ts'
 
 /** Scanning more costs more than refilling the caches. */

@@ -13,6 +13,8 @@ import type { Unit } from '../ownership.ts'
 /** The streams that may be uncommitted. Holds only for the ownership that begins with this epoch. */
 export type HandoffNote = readonly [key: string, firstEpoch: number, ids: readonly string[]]
 
+type Types = ReadonlySet<string>
+
 export interface ShardStatus {
   readonly phase: 'unlisted' | 'listing' | 'listed'
   /** The first epoch of the ownership for which the phase holds. */
@@ -22,7 +24,7 @@ export interface ShardStatus {
   /** The peers that have no stream that this node lacks, under one ownership. */
   readonly compared?: { readonly firstEpoch: number; readonly peers: readonly number[] }
   /** By matched peer, the types of the streams that only the peer has. A comparison cannot remove those. */
-  readonly matched?: { readonly stamp: string; readonly peers: ReadonlyMap<number, ReadonlySet<string>> }
+  readonly matched?: { readonly stamp: string; readonly peers: ReadonlyMap<number, Types> }
   /** The appends that failed after a replica may have received them. */
   readonly failures: number
 }
@@ -32,12 +34,7 @@ export type ShardEvent =
   | { readonly type: 'listing-failed' | 'append-failed' }
   | { readonly type: 'note-received'; readonly note: HandoffNote }
   | { readonly type: 'compared'; readonly unit: Unit; readonly peer: number }
-  | {
-      readonly type: 'matched'
-      readonly peer: number
-      readonly stamp: string
-      readonly extraTypes: ReadonlySet<string>
-    }
+  | { readonly type: 'matched'; readonly peer: number; readonly stamp: string; readonly extraTypes: Types }
 
 export const initialStatus: ShardStatus = { phase: 'unlisted', firstEpoch: 0, failures: 0 }
 

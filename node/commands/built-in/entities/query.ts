@@ -2,11 +2,7 @@
 import { count, duration, flag, json, option, optional, optionOr, text } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { fromExactJson, toExactJson } from '../../../../transports/codec/exact-json.ts'
-import {
-  queryInvalid,
-  queryRowsMax,
-  queryTimeoutMsDefault,
-} from '../../../features/queries/plan/query-plan.ts'
+import { queryInvalid, queryRowsMax, queryTimeoutMsDefault } from '../../../features/queries/index.ts'
 import { Unindexed } from './unindexed.ts'
 import type { WithUnindexed } from './unindexed.ts'
 import type { Command } from '../../framework/define.ts'

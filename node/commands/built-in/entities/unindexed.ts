@@ -1,5 +1,5 @@
 // An operator's tools show the rows that an index has, and name the entities that it lacks.
-import type { QueryAccess } from '../../../features/queries/plan/query-access.ts'
+import type { QueryAccess } from '../../../features/queries/index.ts'
 
 export interface WithUnindexed {
   /** The first entities that are left out because they cannot be indexed. */

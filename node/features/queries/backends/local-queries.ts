@@ -27,8 +27,6 @@ export interface Recalled {
 }
 
 export class LocalQueries {
-  /** Lowered by tests, so that rows are evicted. */
-  static rowBytesMax: number | undefined = undefined
   readonly #context: BackendContext
   readonly #types = new Map<string, CachedType>()
   readonly #reads: SharedReads<Matches>
@@ -96,7 +94,7 @@ export class LocalQueries {
   }
 
   #open(type: string): CachedType | undefined {
-    const { host, indexes, decoder, budget, readLocal } = this.#context
+    const { host, indexes, decoder, budget, rowBytesMax, readLocal } = this.#context
     const [definition, { durability, clock }] = [decoder.definitionOf(type), host]
     if (definition?.spec.index === undefined || indexes === undefined) return undefined
     const { own, release } = indexes.of(definition)
@@ -111,7 +109,6 @@ export class LocalQueries {
       const stored = isAsStored ? await own.readAsStored(plan, shards).catch(() => undefined) : undefined
       return stored ?? (await readLocal({ type, plan, shards }))
     }
-    const { rowBytesMax } = LocalQueries
     const { database } = indexes
     const cache = new JournalCache({ index, decoder, durability, database, clock, read, rowBytesMax, budget })
     const cached = { index, cache, release }

@@ -3,8 +3,7 @@ import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { isConclusive } from '../indexes/match-checks.ts'
 import { shardOwners, whileServing } from '../../changes/shard-owners.ts'
 import { markMissingFields } from '../indexes/versions/mixed-releases.ts'
-import { OwnRecords } from '../freshness/own-records.ts'
-import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
+import type { OwnRecords } from '../freshness/own-records.ts'
 import type { LocalQueries } from './local-queries.ts'
 import type { CopyReader } from './copy-reader.ts'
 import type { ShardLayout } from '../freshness/shard-layout.ts'
@@ -29,7 +28,7 @@ export interface OwnerQueriesDeps {
   readonly follower: OwnerFollower
   /** Undefined on a node that stores no records. */
   readonly journal: Journal | undefined
-  readonly mirrored: MirroredJournal | undefined
+  readonly own: OwnRecords | undefined
   readonly local: LocalQueries
   readonly reader: CopyReader
   /** Reads the table, which has no record that this node is still replicating. */
@@ -39,13 +38,10 @@ export interface OwnerQueriesDeps {
 export class OwnerQueries {
   readonly follower: OwnerFollower
   readonly #deps: OwnerQueriesDeps
-  readonly #own: OwnRecords | undefined
 
   constructor(deps: OwnerQueriesDeps) {
     this.follower = deps.follower
     this.#deps = deps
-    const { mirrored, cluster } = deps
-    this.#own = mirrored && cluster.mirrors && new OwnRecords(mirrored, cluster.mirrors.reads)
   }
 
   /** @returns `isSettled` if the parts come from the owners that the follower checks */
@@ -80,7 +76,7 @@ export class OwnerQueries {
     const shards = follower.confirm(tenure)?.shardsOf(type, cluster.member)
     if (shards === undefined || journal === undefined) return null
     // A caller that accepts a stale result would rather not wait for a commit.
-    const own = plan.staleMs === 0 ? this.#own : undefined
+    const own = plan.staleMs === 0 ? this.#deps.own : undefined
     const matches = await (own === undefined
       ? readLocal({ type, plan, shards: shards.list })
       : local.find(type, plan, shards))

@@ -24,6 +24,7 @@ export interface BackendContext {
   readonly decoder: RecordDecoder
   readonly followed: FollowedTypes
   readonly budget: RowBudget
+  readonly rowBytesMax: number | undefined
   /** Undefined on a node that stores no records. */
   readonly indexes: Indexes | undefined
   /** @throws {Fault} `index-unknown` */

@@ -17,7 +17,7 @@ import { OwnRecords } from './own-records.ts'
 import { invariant } from '../../../../runtime/invariant.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
-import type { CommitReads } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
+import type { CommitReads, StreamScope } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { ShardLayout } from './shard-layout.ts'
 import type { CopyAnswer, CopyRequest } from './copy-grants.ts'
@@ -52,13 +52,7 @@ export interface Holding {
   readonly owners: ReadonlySet<number>
 }
 
-/** Some or all entities of a type. */
-interface Scope {
-  readonly type: string
-  readonly paths: readonly string[] | undefined
-}
-
-export interface LocalRead extends Scope {
+export interface LocalRead extends StreamScope {
   readonly holding: Holding
   /** The involved owners whose shards this node can read itself, and those that it must ask. */
   readonly held: readonly number[]
@@ -109,7 +103,7 @@ export class HeldCopies {
   }
 
   /** Whether this node's copy of an owner's entities is known to be exactly the committed state now, without a check. */
-  isLeased(member: number, scope: Scope, end: number = this.#deps.journal.tip): boolean {
+  isLeased(member: number, scope: StreamScope, end: number = this.#deps.journal.tip): boolean {
     const { cluster, layout } = this.#deps
     const { type, paths } = scope
     const owner = this.#owners.get(member)
@@ -195,7 +189,7 @@ export class HeldCopies {
   }
 
   /** The owner's records that a read may have seen, if it has seen none from `end` on. */
-  #unconfirmed({ type, paths }: Scope, member: number, end: number): Unconfirmed[] {
+  #unconfirmed({ type, paths }: StreamScope, member: number, end: number): Unconfirmed[] {
     const records = this.#owners.get(member)?.unconfirmedOf(type)
     if (records === undefined) return [{ path: undefined, from: 0, isOverdue: false }]
     const found: Unconfirmed[] = []
@@ -206,7 +200,7 @@ export class HeldCopies {
   }
 
   /** A read through the owners commits those records. */
-  #hasInherited(scope: Scope): boolean {
+  #hasInherited(scope: StreamScope): boolean {
     return !this.#deps.reads.areCommitted(scope)
   }
 

@@ -231,12 +231,10 @@ export class OwnerFollower implements ChangeFollower {
     const copies: HeldCopies | undefined =
       replica &&
       new HeldCopies({
+        ...replica,
         clock,
         cluster,
         layout,
-        journal: replica.journal,
-        reads: replica.reads,
-        signatureOf: replica.signatureOf,
         check: (member) => this.#checkOf(view, member).wait(),
         isCurrent: () => this.#currentView() === view,
         // What was cached from a copy is no longer followed, and what the owner has sent may be read from the copy now.

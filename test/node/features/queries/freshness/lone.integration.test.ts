@@ -6,7 +6,7 @@ import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineApp, defineEntity, defineRead, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { LocalQueries } from '../../../../../node/features/queries/backends/local-queries.ts'
+import { openNode } from '../../../../../node/start-node.ts'
 import { MatchFinder } from '../../../../../node/features/queries/indexes/find-matches.ts'
 import { RowMemory } from '../../../../../node/features/queries/cache/row-memory.ts'
 import { runQuery } from '../../../../../node/features/queries/backends/run-query.ts'
@@ -27,7 +27,6 @@ function folder() {
   const path = mkdtempSync(join(tmpdir(), 'troupe-lone-'))
   onTestFinished(() => {
     vi.restoreAllMocks()
-    LocalQueries.rowBytesMax = undefined
     rmSync(path, { recursive: true })
   })
   return path
@@ -120,9 +119,12 @@ test.each([
   '%s with %i threads and %s bytes of rows agrees with its table, also after a restart',
   async (type, threads, bytes) => {
     const journal = folder()
-    LocalQueries.rowBytesMax = bytes
     for (const seed of [1, 2]) {
-      await using node = await startNode({ journal, threads, load, apps: [app] })
+      await using node = await openNode(
+        { journal, threads, load, apps: [app] },
+        {},
+        { cachedRowBytesMax: bytes },
+      )
       await play(node, type, { seed })
     }
   },
