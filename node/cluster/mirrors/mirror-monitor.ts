@@ -12,7 +12,7 @@ import type { Member } from '../../../runtime/cluster/state/member.ts'
 
 /** How long a mirror may lag before it is replaced. A longer lease adds to this, up to `replicaStallMsMax`. */
 export const mirrorLateMs = 3_000
-/** How long writes wait for a stalled in-sync replica whose replacement has not caught up, before it is dropped. */
+/** How long writes wait for a stalled in-sync mirror whose replacement has not caught up, before it is dropped. */
 export const replicaStallMsMax = 10_000
 /** Check interval. */
 export const mirrorsEveryMs = 500

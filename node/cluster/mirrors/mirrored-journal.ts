@@ -83,7 +83,7 @@ export class MirroredJournal implements Journal {
     const answered = (fault: Fault | undefined): void => {
       if (fault === undefined) mirroring.keep(kept, settle)
       else if (isAnnounced && kept.kind !== 'snapshot') {
-        // A replica may have the record, so its sequence number must not be used again in this epoch.
+        // A mirror may have the record, so its sequence number must not be used again in this epoch.
         this.own.release(kept.id, kept.epoch)
         mirroring.recall(kept)
         settle(mayBeReplicated(kept.id, fault))

@@ -1,4 +1,4 @@
-// Coordinates a node's journal replication, both as an owner and as a replica.
+// Coordinates a node's journal replication, both as an owner and as a mirror.
 import { claimNext } from './next-claim.ts'
 import { decodeReplicationMessage, encodeReplicationMessage, isResponse } from './replication-protocol.ts'
 import { DamagedCopies } from './failover/damaged-copies.ts'
@@ -66,7 +66,7 @@ export class Mirrors implements Mirroring {
   readonly #stopped: StoppedCopies
   /** The claim epochs of the actors that are running here. */
   readonly #running = new Map<string, number>()
-  /** By actor, the epoch of a record that only replicas may have. Later claims must be above it. */
+  /** By actor, the epoch of a record that only mirrors may have. Later claims must be above it. */
   readonly #recalled = new Map<string, number>()
   #dueReview: 'shards' | 'all' | undefined = undefined
   #isClosed = false
@@ -369,7 +369,7 @@ export class Mirrors implements Mirroring {
     })
   }
 
-  /** Waits until the replicas have a stream up to a stored record. @returns a fault if this node no longer owns it */
+  /** Waits until the mirrors have a stream up to a stored record. @returns a fault if this node no longer owns it */
   #commitStored(id: string, seq: number): Promise<Error | undefined> {
     return new Promise((settle) => this.#writes.add({ id, seq, settle }))
   }

@@ -23,7 +23,7 @@ import type { MirrorsDeps } from './replication-context.ts'
 /** The cluster services that mirrors need. */
 export interface MirrorContext {
   readonly councilClient: CouncilClient
-  /** This node's number; 0 until it may hold replicas. */
+  /** This node's number; 0 until it may hold copies. */
   readonly admittedMember: number
   sendCopies(member: number, bytes: Uint8Array, room: () => void): boolean
   call(member: number, method: string, input: unknown): Promise<unknown>
@@ -72,7 +72,7 @@ export function openMirrors(
     isFromBackup: deps.isFromBackup,
     voters: () => (councilClient.isOpen ? councilClient.council.voters.length : 0),
     async propose(command) {
-      // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.
+      // An owner whose disk fails is about to leave. It must not drop the mirrors that will take over.
       const isDropping =
         command.type === 'replicas' && command.updates.some(({ remove }) => remove.length > 0)
       const problem = isDropping ? deps.journalProblem?.() : undefined

@@ -1,9 +1,9 @@
-// Tracks one actor's replica on a peer and sends its missing records in order.
+// Tracks one actor's copy on a peer and sends its missing records in order.
 //
-// closed → copying: the peer has opened the replica and named its last record. Missing records are read from the disk.
+// closed → copying: the peer has opened the copy and named its last record. Missing records are read from the disk.
 // closed → first-record → live: an actor's first record needs no `open` request.
-// copying ⇄ live: a live replica gets each record from memory, until one has to be read from the disk again.
-// any → closed: the peer refused a record, or another node may have written to the replica.
+// copying ⇄ live: a live copy gets each record from memory, until one has to be read from the disk again.
+// any → closed: the peer refused a record, or another node may have written to the copy.
 //
 // Each `Opening` counts its own acknowledgements, so a response to an earlier opening never confirms a record.
 import { hasDiverged, isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
@@ -34,7 +34,7 @@ export interface ReplicaProgressDeps {
   /** Resolves once the peer does not count as in sync, because a reset is not atomic. */
   beforeReset?(id: string, isDiverged: boolean): Promise<void>
   isInSync?(id: string): boolean
-  /** Whether a replica that is at least as new as the local records is left as it is. */
+  /** Whether a copy that is at least as new as the local records is left as it is. */
   keepsNewer?(id: string): boolean
   /** Whether the peer must save its records before a reset. @param isDiverged false if they are too old to compare */
   setsAside?(isDiverged: boolean): boolean
@@ -45,7 +45,7 @@ export interface ReplicaProgressDeps {
   ended(id: string): void
 }
 
-/** An in-flight record. Its acknowledgement is ignored if the replica was reopened since. */
+/** An in-flight record. Its acknowledgement is ignored if the copy was reopened since. */
 export interface Sent {
   readonly copy: ReplicaProgress
   readonly opening: Opening
@@ -68,13 +68,13 @@ interface Waiting {
   readonly isBound: boolean
 }
 
-/** The time from opening a replica until it closes. Invariant: `acked <= sent`. */
+/** The time from opening a copy until it closes. Invariant: `acked <= sent`. */
 interface Opening {
-  /** The epoch with which the replica was opened. */
+  /** The epoch with which the copy was opened. */
   readonly owner: number
-  /** The cluster's owner epoch at that time. If it changes, another node may have written to the replica. */
+  /** The cluster's owner epoch at that time. If it changes, another node may have written to the copy. */
   readonly inCluster: number
-  /** Offset from primary to replica sequence numbers. */
+  /** Offset from the owner's sequence numbers to the copy's. */
   readonly shift: number
   sent: number
   acked: number
@@ -94,7 +94,7 @@ const nextPhases: Readonly<Record<Phase['kind'], readonly Phase['kind'][]>> = {
   ended: [],
 }
 
-/** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the primary's. */
+/** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the owner's. */
 export class ReplicaProgress {
   readonly id: string
   readonly #deps: ReplicaProgressDeps
@@ -103,7 +103,7 @@ export class ReplicaProgress {
   #wanted = 0
   /** Whether an attempt has failed since the peer last acknowledged a record. */
   isRetrying = false
-  /** Whether `#catchUp` is scheduled or running. It outlasts a phase, because it reopens a closed replica. */
+  /** Whether `#catchUp` is scheduled or running. It outlasts a phase, because it reopens a closed copy. */
   #isCatchingUp = false
   #pageRecords = pages.firstRecords
   readonly #waiting: Waiting[] = []
@@ -135,8 +135,8 @@ export class ReplicaProgress {
   }
 
   /**
-   * Sends an actor's first record without opening the replica, which accepts it only if it is empty. The next record
-   * waits for that response, because the replica would append it to a different first record too.
+   * Sends an actor's first record without opening the copy, which accepts it only if it is empty. The next record
+   * waits for that response, because the copy would append it to a different first record too.
    */
   sendFirst(append: Append): void {
     const { client, ownerOf } = this.#deps
@@ -222,7 +222,7 @@ export class ReplicaProgress {
     if (!this.#isOver) this.#enter({ kind: 'closed', acked })
   }
 
-  /** All records after a rejected one fail too, so reopen the replica. */
+  /** All records after a rejected one fail too, so reopen the copy. */
   #refused(): void {
     this.isRetrying = true
     this.#deps.setFailing(this.id, this.#waiting.length > 0)
@@ -298,7 +298,7 @@ export class ReplicaProgress {
     }
   }
 
-  /** Opens the replica and determines where to resume. */
+  /** Opens the copy and determines where to resume. */
   async #open(): Promise<void> {
     const { id } = this
     const { journal } = this.#deps
@@ -319,11 +319,11 @@ export class ReplicaProgress {
     if (this.#isOver) return
     const opening = { owner, inCluster, shift, sent, acked: isAnew ? 0 : sent }
     this.#enter({ kind: 'copying', opening })
-    if (isAnew) await this.#resetReplica(opening, head)
+    if (isAnew) await this.#resetCopy(opening, head)
     if (opening === this.#opening) this.#acknowledge(opening, opening.acked)
   }
 
-  /** Finds where to resume and, if the replica must be reset, makes that safe. */
+  /** Finds where to resume and, if the copy must be reset, makes that safe. */
   async #prepare(head: JournalHead, found: ReplicaStatus): Promise<ResumePoint> {
     const { id } = this
     const { journal, client, keepsNewer, isInSync, beforeReset, setsAside } = this.#deps
@@ -339,7 +339,7 @@ export class ReplicaProgress {
     const start = await resumePoint(found, { ...head, epochAt: async (seq) => (await recordAt(seq))?.epoch })
     if (!start.isAnew || found.seq === 0) return start
     const sent = positionIn(head, found)
-    // The one record that an in-sync replica lacks has replaced all earlier ones, so no reset is needed.
+    // The one record that an in-sync copy lacks has replaced all earlier ones, so no reset is needed.
     if (isInSync?.(id) === true && sent === head.firstSeq - 1) {
       const { kind } = (await recordAt(head.firstSeq)) ?? {}
       if (kind === 'whole' || kind === 'end') return { shift: found.seq - sent, sent, isAnew: false }
@@ -353,14 +353,14 @@ export class ReplicaProgress {
     return start
   }
 
-  /** Reports the replica as closed if replication ended meanwhile. */
+  /** Reports the copy as closed if replication ended meanwhile. */
   async #ask(epoch: number): Promise<ReplicaStatus> {
     const found = this.#isOver ? undefined : await this.#deps.client.open({ id: this.id, epoch })
     return found !== undefined && !this.#isOver ? found : { isOpen: false, seq: 0, epoch: 0, fence: 0 }
   }
 
-  /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
-  async #resetReplica(opening: Opening, head: JournalHead): Promise<void> {
+  /** Resets the copy. If early records were compacted locally, it starts from a snapshot. */
+  async #resetCopy(opening: Opening, head: JournalHead): Promise<void> {
     const hasEarlier = head.firstSeq > 1 && head.firstSeq < head.snapshotSeq
     const [oldest] = hasEarlier ? await this.#deps.journal.read(this.id, head.firstSeq, 1) : []
     // Past states that are kept begin with a whole record, and are copied too.

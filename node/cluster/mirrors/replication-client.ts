@@ -96,7 +96,7 @@ export class ReplicationClient<M> {
   }
 
   /**
-   * Opens a replica, ordered after all records added so far. Calls in the same turn share a request.
+   * Opens a copy, ordered after all records added so far. Calls in the same turn share a request.
    * @throws {Fault} `node-lost`
    */
   async open(actor: OpenReplica): Promise<ReplicaStatus | undefined> {

@@ -22,7 +22,7 @@ const journalId = ascii(journalIdBytesMax, isJournalId, 'a path')
 /** Actors or roots in one message between nodes. */
 export const namesPerMessageMax = 1_024
 
-/** An `open` with this epoch only closes the replica. */
+/** An `open` with this epoch only closes the copy. */
 export const closingEpoch = 0
 
 /** An actor to replicate, and its owner epoch for the current home. */
@@ -31,7 +31,7 @@ export interface OpenReplica {
   readonly epoch: number
 }
 
-/** The state of a replica. */
+/** The state of a copy. */
 export interface ReplicaStatus {
   /** Whether it accepts records. */
   readonly isOpen: boolean

@@ -14,7 +14,7 @@ import type { Journal } from '../../../runtime/contracts/journal.ts'
 import type { StoredRecord } from '../../journal/log/stored-record.ts'
 import type { Unit } from './ownership.ts'
 
-/** Open replicas per peer. Beyond it the oldest is closed, and its next record reopens it. */
+/** Open copies per peer. Beyond it the oldest is closed, and its next record reopens it. */
 export const copiesOpenedMax = 100_000
 
 export interface ReplicationServerDeps {
@@ -34,11 +34,11 @@ export interface ReplicationServerDeps {
 
 export class ReplicationServer {
   readonly #deps: ReplicationServerDeps
-  /** By member and actor, the open replicas. */
+  /** By member and actor, the open copies. */
   readonly #open = new Map<number, Map<string, { readonly key: string; readonly epoch: number }>>()
-  /** The ids of open replicas, by `member key`. */
+  /** The ids of open copies, by `member key`. */
   readonly #byUnit = new Map<string, Set<string>>()
-  /** By actor, a first record that waits for its replica to open. */
+  /** By actor, a first record that waits for its copy to open. */
   readonly #firsts = new Map<string, StoredRecord>()
   /** Records stored. */
   records = 0
@@ -70,14 +70,14 @@ export class ReplicationServer {
         return refused === undefined ? undefined : { type: 'copied', number, refused }
       }
       case 'hold':
-        // An older primary waits for this response. Promotion is decided by replica sets alone.
+        // An owner of an older release waits for this response. Promotion is decided by replica sets alone.
         return { type: 'held', number, isMirror: true }
       case 'set-aside':
         return { type: 'saved', number, isSaved: await this.#setAside(from, request.id) }
     }
   }
 
-  /** Closes the replicas of former members. */
+  /** Closes the copies of former members. */
   prune(isMember: (member: number) => boolean): void {
     for (const [member, open] of this.#open) {
       if (isMember(member)) continue
@@ -86,12 +86,12 @@ export class ReplicationServer {
     }
   }
 
-  /** Closes the replicas of a unit that the member no longer sends. */
+  /** Closes the copies of a unit that the member no longer sends. */
   release(member: number, key: string): void {
     for (const id of this.#byUnit.get(`${member} ${key}`) ?? []) this.#close(member, id)
   }
 
-  /** Closes the replicas of those who may no longer send a shard, so that a delayed record cannot change it. */
+  /** Closes the copies of those who may no longer send a shard, so that a delayed record cannot change it. */
   releaseFormerOwners(key: string): void {
     for (const member of this.#open.keys()) {
       const [id] = this.#byUnit.get(`${member} ${key}`) ?? []
@@ -100,13 +100,13 @@ export class ReplicationServer {
   }
 
   #close(member: number, id: string): void {
-    const replica = this.#open.get(member)?.get(id)
-    if (replica === undefined) return
+    const copy = this.#open.get(member)?.get(id)
+    if (copy === undefined) return
     this.#open.get(member)?.delete(id)
-    const unit = `${member} ${replica.key}`
+    const unit = `${member} ${copy.key}`
     this.#byUnit.get(unit)?.delete(id)
     if (this.#byUnit.get(unit)?.size === 0) this.#byUnit.delete(unit)
-    this.#deps.journal.release(id, replica.epoch)
+    this.#deps.journal.release(id, copy.epoch)
   }
 
   async #setAside(from: number, id: string): Promise<boolean> {
@@ -138,7 +138,7 @@ export class ReplicationServer {
     }
   }
 
-  /** @returns the last local record; with epoch 0 if the replica is damaged, which forces a full resync */
+  /** @returns the last local record; with epoch 0 if the copy is damaged, which forces a full resync */
   async #follow(from: number, id: string, epoch: number): Promise<Pick<ReplicaStatus, 'seq' | 'epoch'>> {
     const { journal } = this.#deps
     try {
@@ -185,8 +185,8 @@ export class ReplicationServer {
   }
 
   /**
-   * Owning a shard or root opens the replicas of its new actors, at the epoch in the cluster state. The journal rejects
-   * the record if the replica is not empty.
+   * Owning a shard or root opens the copies of its new actors, at the epoch in the cluster state. The journal rejects
+   * the record if the copy is not empty.
    */
   async #storeFirst(from: number, record: StoredRecord, done: (isStored: boolean) => void): Promise<void> {
     const { id, epoch } = record

@@ -38,7 +38,7 @@ export class Replicator {
     return Math.min(failingSinceMs, this.client.stalledSinceMs)
   }
 
-  /** Number of actors whose replicas lag. */
+  /** Number of actors whose copies lag. */
   get behind(): number {
     let count = 0
     for (const { isBehind } of this.#copies.values()) if (isBehind) count++
@@ -55,7 +55,7 @@ export class Replicator {
     else if (append.seq === 1 && !this.#isClosed) this.#track(append.id, append)
   }
 
-  /** An announced record may have failed locally: reopen the replica and discard any divergent records. */
+  /** An announced record may have failed locally: reopen the copy and discard any divergent records. */
   recall(id: string): void {
     this.#copies.get(id)?.reset()
   }
@@ -70,7 +70,7 @@ export class Replicator {
     copy.replicate(seq, how)
   }
 
-  /** Sends a snapshot, best effort; skipped if the replica is not ready. */
+  /** Sends a snapshot, best effort; skipped if the copy is not ready. */
   copySnapshot(append: Append): void {
     this.#copies.get(append.id)?.replicateSnapshot(append)
   }
@@ -100,7 +100,7 @@ export class Replicator {
     return this.#copies.get(id)?.abandon(fault) === true
   }
 
-  /** Drops an idle actor's progress and closes its replica, which its next record reopens. */
+  /** Drops an idle actor's progress and closes its copy, which its next record reopens. */
   forget(id: string): void {
     const copy = this.#copies.get(id)
     if (copy?.isIdle !== true) return

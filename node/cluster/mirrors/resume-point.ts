@@ -1,4 +1,4 @@
-// Decides where replication resumes, given the replica's last record.
+// Decides where replication resumes, given the copy's last record.
 
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
@@ -9,7 +9,7 @@ export interface Mark {
   readonly epoch: number
 }
 
-/** The primary's log. */
+/** The owner's log. */
 export interface PrimaryLog {
   /** Numbers of the first record that is kept and of the last; 0 if there is none. */
   readonly firstSeq: number
@@ -19,15 +19,15 @@ export interface PrimaryLog {
 }
 
 export interface ResumePoint {
-  /** Offset from primary to replica sequence numbers. */
+  /** Offset from the owner's sequence numbers to the copy's. */
   readonly shift: number
-  /** The last primary sequence number that the replica has. */
+  /** The copy's last record, in the owner's numbering. */
   readonly sent: number
-  /** Whether the replica must be reset first. */
+  /** Whether the copy must be reset first. */
   readonly isAnew: boolean
 }
 
-/** @param there the replica's last record; `seq` is 0 if it is empty */
+/** @param there the copy's last record; `seq` is 0 if it is empty */
 export async function resumePoint(there: Mark, original: PrimaryLog): Promise<ResumePoint> {
   const { firstSeq, seq } = original
   if (there.seq === 0 && firstSeq <= 1) return { shift: 0, sent: 0, isAnew: false }
@@ -40,15 +40,15 @@ export async function resumePoint(there: Mark, original: PrimaryLog): Promise<Re
   return { shift: spans * numberingSpan, sent, isAnew: true }
 }
 
-/** The replica's last sequence number in the primary's numbering. */
+/** The copy's last sequence number in the owner's numbering. */
 export function positionIn({ seq }: Pick<PrimaryLog, 'seq'>, there: Mark): number {
   return seq - (seq % numberingSpan) + (there.seq % numberingSpan)
 }
 
 /**
- * Whether a replica that must be reset is known to have a record that the primary never had. A replica that is only
+ * Whether a copy that must be reset is known to have a record that the owner never had. A copy that is only
  * behind cannot be compared once a later state has replaced its last record.
- * @param own the primary's record at the replica's position, if that is still kept
+ * @param own the owner's record at the copy's position, if that is still kept
  */
 export function hasDiverged(
   there: Mark,

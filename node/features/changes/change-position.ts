@@ -63,7 +63,7 @@ export function parsePosition(text: string): Mark[] {
 
 /**
  * Undefined if compaction or a restore has removed the record.
- * @param owner tells the journal from a replica that has the same record at the same position
+ * @param owner tells the journal from a copy that has the same record at the same position
  */
 export async function anchorAt(
   journal: Journal,

@@ -181,7 +181,7 @@ async function walked(
       { ...storedEntity(definition, path), ignoresConversions },
       head,
     )
-    // A record can be read before its replicas have it, and is lost if they never do.
+    // A record can be read before the mirrors have it, and is lost if they never do.
     if ((await durability.journal.settled?.([path])) === false)
       throw new Fault('journal-unreachable', `Cannot read "${path}": its last records are not replicated`, {
         hint: 'Retry.',

@@ -29,7 +29,7 @@ export function shardOwners(
   ])
 }
 
-/** Whether this node is the shard's owner and an in-sync replica. */
+/** Whether this node is the shard's owner and in sync. */
 export function servesShard(cluster: Cluster | undefined, type: string, position: number): boolean {
   if (cluster === undefined) return true
   const shard = shardAt(cluster, type, position)

@@ -15,7 +15,7 @@ import { hasWords, queryInvalid, queryTimeoutMsDefault, usedFields } from './pla
 import { ClusterQueries } from './backends/cluster-queries.ts'
 import { LoneQueries } from './backends/lone-queries.ts'
 import { LocalQueries } from './backends/local-queries.ts'
-import { ReplicaQueries } from './backends/replica-queries.ts'
+import { CopyQueries } from './backends/copy-queries.ts'
 import { CommittedRows } from './freshness/committed-rows.ts'
 import { CopyGrants } from './freshness/copy-grants.ts'
 import { CopyReader } from './backends/copy-reader.ts'
@@ -41,7 +41,7 @@ import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Matches } from './indexes/index-reader.ts'
 import type { CommittedRow } from './freshness/committed-rows.ts'
 import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
-import type { Replica } from './freshness/owner-follower.ts'
+import type { MirrorRole } from './freshness/owner-follower.ts'
 import type { IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type { QueryPlan, ShardQuery } from './plan/query-plan.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
@@ -71,7 +71,7 @@ export class NodeQueries {
   #backend: QueryBackend
   readonly #local: LocalQueries
   #owners: OwnerQueries | undefined = undefined
-  #replica: Replica | undefined = undefined
+  #mirror: MirrorRole | undefined = undefined
   #reader: CopyReader | undefined = undefined
 
   constructor(deps: NodeQueriesDeps, caches: CachePool) {
@@ -130,7 +130,7 @@ export class NodeQueries {
     if (mirrored !== undefined && mirrors !== undefined) {
       const signatureOf = (type: string): string => this.#signatureOf(type)
       const store = (update: IndexUpdate): void => this.indexes?.update(update)
-      this.#replica = {
+      this.#mirror = {
         journal: mirrored,
         reads: mirrors.reads,
         signatureOf,
@@ -138,19 +138,19 @@ export class NodeQueries {
         rows: new CommittedRows({ clock, cluster, codec, signatureOf, store }),
       }
     }
-    const replica = this.#replica
+    const mirror = this.#mirror
     const follower = new OwnerFollower(this.followed, {
       ...this.#context.decoder,
       clock,
       cluster,
       journal,
-      replica,
+      mirror,
     })
     const reader = new CopyReader({ follower, local, journal: mirrored })
     const readLocal = (request: ShardQuery): Promise<Matches> => this.#readLocal(request)
-    const own = replica && new OwnRecords(replica.journal, replica.reads)
+    const own = mirror && new OwnRecords(mirror.journal, mirror.reads)
     const owners = new OwnerQueries({ cluster, follower, journal, own, local, reader, readLocal })
-    this.#backend = new ReplicaQueries(this.#context, { owners, local, reader })
+    this.#backend = new CopyQueries(this.#context, { owners, local, reader })
     this.#reader = reader
     this.#owners = owners
   }
@@ -158,14 +158,14 @@ export class NodeQueries {
   /** Takes the fields that a local entity has computed for a committed record. */
   update(update: IndexUpdate, version: number): void {
     this.indexes?.update(update, version)
-    if (this.owners() === undefined || this.#replica === undefined) return
+    if (this.owners() === undefined || this.#mirror === undefined) return
     if (this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
-      this.#replica.rows.send(update)
+      this.#mirror.rows.send(update)
   }
 
   /** Takes the rows of another node's commits. */
   receive(rows: readonly CommittedRow[]): null {
-    if (this.owners() !== undefined) this.#replica?.rows.receive(rows)
+    if (this.owners() !== undefined) this.#mirror?.rows.receive(rows)
     return null
   }
 
@@ -175,7 +175,7 @@ export class NodeQueries {
   }
 
   async close(): Promise<void> {
-    this.#replica?.rows.close()
+    this.#mirror?.rows.close()
     await this.indexes?.close()
   }
 

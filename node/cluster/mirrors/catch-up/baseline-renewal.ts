@@ -1,4 +1,4 @@
-// Keeps the baselines with in-sync replicas recent, so that a catch-up after a restart has little to compare.
+// Keeps the baselines with in-sync mirrors recent, so that a catch-up after a restart has little to compare.
 // The same comparison matches a copy for the reads of its node, which ask for it with `matchSoon`.
 import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
 import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
@@ -64,7 +64,7 @@ export class BaselineRenewal {
     const { clock, journal } = this.#deps
     if (this.#isRunning) return
     const all = this.#pairs().filter((pair) => !this.#hasLastingExtra(pair))
-    // A node that has just started has no shards or replicas yet. Its renewal stays due.
+    // A node that has just started has no shards or mirrors yet. Its renewal stays due.
     if (all.length === 0) return
     const { tip } = journal
     this.#copied.due = 0

@@ -1,5 +1,5 @@
 // A disk can return as it was a moment before its node stopped, which the reported positions are too rare to show. So
-// before a node registers its journal, and with that counts as a replica, it looks at the other holders of its units:
+// before a node registers its journal, and with that counts as a mirror, it looks at the other holders of its units:
 //
 // 1. It waits briefly for those that are away.
 // 2. It lists what each has logged since their baseline. Roots are compared whole.

@@ -22,7 +22,7 @@ export interface CommitReads {
    * @throws {Fault} `records-unreachable`
    */
   beforeShowing(scope: StreamScope, timeoutMs?: number): Promise<void>
-  /** Whether every in-sync replica is matched. Only then do all of them have a record that one of them shows. */
+  /** Whether every in-sync mirror is matched. Only then do all of them have a record that one of them shows. */
   isMatched(key: string): boolean
   /** The types in which the peer's copy may differ. Undefined if it is not matched, so that any type may. */
   extraTypesOf(key: string, peer: number): ReadonlySet<string> | undefined

@@ -25,7 +25,7 @@ import type { Unit } from '../ownership.ts'
 const inheritedWaitMs = 1_000
 
 export interface CommitStatusDeps extends ReplicationContext {
-  /** Resolves once the replicas have the stream up to this number, or this node no longer owns it. */
+  /** Resolves once the mirrors have the stream up to this number, or this node no longer owns it. */
   commit(id: string, seq: number): Promise<unknown>
 }
 
@@ -120,7 +120,7 @@ export class CommitStatus implements CommitReads {
     await this.#commitAll(this.#allCandidates().filter(({ key }) => keys.has(key)))
   }
 
-  /** The local journal may have a record of the stream that a replica lacks. */
+  /** The local journal may have a record of the stream that a mirror lacks. */
   add(key: string, id: string, ...appends: Promise<unknown>[]): void {
     invariant(shardIn(key) !== undefined, 'Only the streams of a shard are read without a recovery')
     const type = typeIn(id)
@@ -129,7 +129,7 @@ export class CommitStatus implements CommitReads {
     this.#candidates.set(type, candidates.set(id, { id, key, storing, committing: undefined }))
   }
 
-  /** The replicas have the stream's last record. */
+  /** The mirrors have the stream's last record. */
   delete(id: string): void {
     const candidates = this.#candidates.get(typeIn(id))
     if (candidates?.delete(id) === true && candidates.size === 0) this.#candidates.delete(typeIn(id))

@@ -24,7 +24,7 @@ export function watchCommits(
   const inFlight = Map.groupBy(appends?.uncommitted.ids() ?? [], (id) => ownership.keyOf(id))
   // The comparison itself gives the peer this node's inherited records.
   const shared = new Set(keys.filter((key) => hasThirdCopy(deps, key, peer)))
-  // A comparison is no reason to drop a replica that is down.
+  // A comparison is no reason to drop a mirror that is down.
   const reachable = new Set(shared.values().filter((key) => !hasAbsentCopy(deps, key)))
   const inheriting =
     reachable.size === 0 ? undefined : commitStatus.commitShards(reachable).catch(() => undefined)

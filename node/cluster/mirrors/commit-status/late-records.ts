@@ -35,7 +35,7 @@ export class LateRecords {
     void ended.then(() => this.#batches.delete(batch))
   }
 
-  /** Those of these shards. No more can arrive, because a former owner's replicas are closed. */
+  /** Those of these shards. No more can arrive, because a former owner's copies are closed. */
   of(keys: readonly string[]): LateRecord[] {
     const { appends, member, ownership } = this.#deps
     const wanted = new Set(keys)

@@ -25,7 +25,7 @@ export interface ShardStatus {
   readonly compared?: { readonly firstEpoch: number; readonly peers: readonly number[] }
   /** By matched peer, the types of the streams that only the peer has. A comparison cannot remove those. */
   readonly matched?: { readonly stamp: string; readonly peers: ReadonlyMap<number, Types> }
-  /** The appends that failed after a replica may have received them. */
+  /** The appends that failed after a mirror may have received them. */
   readonly failures: number
 }
 

@@ -78,7 +78,7 @@ export class LocalEraser {
   }
 }
 
-/** An in-sync replica has received the tombstone. Any other copy gets one of its own, and is reset when it is needed. */
+/** An in-sync mirror has received the tombstone. Any other copy gets one of its own, and is reset when it is needed. */
 export async function endIfOlder(
   { journal, clock }: Pick<LocalEraserDeps, 'journal' | 'clock'>,
   id: string,

@@ -1,5 +1,5 @@
 // Replaces the records that neither the local log nor its index can supply. The node rejoins with an unverified journal,
-// so that it counts as no replica, discards those copies, and gets them again like any that it lacks.
+// so that it counts as no mirror, discards those copies, and gets them again like any that it lacks.
 import { inSyncMembers } from '../../../../runtime/cluster/state/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
@@ -9,7 +9,7 @@ import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 
 export class DamagedCopies {
-  /** No replica of these may open, or it could count as in sync before it is discarded. */
+  /** No copy of these may open, or it could count as in sync before it is discarded. */
   readonly pending: Set<string> = new Set()
   readonly #context: ReplicationContext
   #done: PromiseWithResolvers<void> | undefined
@@ -54,10 +54,10 @@ export class DamagedCopies {
     const holders = this.#holdersOf(id)
     if (head === undefined || member() === 0 || holders.length === 0 || holders.includes(member())) return
     const owner = head.epoch
-    // A damaged replica is claimed although this throws.
+    // A damaged copy is claimed although this throws.
     await journal.follow(id, owner).catch(() => undefined)
     try {
-      // Epoch 0 matches no record of the primary, which therefore sends them all.
+      // Epoch 0 matches no record of the owner, which therefore sends them all.
       const tombstone = { id, seq: head.seq + 1, epoch: 0, kind: 'end', body: new Uint8Array(0) } as const
       await appendTo(journal, { ...tombstone, owner, tags: [], atMs: clock.wall() })
     } finally {

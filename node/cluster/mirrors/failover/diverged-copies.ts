@@ -1,4 +1,4 @@
-// Saves a diverging replica as a journal export before it is reset.
+// Saves a diverging copy as a journal export before it is reset.
 import { endText, exportFormat, headText, recordText } from '../../../journal/import-export/export-line.ts'
 import { ExportWriter } from '../../../journal/import-export/export-file.ts'
 import { Fault } from '../../../../runtime/fault.ts'

@@ -1,4 +1,4 @@
-// Brings this node in sync for a unit that it owns, or for a stopped root: from one in-sync replica, or by merging the
+// Brings this node in sync for a unit that it owns, or for a stopped root: from one in-sync mirror, or by merging the
 // unverified and split copies.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'

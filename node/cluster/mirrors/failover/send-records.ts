@@ -16,7 +16,7 @@ export interface SendRecordsDeps extends ReplicationContext {
 }
 
 /**
- * An in-sync replica makes the owner's copy equal to its own. Any other node sends only what is newer.
+ * An in-sync mirror makes the owner's copy equal to its own. Any other node sends only what is newer.
  * @throws {Fault} `copies-refused` `node-lost` · `journal-fenced` the member is not the owner
  */
 export async function sendRecords(
@@ -48,7 +48,7 @@ function isStopped({ facts }: SendRecordsDeps, key: string): boolean {
   return stoppedEpochOf(key, facts().home(key)) !== undefined && facts().replicas(key) !== noReplicas
 }
 
-/** The lowest epoch. A replica is opened with its own or the local one if that is higher, and any later home fences it. */
+/** The lowest epoch. A copy is opened with its own or the local one if that is higher, and any later home fences it. */
 const stoppedEpoch = 1
 
 async function sendStopped(deps: SendRecordsDeps, key: string, to: number): Promise<void> {

@@ -1,4 +1,4 @@
-// Reports this node's journal to the council, so that a wiped, damaged or outdated one does not count as a replica.
+// Reports this node's journal to the council, so that a wiped, damaged or outdated one does not count as a copy.
 import { entityKey } from '../../../../runtime/cluster/state/entity-setting.ts'
 import { headsBelow } from '../../../journal/heads-below.ts'
 import { refusalFault } from '../../consensus/refusal-fault.ts'

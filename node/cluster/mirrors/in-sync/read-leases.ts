@@ -1,4 +1,4 @@
-// A read lease is an owner's promise that a replica stays in the sets of its shards for a short time. The replica can then
+// A read lease is an owner's promise that a mirror stays in the sets of its shards for a short time. The mirror can then
 // read its copy without asking whether it is still in sync.
 //
 // Invariant: no write is acknowledged without a holder's copy until the holder's lease has ended. Writes always wait for the

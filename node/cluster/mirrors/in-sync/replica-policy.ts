@@ -1,4 +1,4 @@
-// Decides which replicas an owner drops from a unit's in-sync set.
+// Decides which mirrors an owner drops from a unit's in-sync set.
 
 export interface ReplicaState {
   readonly node: string
@@ -16,16 +16,16 @@ export interface ReplicaState {
 }
 
 export interface ReplicaNeeds {
-  /** Desired replicas besides the owner. */
+  /** Desired mirrors besides the owner. */
   readonly count: number
-  /** Whether a write is waiting for a replica that is down. */
+  /** Whether a write is waiting for a mirror that is down. */
   readonly isBlocked: boolean
 }
 
 /**
- * A replica that is down still has all records until the next write, and a former one keeps receiving them, so both
+ * A mirror that is down still has all records until the next write, and a former one keeps receiving them, so both
  * stay until the mirrors have caught up.
- * @param replicas the in-sync replicas except the owner
+ * @param replicas the in-sync mirrors except the owner
  */
 export function replicasToDrop(
   replicas: readonly ReplicaState[],

@@ -94,7 +94,7 @@ export class ReplicaSets {
     const set = facts.replicas(key)
     const inSync = inSyncMembers(facts, set).map(({ number }) => number)
     if (!inSync.includes(unit.member)) return { members: [], isBlocked: true }
-    // An absent replica stays in the set meanwhile, so that the next mirror can become its substitute.
+    // An absent mirror stays in the set meanwhile, so that the next mirror can become its substitute.
     if (inSync.length === 1 && this.#awaitsMirror(unit)) return { members: [], isBlocked: true }
     const substitute = set.split && facts.replicaMember(set.split.substitute)
     const hasAbsent =

@@ -1,6 +1,6 @@
-// Sends the index row of each commit to the shard's other replicas, which would otherwise replay the entity.
+// Sends the index row of each commit to the shard's other mirrors, which would otherwise replay the entity.
 //
-// Rows travel with the answer to a replica's next check, or else in a batch. A lost row only costs that replay.
+// Rows travel with the answer to a mirror's next check, or else in a batch. A lost row only costs that replay.
 import { inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { typeOf } from '../indexes/entity-write.ts'
@@ -11,9 +11,9 @@ import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 
-/** Well below the time after which a replica's index replays a record. */
+/** Well below the time after which a mirror's index replays a record. */
 const batchMs = 400
-/** A replica that takes no rows gets no further ones beyond this. */
+/** A mirror that takes no rows gets no further ones beyond this. */
 const waitingBytesMost = 524_288
 const rowOverheadBytes = 100
 
@@ -50,8 +50,8 @@ export class CommittedRows {
     const { cluster, codec, signatureOf } = this.#deps
     const { facts } = cluster
     const shard = facts.shardOf(path)
-    const replicas = shard === undefined ? [] : inSyncMembers(facts, facts.replicas(shardKey(shard.shard)))
-    if (replicas.length < 2 || this.#isClosed) return
+    const holders = shard === undefined ? [] : inSyncMembers(facts, facts.replicas(shardKey(shard.shard)))
+    if (holders.length < 2 || this.#isClosed) return
     let data: Uint8Array | null
     try {
       data = fields && encodeWithWords(codec, path, fields)
@@ -62,7 +62,7 @@ export class CommittedRows {
     if (data !== null && data.byteLength > decodedRecordBytes) return
     // Each copy has its own offset. A copy with an offset finds the row outdated, and replays the entity.
     const row: CommittedRow = [path, seq % numberingSpan, signatureOf(typeOf(path)), data]
-    for (const { number } of replicas) if (number !== cluster.member) this.#enqueue(number, row)
+    for (const { number } of holders) if (number !== cluster.member) this.#enqueue(number, row)
   }
 
   /** Removes the rows that wait for a member. */

@@ -45,10 +45,10 @@ export interface OwnerFollowerDeps extends RecordDecoder {
   readonly cluster: Cluster
   readonly journal: Journal | undefined
   /** Undefined on a node that stores no records. */
-  readonly replica: Replica | undefined
+  readonly mirror: MirrorRole | undefined
 }
 
-export interface Replica {
+export interface MirrorRole {
   readonly journal: MirroredJournal
   readonly reads: CommitReads
   readonly grants: CopyGrants
@@ -135,14 +135,14 @@ export class OwnerFollower implements ChangeFollower {
 
   /** Answers a check. @returns null if this node cannot vouch for the shards that the caller expects here */
   async answer(request: WritesRequest, reader: number): Promise<OwnerWrites | null> {
-    const { replica } = this.#deps
-    if (request.copy === undefined || replica === undefined) return await this.#writesFor(request, reader)
+    const { mirror } = this.#deps
+    if (request.copy === undefined || mirror === undefined) return await this.#writesFor(request, reader)
     const layout = this.confirm(request.tenure)
     if (layout === undefined) return null
     // This order makes sure that a record is reported no later than it is confirmed.
-    const copy = replica.grants.answer(layout, reader, request.copy)
+    const copy = mirror.grants.answer(layout, reader, request.copy)
     const writes = await this.#writesFor(request, reader)
-    return writes && { ...writes, copy, rows: replica.rows.takeFor(reader) }
+    return writes && { ...writes, copy, rows: mirror.rows.takeFor(reader) }
   }
 
   /**
@@ -205,7 +205,7 @@ export class OwnerFollower implements ChangeFollower {
     if (this.#view !== view) return
     if (reply === null || (mirrored !== undefined && reply.copy === undefined))
       return this.#startOver(view.layout)
-    if (reply.rows !== undefined) this.#deps.replica?.rows.receive(reply.rows)
+    if (reply.rows !== undefined) this.#deps.mirror?.rows.receive(reply.rows)
     if (reply.copy !== undefined) mirrored?.take(reply.copy)
     if (from !== null) {
       view.cursors.set(member, reply.next)
@@ -227,11 +227,11 @@ export class OwnerFollower implements ChangeFollower {
   }
 
   #startOver(layout: ShardLayout): void {
-    const { clock, cluster, replica } = this.#deps
+    const { clock, cluster, mirror } = this.#deps
     const copies: HeldCopies | undefined =
-      replica &&
+      mirror &&
       new HeldCopies({
-        ...replica,
+        ...mirror,
         clock,
         cluster,
         layout,

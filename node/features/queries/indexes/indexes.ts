@@ -293,15 +293,15 @@ export class Indexes {
       this.#reportDueMs.set(index, startMs + Math.max(progressMs, (clock.now() - startMs) / countingShare))
   }
 
-  /** Owned shards and replicas get a batch in turn, so that a failover finds little to do. @returns when there is more work */
+  /** Owned shards and copies get a batch in turn, so that a failover finds little to do. @returns when there is more work */
   async #advance(type: TypeIndex, position: number): Promise<number> {
     const { indexesOtherShards } = this.#deps.database.policy
     const own = this.#deps.ownShards(type.definition.name)
     let isDone = true
     for (const index of type.indexes) {
-      const hasReplicas = own.length < shardCount && (indexesOtherShards || !index.isBuilt)
+      const hasCopies = own.length < shardCount && (indexesOtherShards || !index.isBuilt)
       if (!(await this.#advanceReporting(index, own, position))) isDone = false
-      if (hasReplicas && !(await index.advance(allShards, position))) isDone = false
+      if (hasCopies && !(await index.advance(allShards, position))) isDone = false
     }
     return isDone && (await type.upkeep()) ? Infinity : 0
   }

@@ -89,7 +89,7 @@ async function settledState(
   const actor = { definition, id, fresh: () => definition.spec.state?.(keyOf(definition, id)) }
   for (let attempt = 0; attempt < readAttempts; attempt++) {
     const replay = await rebuildState(actor, codec, attempt === 0 ? source : journalSource(journal, id))
-    // A record can be read before its replicas have it, and is lost if they never do.
+    // A record can be read before the mirrors have it, and is lost if they never do.
     if ((await journal.settled?.([id])) !== false) return replay
   }
   throw new UnreplicatedError('its last records are not replicated')

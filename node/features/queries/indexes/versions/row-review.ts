@@ -5,7 +5,7 @@
 // nor an `index` that reads the clock can cause a loop of builds.
 //
 // While two releases run together, the other one may still write rows that have been compared: into a shared table, or by
-// sending them to a replica. So the end of a member starts another pass, which corrects the rows in place.
+// sending them to a mirror. So the end of a member starts another pass, which corrects the rows in place.
 import { replayedAtOnce } from '../stored-states.ts'
 import { findDifferences } from './row-comparison.ts'
 import type { EntityIndex, EntityIndexDeps } from '../entity-index.ts'

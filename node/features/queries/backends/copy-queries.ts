@@ -13,18 +13,18 @@ import type { CopyReader } from './copy-reader.ts'
 import type { LocalQueries } from './local-queries.ts'
 import type { BackendContext, QueryBackend } from './query-backend.ts'
 
-export interface ReplicaQueriesDeps {
+export interface CopyQueriesDeps {
   readonly owners: OwnerQueries
   readonly local: LocalQueries
   readonly reader: CopyReader
 }
 
-export class ReplicaQueries implements QueryBackend {
+export class CopyQueries implements QueryBackend {
   readonly follower: OwnerFollower
-  readonly #deps: ReplicaQueriesDeps
+  readonly #deps: CopyQueriesDeps
   readonly #cluster: ClusterQueries
 
-  constructor(context: BackendContext, deps: ReplicaQueriesDeps) {
+  constructor(context: BackendContext, deps: CopyQueriesDeps) {
     this.#deps = deps
     this.follower = deps.owners.follower
     this.#cluster = new ClusterQueries(context, ownerSource(deps.owners))
