@@ -16,7 +16,7 @@ import type {
 import type { FaultCode } from '../../../runtime/fault.ts'
 
 type Done = (fault: Fault | undefined) => void
-type Take = (records: readonly JournalRecord[]) => void
+export type Take = (records: readonly JournalRecord[]) => void
 
 /** Replication hooks. */
 export interface Mirroring {

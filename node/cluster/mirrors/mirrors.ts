@@ -25,12 +25,12 @@ import { BaselineRenewal } from './catch-up/baseline-renewal.ts'
 import { redundancyKey } from '../../../runtime/cluster/state/redundancy.ts'
 import { CopyMonitor } from './in-sync/copy-monitor.ts'
 import { StoppedCopies } from './in-sync/stopped-copies.ts'
-import type { Append, Claim, JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { Append, Claim } from '../../../runtime/contracts/journal.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
 import type { CommitReads } from './commit-status/commit-reads.ts'
 import type { Erasures } from './erasure/erasures.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
-import type { Mirroring } from './mirrored-journal.ts'
+import type { Mirroring, Take } from './mirrored-journal.ts'
 import type { MirrorsDeps, ReplicationContext } from './replication-context.ts'
 import type { Settle } from './replica-progress.ts'
 
@@ -39,8 +39,6 @@ export const mirrorsDefault = 1
 
 /** Actors that `accept-loss` lists. */
 export const listedActorsMax = 10_000
-
-type Take = (records: readonly JournalRecord[]) => void
 
 export class Mirrors implements Mirroring {
   readonly ownership: Ownership

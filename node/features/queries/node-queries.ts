@@ -1,7 +1,6 @@
 // Connects queries to a node's journal and cluster.
 import { Indexes } from './indexes/indexes.ts'
 import { RowBudget } from './cache/row-budget.ts'
-import type { BodyCodec } from '../../journal/commit-codec.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { allShards, servesShard } from '../changes/shard-owners.ts'
@@ -63,7 +62,6 @@ export class NodeQueries {
   readonly changes: EntityChanges
   readonly followed: FollowedTypes = new FollowedTypes()
   readonly #deps: NodeQueriesDeps
-  readonly #codec: BodyCodec
   readonly #sums: WholeSums
   readonly #context: BackendContext
   readonly #isShared: boolean
@@ -81,7 +79,6 @@ export class NodeQueries {
     this.walk = new EntityWalk(deps)
     this.changes = new EntityChanges(deps, this.walk)
     this.#sums = new WholeSums(deps, this.walk)
-    this.#codec = hostCodec(() => host)
     this.#isShared = durability?.journal.isShared === true
     const isLocal = durability !== undefined && !this.#isShared
     const database: IndexDatabase | undefined = isLocal
@@ -90,7 +87,7 @@ export class NodeQueries {
     this.indexes = database && this.#openIndexes(database)
     const context: BackendContext = {
       host,
-      decoder: { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition },
+      decoder: { codec: hostCodec(() => host), definitionOf: (type) => deps.types.get(type)?.definition },
       followed: this.followed,
       budget: new RowBudget(caches),
       rowBytesMax: deps.rowBytesMax,
@@ -237,7 +234,7 @@ export class NodeQueries {
     const source: QuerySource = {
       clock: host.clock,
       hasDeadline: this.#isShared,
-      codec: this.#codec,
+      codec: this.#context.decoder.codec,
       read: (_, plan) => {
         this.#checkSupported(type, plan)
         return read(plan)

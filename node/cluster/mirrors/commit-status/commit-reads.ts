@@ -1,8 +1,7 @@
 // All that a reader outside of mirrors/ may ask about the records of this node's shards.
 import type { UncommittedRecord } from './uncommitted-records.ts'
 
-export { typeIn } from './uncommitted-records.ts'
-export type { UncommittedRecord }
+export { typeIn, type UncommittedRecord } from './uncommitted-records.ts'
 
 /** Some or all streams of an entity type. */
 export interface StreamScope {

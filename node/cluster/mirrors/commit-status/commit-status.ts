@@ -22,7 +22,7 @@ import type { ShardEvent, ShardStatus } from './shard-status.ts'
 import type { Unit } from '../ownership.ts'
 
 /** A read waits this long even if its timeout is shorter. */
-const inheritedWaitMs = 1_000
+export const inheritedWaitMs = 1_000
 
 export interface CommitStatusDeps extends ReplicationContext {
   /** Resolves once the mirrors have the stream up to this number, or this node no longer owns it. */
@@ -186,9 +186,8 @@ export class CommitStatus implements CommitReads {
     while (!this.areCommitted(scope)) {
       await this.#listAll()
       const all = this.#candidates.get(scope.type)
-      await this.#commitAll(
-        scope.paths?.flatMap((path) => all?.get(path) ?? []) ?? [...(all?.values() ?? [])],
-      )
+      const some = scope.paths?.flatMap((path) => all?.get(path) ?? [])
+      await this.#commitAll(some ?? [...(all?.values() ?? [])])
     }
   }
 

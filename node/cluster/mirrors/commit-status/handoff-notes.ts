@@ -11,11 +11,8 @@ import type { Unit } from '../ownership.ts'
 const notedIdsMost = 100
 
 /** Call when a shard's entities have stopped. @param ids its streams that may be uncommitted */
-export function noteFor(
-  { compared }: ShardStatus,
-  unit: Unit,
-  ids: readonly string[],
-): HandoffNote | undefined {
+export function noteFor(status: ShardStatus, unit: Unit, ids: readonly string[]): HandoffNote | undefined {
+  const { compared } = status
   const isKnown = compared?.firstEpoch === unit.firstEpoch && compared.peers.includes(unit.recipient ?? 0)
   return isKnown && ids.length <= notedIdsMost ? [unit.key, firstEpochOf(unit.epoch), ids] : undefined
 }

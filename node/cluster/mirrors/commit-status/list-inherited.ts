@@ -6,8 +6,6 @@ import type { Listing, StreamPage } from '../catch-up/stream-listing.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Unit } from '../ownership.ts'
 
-const keysOf = (units: readonly Unit[]): string[] => units.map(({ key }) => key)
-
 /** @throws {Fault} those of the journal */
 export async function listInherited(
   deps: ReplicationContext,
@@ -35,11 +33,15 @@ export async function listInherited(
   }
   const name = facts().member(member())?.name ?? ''
   const sinceOf = ({ key }: Unit): number => facts().newestBaselineOf(shardIn(key) ?? -1, name) ?? 0
-  const { known = [], unknown = [] } = Object.groupBy(units, (unit) =>
-    sinceOf(unit) > 0 ? 'known' : 'unknown',
-  )
+  const known = units.filter((unit) => sinceOf(unit) > 0)
+  const unknown = units.filter((unit) => sinceOf(unit) <= 0)
   const since = known.map(sinceOf)
-  const changed = { type: 'changed', keys: keysOf(known), since, from: Math.min(...since) } as const
+  const changed = {
+    type: 'changed',
+    keys: known.map(({ key }) => key),
+    since,
+    from: Math.min(...since),
+  } as const
   const whole = known.length === 0 || (await list(known, changed)) ? unknown : units
-  if (whole.length > 0) await list(whole, { type: 'all', keys: keysOf(whole), after: '' })
+  if (whole.length > 0) await list(whole, { type: 'all', keys: whole.map(({ key }) => key), after: '' })
 }

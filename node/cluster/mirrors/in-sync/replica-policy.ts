@@ -25,18 +25,18 @@ export interface ReplicaNeeds {
 /**
  * A mirror that is down still has all records until the next write, and a former one keeps receiving them, so both
  * stay until the mirrors have caught up.
- * @param replicas the in-sync mirrors except the owner
+ * @param mirrors the in-sync mirrors except the owner
  */
 export function replicasToDrop(
-  replicas: readonly ReplicaState[],
+  mirrors: readonly ReplicaState[],
   { count, isBlocked }: ReplicaNeeds,
 ): string[] {
-  const healthy = replicas.filter(
+  const healthy = mirrors.filter(
     ({ isMirror, isOpen, isLate, isDiverged }) => isMirror && isOpen && !isLate && !isDiverged,
   )
   const isDropped = ({ isLive, isLate, isMirror, isWanted, isDiverged }: ReplicaState): boolean => {
     if (isDiverged || (isLate && !isMirror) || (!isLive && isBlocked)) return true
     return !isWanted && healthy.length >= count
   }
-  return replicas.filter(isDropped).map(({ node }) => node)
+  return mirrors.filter(isDropped).map(({ node }) => node)
 }
