@@ -132,6 +132,7 @@ export async function openNode(
     if (isForCommand && (await hasRunningService(node))) node.workHold?.lift()
     await node.apps.start()
     node.workHold?.appsStarted()
+    if (!isForCommand && node.runtime.host.durability !== undefined) node.sql.preload(types)
     node.listedTypes?.enforce(node.entityManager.register.names)
   } catch (fault) {
     await node.stop()

@@ -150,6 +150,7 @@ function readContext(
           .filter(({ isDurable }) => isDurable),
         rowsMax: readRowsMax,
         isOperator: false,
+        isRerun: watched?.dependencies.isRecomputed === true,
         uses: (definition) => watched?.dependencies.entity(definition.name),
       })
       count(0, rows.length)

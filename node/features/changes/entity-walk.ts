@@ -29,6 +29,8 @@ export interface WalkRequest {
   readonly paths?: readonly string[] | undefined
   /** Only the entities with a timer or other stored work that is due by this time. */
   readonly dueByMs?: number
+  /** Lists each head without reading its records, so also those of entities without a state. */
+  readonly onlyHeads?: boolean
   readonly withStates?: boolean
   /** Names the transaction of each prepared entity, and lists such an entity even if it has no state yet. */
   readonly withPrepared?: boolean
@@ -132,6 +134,7 @@ export class EntityWalk {
     const shards = new Set(request.shards)
     const own = heads.filter(({ id }) => entityKeyOf(id) !== undefined && shards.has(shardOf(id)))
     const [entities, versions] = [[] as WalkedEntity[], [definition.version]]
+    if (request.onlyHeads === true) return { entities: own.map(listedOf), next, versions }
     let bytes = 0
     while (own.length > 0) {
       const read = await Promise.all(
@@ -166,6 +169,10 @@ export class EntityWalk {
   }
 }
 
+function listedOf({ id: path, seq, atMs }: JournalHead): WalkedEntity {
+  return { path, key: entityKeyOf(path) ?? '', seq, atMs }
+}
+
 /** Empty for an entity that stores only keys or timers. */
 async function walked(
   durability: Durability,
@@ -173,8 +180,7 @@ async function walked(
   head: JournalHead,
   { withStates = false, withPrepared = false, ignoresConversions = false }: WalkRequest,
 ): Promise<WalkedEntity[]> {
-  const { id: path, seq, atMs } = head
-  const listed = { path, key: entityKeyOf(path) ?? '', seq, atMs }
+  const [path, listed] = [head.id, listedOf(head)]
   try {
     const replay = await readEntity(
       durability,

@@ -12,6 +12,8 @@ export interface ChangeSources {
 
 export class Dependencies {
   wake: () => void = () => {}
+  /** The value has been computed before. */
+  isRecomputed = false
   readonly #sources: ChangeSources
   /** Undefined once the value has no watchers. */
   #removers: (() => void)[] | undefined = []
@@ -26,6 +28,7 @@ export class Dependencies {
     try {
       return await compute()
     } finally {
+      this.isRecomputed = true
       for (const remove of this.#removers?.splice(0, previous) ?? []) remove()
     }
   }

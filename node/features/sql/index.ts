@@ -4,6 +4,7 @@ import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
 import { liveHubOf } from '../live-views/live-hub.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EngineLink, SqlResult } from './engine/protocol.ts'
 import type { NodeSql, Statement } from './node-sql.ts'
@@ -28,6 +29,13 @@ export class LazySql {
   /** See `NodeSql.run`. */
   async run(statement: Statement): Promise<SqlResult> {
     return await (await (this.#loading ??= this.#load())).run(statement)
+  }
+
+  /** Starts to load the types that have `columns`. A simulated node loads them at their first use. */
+  preload(types: readonly ActorDefinition[]): void {
+    const kept = types.filter(({ spec }) => spec.columns !== undefined)
+    if (kept.length > 0 && this.#node.runtime.host.clock instanceof SystemClock)
+      void (this.#loading ??= this.#load()).then((sql) => sql.keep(kept))
   }
 
   serve({ peerRpc }: Cluster): void {

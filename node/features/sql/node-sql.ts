@@ -1,8 +1,10 @@
-// Runs SQL over a node's entity types. The first statement starts the engine, and an unused hour ends it.
+// Runs SQL over a node's entity types. The first statement starts the engine, and an unused hour ends it, unless
+// a type has `columns`.
 import { Fault } from '../../../runtime/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
 import { tablesOf } from '../../../runtime/sql-tables.ts'
 import { EngineClient, sqlInvalid } from './engine/engine-client.ts'
 import { sqlMemoryMiB, sqlOperatorMsMax, sqlReadMsMax } from './sql-limits.ts'
@@ -16,6 +18,7 @@ const refreshEveryMs = 30_000
 const unusedMsMost = 3_600_000
 /** A type that has not fitted into the engine is not loaded again for this long. */
 const reloadPauseMs = 300_000
+const [restMsLeast, restMsMost] = [5, 1_000]
 const parsedTextsMost = 1_000
 
 export interface NodeSqlDeps extends Omit<SessionDeps, 'loadFailed'> {
@@ -30,6 +33,8 @@ export interface Statement {
   readonly rowsMax: number
   /** It gets more time and a connection of its own, and may use the clock. */
   readonly isOperator: boolean
+  /** A watch runs it again. Such statements take turns, and leave half of the time to the others. */
+  readonly isRerun?: boolean
   /** Called with each type that it uses, before that is read. */
   readonly uses?: (definition: ActorDefinition) => void
 }
@@ -40,6 +45,10 @@ export class NodeSql {
   readonly #tableNames = new WeakMap<ActorDefinition, readonly string[]>()
   readonly #oversized = new Map<string, { readonly fault: Fault; readonly untilMs: number }>()
   readonly #operatorTurns = new Mutex()
+  readonly #rerunTurns = new Mutex()
+  #rerunsRestUntilMs = 0
+  /** The types that are loaded before their first use. */
+  #kept: readonly ActorDefinition[] = []
   /** The sessions that this node has ended on purpose. */
   readonly #ended = new WeakSet<SqlSession>()
   #session: SqlSession | undefined = undefined
@@ -60,9 +69,35 @@ export class NodeSql {
         'a bound value is not a string, number, boolean, bigint, date, null or a list of these',
         'Use null for a missing value.',
       )
-    return await (statement.isOperator
-      ? this.#operatorTurns.run(() => this.#run(statement))
+    if (statement.isOperator) return await this.#operatorTurns.run(() => this.#run(statement))
+    return await (statement.isRerun === true
+      ? this.#rerunTurns.run(() => this.#rerun(statement))
       : this.#run(statement))
+  }
+
+  /** Loads these types in the background, and keeps the engine. The first statement reports a failure that lasts. */
+  async keep(definitions: readonly ActorDefinition[]): Promise<void> {
+    if (this.#isClosed || this.#deps.host.formatLevel() < formatLevels.sql) return
+    const session = this.#open()
+    this.#kept = definitions
+    try {
+      for (const definition of definitions) session.add(definition)
+      await session.refresh()
+    } catch (error) {
+      if (Fault.is(error) && error.code === 'library-missing') this.#end()
+    }
+  }
+
+  async #rerun(statement: Statement): Promise<SqlResult> {
+    const { clock } = this.#deps.host
+    // A timer is too coarse for a shorter rest, which is added to the next.
+    const restMs = this.#rerunsRestUntilMs - clock.now()
+    if (restMs >= restMsLeast) await pause(clock, restMs)
+    const startMs = clock.now()
+    const result = await this.#run(statement)
+    const tookMs = Math.min(restMsMost, clock.now() - startMs)
+    this.#rerunsRestUntilMs = Math.max(this.#rerunsRestUntilMs, startMs) + 2 * tookMs
+    return result
   }
 
   /** Ends an engine that may have rows of these entities, since it keeps deleted rows for a while. */
@@ -157,7 +192,8 @@ export class NodeSql {
   #scheduleRefresh(session: SqlSession): void {
     const { clock } = this.#deps.host
     const refresh = async (): Promise<void> => {
-      if (clock.now() - this.#usedMs >= unusedMsMost || session.engine.hasEnded) return this.#end()
+      const isUnused = this.#kept.length === 0 && clock.now() - this.#usedMs >= unusedMsMost
+      if (isUnused || session.engine.hasEnded) return this.#end()
       // The next statement reports a failure that lasts.
       await session.refresh().catch(() => undefined)
       if (session === this.#session) this.#scheduleRefresh(session)

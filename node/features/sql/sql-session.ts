@@ -6,6 +6,7 @@
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { invariant } from '../../../runtime/invariant.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { readWhole } from '../changes/whole-transactions.ts'
 import { sqlInvalid } from './engine/engine-client.ts'
@@ -26,7 +27,7 @@ export interface SessionDeps extends WholeDeps, CopyDeps {
   loadFailed(type: string, fault: Fault): void
 }
 
-/** Undefined if one of its copies must be loaded again. */
+/** Undefined if it only wanted the catch-up. */
 type Started = { readonly result: Promise<SqlResult> } | undefined
 
 interface Waiting extends PromiseWithResolvers<Started> {
@@ -72,32 +73,30 @@ export class SqlSession {
   ): Promise<SqlResult> {
     const { clock } = this.#deps.host
     const copies = definitions.map((definition) => this.#copyOf(definition))
-    const untilMs = clock.now() + waitMs
-    const inTime = <T>(work: Promise<T>): Promise<T | typeof expired> =>
-      within(clock, { ms: untilMs - clock.now() }, work)
-    for (;;) {
-      const loading = copies.filter(({ isLoaded }) => !isLoaded)
-      if (
-        loading.length > 0 &&
-        (await inTime(Promise.all(loading.map((copy) => this.#load(copy))))) === expired
+    const loading = copies.filter(({ isLoaded }) => !isLoaded)
+    const loads = Promise.all(loading.map((copy) => this.#load(copy)))
+    if (loading.length > 0 && (await within(clock, { ms: waitMs }, loads)) === expired)
+      throw new Fault(
+        'index-incomplete',
+        `Cannot run SQL: the tables of ${namesOf(loading)} are being loaded`,
+        {
+          hint: 'Retry. The load goes on.',
+        },
       )
-        throw new Fault(
-          'index-incomplete',
-          `Cannot run SQL: the tables of ${namesOf(loading)} are being loaded`,
-          {
-            hint: 'Retry. The load goes on.',
-          },
-        )
-      const started = await this.#join(copies, request)
-      if (started !== undefined) return await started.result
-    }
+    const started = await this.#join(copies, request)
+    invariant(started !== undefined, 'A round did not start a statement')
+    return await started.result
   }
 
-  /** Keeps unused copies current, so that erased entities leave them. */
+  /** `refresh` then loads the type. */
+  add(definition: ActorDefinition): void {
+    this.#copyOf(definition)
+  }
+
+  /** Completes the copies, and keeps unused ones current, so that erased entities leave them. */
   async refresh(): Promise<void> {
     for (const copy of this.#copies.values()) {
-      if (copy.isLoaded) await this.#join([copy], undefined)
-      if (!copy.isLoaded) await this.#load(copy)
+      await (copy.isLoaded ? this.#join([copy], undefined) : this.#load(copy))
     }
   }
 
@@ -144,35 +143,26 @@ export class SqlSession {
 
   async #runRound(round: readonly Waiting[]): Promise<void> {
     const copies = round[0]?.copies ?? []
-    // A load that begins during the round must not count, so a copy that is incomplete once ends the round.
-    let areLoaded = copies.every(({ isLoaded }) => isLoaded)
     const catchUp = async (): Promise<ReadonlyMap<string, string>> => {
-      const outcomes = await Promise.allSettled(areLoaded ? copies.map((copy) => copy.catchUp()) : [])
+      const outcomes = await Promise.allSettled(copies.map((copy) => copy.catchUp()))
       for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
-      areLoaded &&= copies.every((copy) => copy.isLoaded && !this.#loads.has(copy))
-      return new Map(areLoaded ? copies.flatMap(({ prepared }) => [...prepared]) : [])
+      return new Map(copies.flatMap(({ prepared }) => [...prepared]))
     }
     const [names, before] = [namesOf(copies), versionsOf(copies)]
     const prepared = await catchUp()
     const isKnownWhole = prepared.size === 0 && this.#whole.get(names) === versionsOf(copies)
-    if (
-      areLoaded &&
-      copies.length > 0 &&
-      !isKnownWhole &&
-      round.some(({ request }) => request !== undefined)
-    ) {
+    if (copies.length > 0 && !isKnownWhole && round.some(({ request }) => request !== undefined)) {
       await readWhole(
         this.#deps,
         copies.map(({ definition }) => definition.name),
         catchUp,
         sqlReadMsMax,
       )
-      if (areLoaded) this.#whole.set(names, versionsOf(copies))
+      this.#whole.set(names, versionsOf(copies))
     }
     if (versionsOf(copies) !== before) this.#dropCached(copies)
-    if (areLoaded) await Promise.all(copies.map((copy) => copy.flush()))
-    for (const { request, resolve } of round)
-      resolve(areLoaded && request !== undefined ? { result: this.#start(copies, request) } : undefined)
+    await Promise.all(copies.map((copy) => copy.flush()))
+    for (const { request, resolve } of round) resolve(request && { result: this.#start(copies, request) })
   }
 
   async #start(copies: readonly TypeCopy[], request: RunRequest): Promise<SqlResult> {

@@ -37,6 +37,8 @@ export class TypeCopy {
   readonly prepared: Map<string, string> = new Map()
   /** Why an entity has no rows, by path. Its next change may repair it. */
   readonly problems: Map<string, string> = new Map()
+  /** The record from which each entity's rows were made, by path. See `stampOf`. */
+  readonly #stamps = new Map<string, number>()
   readonly #tables: readonly Table[]
   readonly #engine: EngineClient
   readonly #deps: CopyDeps
@@ -60,7 +62,7 @@ export class TypeCopy {
   /** Fills the tables anew. No statement may use them meanwhile. */
   async load(): Promise<void> {
     invariant(!this.isLoaded, 'A complete copy was loaded again')
-    for (const known of [this.prepared, this.problems, this.#buffered]) known.clear()
+    for (const known of [this.prepared, this.problems, this.#stamps, this.#buffered]) known.clear()
     const found = await this.#deps.changes.find(this.definition.name, 'start', true)
     await this.#engine.call(
       'define',
@@ -75,21 +77,36 @@ export class TypeCopy {
     this.#position = await found.position()
   }
 
-  /** Reads the changes since the last call, for `flush`. If they cannot be listed, the copy must be loaded again. */
+  /** Reads the changes since the last call, for `flush`. */
   async catchUp(): Promise<void> {
-    if (this.#position === undefined) return
+    invariant(this.#position !== undefined, 'An incomplete copy was caught up')
     const found = await this.#deps.changes.find(this.definition.name, this.#position, true)
-    if (found.paths === undefined) return void (this.#position = undefined)
-    for (let from = 0; from < found.paths.length; from += pathsPerPage) {
-      const missing = new Set(found.paths.slice(from, from + pathsPerPage))
+    const paths = found.paths ?? (await this.#differingPaths())
+    for (let from = 0; from < paths.length; from += pathsPerPage) {
+      const missing = new Set(paths.slice(from, from + pathsPerPage))
       for await (const page of this.#pages([...missing])) {
         await this.#take(page, found)
         for (const { path } of page.entities) missing.delete(path)
       }
-      for (const path of missing) this.#note({ path, key: entityKeyOf(path) }, false, undefined)
+      for (const path of missing) {
+        this.#note({ path, key: entityKeyOf(path) }, false, undefined)
+        this.#stamps.delete(path)
+      }
       if (this.#buffered.size >= bufferedEntitiesMost) await this.flush()
     }
-    this.#position = found.paths.length === 0 ? found.quietPosition() : await found.position()
+    this.#position = found.paths?.length === 0 ? found.quietPosition() : await found.position()
+  }
+
+  /** Finds the changes by the journal's heads, where the feed has none, as after a failover. */
+  async #differingPaths(): Promise<string[]> {
+    const unlisted = new Set(this.#stamps.keys())
+    const paths: string[] = []
+    for await (const { entities } of this.#pages(undefined, true))
+      for (const entity of entities) {
+        unlisted.delete(entity.path)
+        if (this.#stamps.get(entity.path) !== stampOf(entity)) paths.push(entity.path)
+      }
+    return [...paths, ...unlisted].toSorted()
   }
 
   /** Sends the buffered rows in this turn. A failure ends the engine. */
@@ -106,8 +123,11 @@ export class TypeCopy {
     await this.#engine.call('apply', parts)
   }
 
-  async *#pages(paths: readonly string[] | undefined): AsyncGenerator<EntityPage> {
-    const request = { type: this.definition.name, paths, withStates: true, withPrepared: true }
+  async *#pages(
+    paths: readonly string[] | undefined,
+    onlyHeads: boolean = false,
+  ): AsyncGenerator<EntityPage> {
+    const request = { type: this.definition.name, paths, onlyHeads, withStates: true, withPrepared: true }
     for (let after: string | undefined | null; after !== null;) {
       const page: EntityPage = await this.#deps.walk.page({ ...request, after })
       yield page
@@ -131,6 +151,8 @@ export class TypeCopy {
     else
       for (const entity of entities)
         this.#note(entity, entity.hasNoState !== true, entity.state, entity.fault?.message)
+    for (const entity of entities)
+      this.#stamps.set(entity.path, this.problems.has(entity.path) ? NaN : stampOf(entity))
   }
 
   #note(
@@ -152,6 +174,11 @@ export class TypeCopy {
       this.problems.set(path, describeThrown(error).message)
     }
   }
+}
+
+/** The low bits of a head's time and number, in one exact integer. */
+function stampOf({ atMs, seq }: WalkedEntity): number {
+  return (Math.floor(atMs) % 2 ** 32) * 2 ** 20 + (seq % 2 ** 20)
 }
 
 /** Anything but a fault of the entity's own records or code. */

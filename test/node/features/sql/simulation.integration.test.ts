@@ -1,30 +1,43 @@
-// SQL inside `simulateApp`, through its faults: every sum is whole, and a seed repeats exactly.
+// SQL inside `simulateApp`, through its faults and a rollout: every sum is whole, and a seed repeats exactly.
 import { expect, test } from 'vitest'
-import { defineApp, defineCommand, defineRead, param } from 'troupe'
+import { defineApp, defineCommand, defineEntity, defineRead, param } from 'troupe'
 import { simulateApp } from 'troupe/testing'
-import { account } from './clinic.ts'
 
-const transfer = defineCommand({
-  name: 'transfer',
-  summary: 'Move money between two accounts.',
-  role: 'user',
-  parameters: { from: param.text('an account'), to: param.text('another account') },
-  run: ({ from, to }, { node }) =>
-    node.transact([node.entity(account, from), node.entity(account, to)], async (one, other) => {
-      await one.ask('add', -5)
-      await other.ask('add', 5)
-    }),
-})
-const balance = defineRead({
-  name: 'balance',
-  role: 'user',
-  run: (_, { sql }) => sql`select coalesce(sum(balance), 0) as sum, sum(abs(balance)) as moved from account`,
-})
-const app = defineApp({ name: 'bank', entities: [account], commands: [transfer, balance] })
+/** Version 2 stores its balance in cents, so a sum over both shapes would not be 0. */
+function release(version: 1 | 2) {
+  const unit = version === 1 ? 1 : 100
+  const account = defineEntity('account', {
+    state: () => ({ balance: 0 }),
+    ...(version === 2 && { version, upgrade: ({ balance }: any) => ({ balance: balance * 100 }) }),
+    index: ({ balance }) => ({ balance: balance / unit }),
+    on: { add: ({ state }, amount: number) => void (state.balance += amount * unit) },
+  })
+  const transfer = defineCommand({
+    name: 'transfer',
+    summary: 'Move money between two accounts.',
+    role: 'user',
+    parameters: { from: param.text('an account'), to: param.text('another account') },
+    run: ({ from, to }, { node }) =>
+      node.transact([node.entity(account, from), node.entity(account, to)], async (one, other) => {
+        await one.ask('add', -5)
+        await other.ask('add', 5)
+      }),
+  })
+  const balance = defineRead({
+    name: 'balance',
+    role: 'user',
+    run: async (_, { sql, query }) => [
+      ...(await sql`select coalesce(sum(balance), 0) as sum, sum(abs(balance)) as moved from account`),
+      { sum: (await query(account, { sum: 'balance' })).sum },
+    ],
+  })
+  return defineApp({ name: 'bank', entities: [account], commands: [transfer, balance] })
+}
 
 async function sumsOf(from: number, seeds: number): Promise<{ sum: number }[]> {
   const sums: { sum: number }[] = []
-  await simulateApp(app, {
+  await simulateApp(release(1), {
+    newer: release(2),
     from,
     seeds,
     async workload({ as, random, sleep }) {
@@ -46,7 +59,7 @@ async function sumsOf(from: number, seeds: number): Promise<{ sum: number }[]> {
 test('every sum is whole, and a seed repeats', async () => {
   const seeds = Number(process.env['TEST_RUNS'] ?? 1)
   const sums = await sumsOf(1, seeds)
-  expect(sums.length).toBeGreaterThan(20 * seeds)
+  expect(sums.length).toBeGreaterThan(40 * seeds)
   expect(sums.filter(({ sum }) => sum !== 0)).toEqual([])
   expect(await sumsOf(1, seeds)).toEqual(sums)
 })

@@ -1,10 +1,11 @@
 // SQL in reads and in the console, with the real engine in its process.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { defineEntity, startService } from 'troupe'
+import { defineEntity, startNode, startService } from 'troupe'
 import { connect } from 'troupe/client'
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { TypeCopy } from '../../../../node/features/sql/type-copy.ts'
 import { app, calendar, customer } from './clinic.ts'
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-sql-'))
@@ -51,6 +52,16 @@ test('a read joins, searches and sorts, and its watch follows the writes', async
   await book('c1', 2.25)
   await expect.poll(() => watch.state.value).toEqual([{ name: 'Äbi', total: 3.75 }])
   watch.close()
+})
+
+test('a node loads the types with columns when it starts', async () => {
+  using loaded = vi.spyOn(TypeCopy.prototype, 'load')
+  using data = mkdtempDisposableSync(join(tmpdir(), 'troupe-sql-'))
+  await using _ = await startNode({ apps: [app], threads: 0, data: data.path })
+  await expect
+    .poll(() => loaded.mock.settledResults.map(({ type }) => type))
+    .toEqual(['fulfilled', 'fulfilled'])
+  expect(loaded.mock.contexts.map((copy: any) => copy.definition.name)).toEqual(['customer', 'calendar'])
 })
 
 test('values keep their kinds, and a deleted entity has no row', async () => {

@@ -5,7 +5,7 @@ import { outOfContext } from '../../../../runtime/context.ts'
 import { Lock } from '../../../../runtime/durable/transaction/lock.ts'
 import { EngineClient } from '../../../../node/features/sql/engine/engine-client.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { account, app } from './clinic.ts'
+import { account, app, customer } from './clinic.ts'
 
 const load = [new URL('clinic.ts', import.meta.url).pathname]
 const sums = Number(process.env['TEST_RUNS'] ?? 40)
@@ -153,6 +153,34 @@ test('an erased entity leaves the copy of another node', async () => {
   await cluster.advance(100)
   expect(closed).toHaveBeenCalledOnce()
   expect(await cluster.through(b.apps.call('balance', {}))).toEqual([{ sum: 5 }])
+})
+
+test('after a failover, a copy reads only the entities that differ', async () => {
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const [a] = (await cluster.startAll(['a', 'b', 'c'], { load })).map(({ node }): any => node)
+  await cluster.through(cluster.appsStarted())
+  await a.apps.describe('statement')
+  const ask = (key: number, name: string, payload?: unknown) =>
+    cluster.through(a.entity(customer, `c${key}`).ask(name, payload, { retry: true }))
+  const names = async (): Promise<unknown> =>
+    (await cluster.through<any>(a.apps.call('statement', { parts: ['select _key, name from customer'] })))
+      .map((row) => `${row._key} ${row.name}`)
+      .toSorted()
+  const model = new Map(Array.from({ length: 30 }, (_, key) => [key, 'old']))
+  for (const [key, name] of model) await ask(key, 'set', { name })
+  await names()
+  for (const key of [1, 2, 3]) await ask(key, 'set', { name: model.set(key, 'before').get(key) })
+  for (const key of [4, 5, 6]) await ask(key, 'close').then(() => model.delete(key))
+  cluster.kill('c')
+  for (const key of [7, 8, 9, 30]) await ask(key, 'set', { name: model.set(key, 'after').get(key) })
+  const { walk } = await a.queries.changeSources()
+  using page = vi.spyOn(walk, 'page')
+  await cluster.advance(15_000)
+  expect(await names()).toEqual(Array.from(model, ([key, name]) => `c${key} ${name}`).toSorted())
+  const reads = page.mock.calls.map(([request]: any) => request).filter(({ onlyHeads }) => !onlyHeads)
+  // A takeover gives new heads to the lost node's third of the entities.
+  expect(reads.filter(({ paths }) => paths === undefined)).toEqual([])
+  expect(new Set(reads.flatMap(({ paths }) => paths)).size).toBeLessThan(22)
 })
 
 test('a seed repeats exactly', async () => {
