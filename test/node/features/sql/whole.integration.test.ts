@@ -163,8 +163,12 @@ test('after a failover, a copy reads only the entities that differ', async () =>
   const ask = (key: number, name: string, payload?: unknown) =>
     cluster.through(a.entity(customer, `c${key}`).ask(name, payload, { retry: true }))
   const names = async (): Promise<unknown> =>
-    (await cluster.through<any>(a.apps.call('statement', { parts: ['select _key, name from customer'] })))
-      .map((row) => `${row._key} ${row.name}`)
+    (
+      await cluster.through<any>(
+        a.apps.call('statement', { parts: ['select _key as key, name from customer'] }),
+      )
+    )
+      .map((row) => `${row.key} ${row.name}`)
       .toSorted()
   const model = new Map(Array.from({ length: 30 }, (_, key) => [key, 'old']))
   for (const [key, name] of model) await ask(key, 'set', { name })
