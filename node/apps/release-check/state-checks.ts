@@ -3,11 +3,11 @@ import { thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { comparedFields, indexFieldsOf, rowFields } from '../../../runtime/durable/state/index-fields.ts'
-import { isRecord } from '../../../runtime/durable/state/state-fields.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { decodeFields, indexFieldsMax, withoutFields } from '../../features/queries/index.ts'
+import { isPlainObject } from '../../../runtime/predicates.ts'
 import { tablesOf } from '../../../runtime/sql-tables.ts'
 import { cellsOf } from '../../features/sql/rows.ts'
 import type { Viewer } from '../../../runtime/actor.ts'
@@ -47,8 +47,8 @@ export function* shapeProblems(
   { state, conversion, removed, addedFields, lacksFields }: Replay,
   initial: unknown,
 ): Generator<Problem> {
-  if (!isRecord(initial)) return
-  if (!isRecord(state)) {
+  if (!isPlainObject(initial)) return
+  if (!isPlainObject(state)) {
     if (conversion === 'upgraded' && state === undefined)
       yield { level: 'failure', claim: 'have no state, because upgrade returns nothing' }
     return
@@ -82,7 +82,7 @@ function* differences(
   if (stored === null || stored === undefined || initial === null || initial === undefined) return
   if (typeOf(stored) !== typeOf(initial))
     yield warning(`have a value of type ${typeOf(stored)} in "${path}", where state() has ${typeOf(initial)}`)
-  if (!isRecord(stored) || !isRecord(initial)) return
+  if (!isPlainObject(stored) || !isPlainObject(initial)) return
   const mayBeRenamed = Object.keys(stored).some((field) => !Object.hasOwn(initial, field))
   for (const [field, value] of Object.entries(initial)) {
     const claim = `lack the nested field "${path}.${field}", which only an upgrade can add`

@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { appliedTo, commitOf, journalSource } from '../../../runtime/durable/state/replay.ts'
-import { isRecord } from '../../../runtime/durable/state/state-fields.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { patchedState } from '../../../runtime/durable/state/patches/apply.ts'
+import { isPlainObject } from '../../../runtime/predicates.ts'
 import type { Commit, JournalEvent } from '../../../runtime/contracts/commit.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { StoredActor } from '../../../runtime/durable/state/replay.ts'
@@ -50,7 +50,7 @@ export async function initialStateProblem(
   const [first] = await journal.read(entity.id, 1, 1)
   const { state } = first?.kind === 'commit' ? commitOf(codec, first) : {}
   const [began, initial] = [state?.data, entity.fresh()]
-  if (state?.version === version || !isRecord(began) || !isRecord(initial)) return undefined
+  if (state?.version === version || !isPlainObject(began) || !isPlainObject(initial)) return undefined
   const field = Object.keys(initial).find(
     (one) => Object.hasOwn(began, one) && !isDeepStrictEqual(began[one], initial[one]),
   )
@@ -64,7 +64,7 @@ export async function initialStateProblem(
 /** A field that the upgrade sets to undefined, as when it reads a misspelled one. */
 function lostField(entity: StoredActor, { data, version }: NonNullable<Commit['state']>): string | undefined {
   const [upgraded, initial] = [entity.definition.spec.upgrade?.(copyData(data), version), entity.fresh()]
-  if (!isRecord(data) || !isRecord(upgraded) || !isRecord(initial)) return undefined
+  if (!isPlainObject(data) || !isPlainObject(upgraded) || !isPlainObject(initial)) return undefined
   return Object.keys(initial).find(
     (field) =>
       Object.hasOwn(upgraded, field) &&
@@ -87,7 +87,7 @@ function outdatedField(
     fieldsIn(entity.definition.spec.upgrade?.(copyData(state), version))
   const afterEvents = (state: unknown): Record<string, unknown> =>
     fieldsIn(events.reduce((next, event) => appliedTo(next, entity, 0, copyData(event)), copyData(state)))
-  if (!isRecord(data)) return undefined
+  if (!isPlainObject(data)) return undefined
   try {
     // A field that reads the clock differs between the first and the last of these too.
     const [early, late, repeated] = [upgraded(data), upgraded(afterEvents(data)), upgraded(data)]
@@ -107,5 +107,5 @@ function outdatedField(
 }
 
 function fieldsIn(state: unknown): Record<string, unknown> {
-  return isRecord(state) ? state : {}
+  return isPlainObject(state) ? state : {}
 }

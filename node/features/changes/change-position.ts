@@ -5,8 +5,8 @@
 // and the anchor whether the journal still has every record that the reader has seen.
 import { hash } from 'node:crypto'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { isRecord } from '../../../runtime/durable/state/state-fields.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { isPlainObject } from '../../../runtime/predicates.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { withoutFormatting } from './code-text.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -95,7 +95,7 @@ export async function stateSignature(definition: ActorDefinition, clock: Clock):
 function defaultsOf({ spec }: ActorDefinition): Map<string, string> {
   try {
     const state: unknown = spec.state?.('key')
-    const fields = Object.entries(isRecord(state) ? state : { state })
+    const fields = Object.entries(isPlainObject(state) ? state : { state })
     return new Map(fields.map(([field, value]) => [field, payloadDigest(value)]))
   } catch {
     // The factory accepts only keys of a certain form.

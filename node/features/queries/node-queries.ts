@@ -219,8 +219,8 @@ export class NodeQueries {
       ownShards: (type) => allShards.filter((shard) => servesShard(deps.cluster(), type, shard)),
       dropCachedResults: (type) => this.#backend.dropCached(type),
       newResultCache: () => new ResultCache(),
-      inform: (message) => host.events.emit('log', { path: host.name }, { level: 'info', message }),
-      warn: (message) => host.events.emit('log', { path: host.name }, { level: 'warn', message }),
+      inform: (message) => host.events.log('info', { path: host.name }, message),
+      warn: (message) => host.events.log('warn', { path: host.name }, message),
     })
   }
 

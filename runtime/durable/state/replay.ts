@@ -1,11 +1,12 @@
 // Rebuilds an actor's state from its records. Recovery, indexes, watches, history and rollback all use this.
+import { isPlainObject } from '../../predicates.ts'
 import { revertedEvent } from '../system-messages.ts'
 import { recordsOf } from './records-of.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { escapeText } from '../../faults/escape.ts'
-import { addNewFields, gainsFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
+import { addNewFields, gainsFields, pickFields, fieldsOf, initialState } from './state-fields.ts'
 import { payloadForReader } from './shared-objects.ts'
 import { copyData } from './copy-data.ts'
 import { patchedState } from './patches/apply.ts'
@@ -282,7 +283,7 @@ export class Replay {
       const fresh = this.#takeFresh()
       let { data } = written
       if (written.version !== this.#actor.definition.version) data = copyData(data)
-      else if (isRecord(data) && fieldsOf(fresh).some((field) => !Object.hasOwn(data as object, field)))
+      else if (isPlainObject(data) && fieldsOf(fresh).some((field) => !Object.hasOwn(data as object, field)))
         data = { ...data }
       this.#restoreSaved({ ...written, data }, fresh, seq)
       this.lacksFields = false
@@ -339,7 +340,7 @@ export class Replay {
     this.lacksFields = hasNewFields && (this.lacksFields || !isReplayed)
     // The release that added a field may have had a bug in an event function, which a mere read must not make permanent.
     if (!isReplayed) this.#unconverted = []
-    if (isRecord(this.state) && isRecord(replayed))
+    if (isPlainObject(this.state) && isPlainObject(replayed))
       this.state = { ...this.state, ...(pickFields(replayed, this.#unconverted) as object) }
     // After a rollback, no event function keeps the newer release's fields current, so a snapshot must not store them.
     if (isReplayed && conversion !== 'upgraded') this.state = pickFields(this.state, fieldsOf(replayed))
@@ -390,7 +391,7 @@ function checkedUpgrade(
   if (state instanceof Promise) throw new TypeError('upgrade must not be async')
   // Events can still replace what an upgrade has made of their initial state.
   if (!keepsState) return state
-  if (state === undefined && isRecord(old)) throw new TypeError('upgrade has returned nothing')
+  if (state === undefined && isPlainObject(old)) throw new TypeError('upgrade has returned nothing')
   const lost = shared.find((path) => isLost(path, state, fresh))?.join('.')
   if (lost !== undefined)
     throw new TypeError(
@@ -418,7 +419,7 @@ function sharedPaths(old: unknown, fresh: unknown): string[][] {
 /** An upgrade may replace an object by a value of another kind, and may return `undefined` where `state()` has it. */
 function isLost([field = '', ...rest]: readonly string[], state: unknown, fresh: unknown): boolean {
   const [value, initial] = [memberOf(state, field), memberOf(fresh, field)]
-  if (rest.length > 0) return isRecord(value) && isLost(rest, value, initial)
+  if (rest.length > 0) return isPlainObject(value) && isLost(rest, value, initial)
   return value === undefined && (initial !== undefined || !fieldsOf(state).includes(field))
 }
 
@@ -427,7 +428,7 @@ function memberOf(state: unknown, field: string): unknown {
 }
 
 function fieldWithNaN(state: unknown): string | undefined {
-  return isRecord(state) ? Object.keys(state).find((field) => Number.isNaN(state[field])) : undefined
+  return isPlainObject(state) ? Object.keys(state).find((field) => Number.isNaN(state[field])) : undefined
 }
 
 /** Applies one event. @throws {Fault} `event-unknown` `event-failed` */

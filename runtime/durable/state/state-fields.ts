@@ -1,6 +1,7 @@
 // Adds the fields that a state factory has gained since a state was stored.
 import { isRef } from '../../messaging/ref.ts'
 import { setOwn } from '../../own-property.ts'
+import { isPlainObject } from '../../predicates.ts'
 
 /** The top-level fields of a state that is a plain object; otherwise none. */
 export function fieldsOf(state: unknown): string[] {
@@ -45,7 +46,7 @@ export function addNewFields(state: unknown, initial: unknown, removed: readonly
 
 /** A state with only these of its fields, if it is a plain object. */
 export function pickFields(state: unknown, fields: readonly string[]): unknown {
-  if (!isRecord(state)) return state
+  if (!isPlainObject(state)) return state
   const kept = new Set(fields)
   return Object.fromEntries(Object.entries(state).filter(([field]) => kept.has(field)))
 }
@@ -55,7 +56,7 @@ export function pickFields(state: unknown, fields: readonly string[]): unknown {
  * Fields are added at any depth, and one that has another type, or is a ref, comes from the factory.
  */
 export function initialState(stored: unknown, current: unknown): unknown {
-  if ((isRecord(stored) && isRecord(current)) || (isDictionary(stored) && isDictionary(current))) {
+  if ((isPlainObject(stored) && isPlainObject(current)) || (isDictionary(stored) && isDictionary(current))) {
     for (const [field, value] of Object.entries(current))
       setOwn(stored, field, Object.hasOwn(stored, field) ? initialState(stored[field], value) : value)
     return stored
@@ -67,13 +68,9 @@ export function initialState(stored: unknown, current: unknown): unknown {
     : current
 }
 
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
-}
-
 /** A row of a database driver, for example, may have no prototype. */
 function hasFields(value: unknown): value is Record<string, unknown> {
-  return isRecord(value) || isDictionary(value)
+  return isPlainObject(value) || isDictionary(value)
 }
 
 function isDictionary(value: unknown): value is Record<string, unknown> {

@@ -2,12 +2,12 @@
 import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
 import { comparedFields, indexFieldsOf, rowFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { currentState } from '../../../../runtime/durable/state/replay.ts'
-import { isRecord } from '../../../../runtime/durable/state/state-fields.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
+import { isPlainObject } from '../../../../runtime/predicates.ts'
 import { tablesOf } from '../../../../runtime/sql-tables.ts'
 import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { encodeFields, indexFieldsMax } from '../../../features/queries/index.ts'
@@ -50,7 +50,7 @@ export class ImportLines {
   #parse(text: string): ImportLine | undefined {
     const definition = this.#definition
     const given: unknown = JSON.parse(text)
-    if (!isRecord(given)) throw new TypeError('it is not an object')
+    if (!isPlainObject(given)) throw new TypeError('it is not an object')
     if (/^(reset|position)$/.test(Object.keys(given).join())) return undefined
     const { key, version = definition.version, state, ...others } = given
     const [other] = Object.keys(others)
@@ -63,7 +63,7 @@ export class ImportLines {
     const entity = storedEntity(definition, path)
     const written = fromExactJson(state, (to) => refAt(this.#host, to))
     const data = currentState(entity, { version, data: written })
-    if (isRecord(entity.fresh()) && !isRecord(data)) throw new TypeError('"state" is not an object')
+    if (isPlainObject(entity.fresh()) && !isPlainObject(data)) throw new TypeError('"state" is not an object')
     const body = new Uint8Array(
       this.#codec.encode({ state: { version: definition.version, data } }, 'store its state'),
     )

@@ -2,9 +2,9 @@
 // `{ keys }`, and `{ where: { FIELD: { in } }, groupBy: FIELD }` with strings. Anything unusual is left to the planner.
 import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
+import { isPlainObject } from '../../../../runtime/predicates.ts'
 import { queryBytesMax } from '../indexes/index-reader.ts'
 import { queryValuesMax } from '../plan/query-plan.ts'
-import { isPlainObject } from '../plan/query-text.ts'
 import type { IndexFields, QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { ShardSet } from '../plan/shard-set.ts'
 import type { Row, RowMemory } from './row-memory.ts'

@@ -1,6 +1,7 @@
 // Names a query without planning it, and copies its result, so that a repeated query costs little more than that copy.
 import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
 import { toBase64 } from '../../../../runtime/bytes/text-encodings.ts'
+import { isPlainObject } from '../../../../runtime/predicates.ts'
 import type { QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { QueryPlan } from './query-plan.ts'
 
@@ -30,10 +31,6 @@ function isExactInJson(value: unknown, depthLeft: number): boolean {
       : [undefined]
   for (const member of members) if (!isExactInJson(member, depthLeft - 1)) return false
   return true
-}
-
-export function isPlainObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 }
 
 /** The key of a query's result, from its `queryText`. */

@@ -1,5 +1,6 @@
 // The copy of the entities in DuckDB, in memory only. It runs in a child process, or in a thread for a simulation.
 import { DuckDBInstance } from '@duckdb/node-api'
+import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
 import { EngineError } from './protocol.ts'
 import { checkStatement, clockWords } from './statement-check.ts'
 import { appendCell, boundValue, resultValue, sqlTypes } from './values.ts'
@@ -38,8 +39,8 @@ export class DuckDbEngine {
   readonly #onStuck: () => void
   readonly #tables = new Map<string, Table>()
   readonly #reads = new Set<Promise<unknown>>()
-  /** Settles when the last request has had its turn. A statement's turn ends once it has its snapshot. */
-  #turn: Promise<unknown> = Promise.resolve()
+  /** A statement's turn ends once it has its snapshot. */
+  readonly #turns = new Mutex()
 
   private constructor(
     instance: DuckDBInstance,
@@ -86,8 +87,7 @@ export class DuckDbEngine {
   }
 
   async respond({ id, method, input }: EngineRequest): Promise<EngineResponse> {
-    const started = this.#turn.then(() => this.#start(method, input as never))
-    this.#turn = started.catch(() => undefined)
+    const started = this.#turns.run(() => this.#start(method, input as never))
     try {
       return { id, answer: await (await started).answer }
     } catch (error) {
