@@ -4,13 +4,9 @@ import { parseArgs } from 'node:util'
 export const usage = `npm run sim -- [--seeds N] [--from N]     runs N seeds (default 100), from the first one (default 1)
 npm run sim -- --replay SEED [--only N,…] runs one seed, with only these faults, and writes its history
 
-  --busy           all clients use the same few actors, three times as often: provokes routing races
+  --workload NAME  what the clients do, instead of random requests to many actors
   --sick           adds slow syncs and links, repeated pauses and saturation, and checks that the other nodes stay fast
   --margin         second faults during recoveries and disks that return old; checks copies and votes
-  --machines       power cuts that tear writes, replaced machines, and growing and shrinking with a second fault
-  --reads          queries and gets from every node, with one mirror or two, which must be exact
-  --transactions   transactions mixed with plain asks, which must be strictly serializable
-  --database       the nodes share a database, which becomes unavailable and loses its last commits
   --no-shrink      does not minimize the faults of a failing seed
   --cores N        how many seeds run at once; default: as many as there are cores
   --first          runs seeds sequentially and stops at the first failure
@@ -18,7 +14,17 @@ npm run sim -- --replay SEED [--only N,…] runs one seed, with only these fault
   --folder FOLDER  where histories are written; default: the system's temporary folder
   --json           one JSON object a line
 
+Workloads:
+  busy             all clients use the same few actors, three times as often: provokes routing races
+  reads            queries and gets from every node, with one mirror or two, which must be exact
+  transactions     transactions mixed with plain asks, which must be strictly serializable
+  machines         power cuts that tear writes, replaced machines, and growing and shrinking with a second fault
+  database         the nodes share a database, which becomes unavailable and loses its last commits
+
 Exit codes: 0 nothing was wrong, 1 a seed failed, 2 the arguments are wrong.`
+
+const workloads = ['busy', 'reads', 'transactions', 'machines', 'database'] as const
+type Workload = (typeof workloads)[number]
 
 export interface SimRequest {
   readonly from: number
@@ -28,15 +34,9 @@ export interface SimRequest {
   readonly only: readonly number[] | undefined
   /** Seeds to run in parallel; undefined for one per core. */
   readonly cores: number | undefined
-  /** Whether all clients use the same few actors. */
-  readonly isBusy: boolean
-  /** Whether the nodes share a database. */
-  readonly isDatabase: boolean
-  readonly hasTransactions?: boolean
+  readonly workload: Workload | undefined
   readonly hasSickNodes?: boolean
   readonly checksMargin?: boolean
-  readonly changesMachines?: boolean
-  readonly hasReads?: boolean
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
   readonly isFirst: boolean
@@ -59,13 +59,9 @@ export function readArguments(args: readonly string[]): Arguments {
   const options = {
     ...numbers,
     folder: text,
-    busy: flag,
-    database: flag,
-    transactions: flag,
+    workload: text,
     sick: flag,
     margin: flag,
-    machines: flag,
-    reads: flag,
     twice: flag,
     first: flag,
     json: flag,
@@ -76,6 +72,8 @@ export function readArguments(args: readonly string[]): Arguments {
     const { values } = parseArgs({ args: [...args], options })
     if (values.help) return { type: 'help' }
     const { replay, only, folder, cores } = values
+    const workload = workloads.find((name) => name === values.workload)
+    if (workload !== values.workload) throw new Error(`The workload must be one of ${workloads.join(', ')}`)
     return {
       type: 'run',
       from: wholeNumber(replay ?? values.from ?? '1'),
@@ -83,16 +81,12 @@ export function readArguments(args: readonly string[]): Arguments {
       isReplay: replay !== undefined,
       only: only?.split(',').filter(Boolean).map(wholeNumber),
       cores: cores === undefined ? undefined : Math.max(1, wholeNumber(cores)),
-      isBusy: values.busy,
-      isDatabase: values.database,
-      ...(values.transactions && { hasTransactions: true }),
+      workload,
       ...(values.sick && { hasSickNodes: true }),
       ...(values.margin && { checksMargin: true }),
-      ...(values.machines && { changesMachines: true }),
-      ...(values.reads && { hasReads: true }),
       isTwice: values.twice,
       isFirst: values.first,
-      shrinks: !values['no-shrink'] && !values.database && !values.machines,
+      shrinks: !values['no-shrink'] && workload !== 'database' && workload !== 'machines',
       isJson: values.json,
       folder,
     }

@@ -6,16 +6,7 @@ import type { SimRequest } from './arguments.ts'
 
 type ReportOptions = Pick<
   SimRequest,
-  | 'seeds'
-  | 'isJson'
-  | 'isReplay'
-  | 'isBusy'
-  | 'isDatabase'
-  | 'hasTransactions'
-  | 'hasSickNodes'
-  | 'checksMargin'
-  | 'changesMachines'
-  | 'hasReads'
+  'seeds' | 'isJson' | 'isReplay' | 'workload' | 'hasSickNodes' | 'checksMargin'
 >
 
 /** Violations printed per seed. */
@@ -101,18 +92,10 @@ export class Report {
 
   get #kind(): string {
     return (
-      this.#workload +
+      (this.#options.workload === undefined ? '' : `--workload ${this.#options.workload} `) +
       (this.#options.hasSickNodes === true ? '--sick ' : '') +
       (this.#options.checksMargin === true ? '--margin ' : '')
     )
-  }
-
-  get #workload(): string {
-    if (this.#options.isDatabase) return '--database '
-    if (this.#options.changesMachines === true) return '--machines '
-    if (this.#options.hasReads === true) return '--reads '
-    if (this.#options.hasTransactions === true) return '--transactions '
-    return this.#options.isBusy ? '--busy ' : ''
   }
 
   #countInconclusive(checker: string, why: string): void {

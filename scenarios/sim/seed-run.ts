@@ -22,18 +22,7 @@ const usualFolder = join(tmpdir(), 'troupe-sim')
 export interface SeedOptions extends Partial<
   Pick<
     SimRequest,
-    | 'only'
-    | 'isBusy'
-    | 'isDatabase'
-    | 'hasTransactions'
-    | 'hasSickNodes'
-    | 'checksMargin'
-    | 'changesMachines'
-    | 'hasReads'
-    | 'isTwice'
-    | 'isFirst'
-    | 'isReplay'
-    | 'folder'
+    'only' | 'workload' | 'hasSickNodes' | 'checksMargin' | 'isTwice' | 'isFirst' | 'isReplay' | 'folder'
   >
 > {
   /** Plan overrides. */
@@ -68,15 +57,11 @@ export async function minimalFaults(
   return numbersOf(plan, (await shrinkRun(outcome, (fewer) => run(fewer, options))).plan)
 }
 
-function planOf(seed: number, options: SeedOptions): Plan {
-  return faultsOf(seed, options)
-}
-
-function faultsOf(
+function planOf(
   seed: number,
-  { wishes: overrides, only, hasSickNodes, checksMargin, hasReads }: SeedOptions,
+  { wishes: overrides, only, hasSickNodes, checksMargin, workload }: SeedOptions,
 ): Plan {
-  if (hasReads === true) return selectFaults(planForReads(seed, overrides), only)
+  if (workload === 'reads') return selectFaults(planForReads(seed, overrides), only)
   if (checksMargin === true) return selectFaults(withSecondFaults(generatePlan(seed, overrides)), only)
   const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
   return selectFaults(hasSickNodes === true ? withSickNodes(plan) : withPowerCut(plan), only)
@@ -100,17 +85,14 @@ async function run(plan: Plan, options: SeedOptions): Promise<Outcome> {
   }
 }
 
-function runWorkload(
-  plan: Plan,
-  { isBusy, isDatabase, hasTransactions, changesMachines, hasReads }: SeedOptions,
-): Promise<Outcome> {
-  if (isDatabase === true) return runDatabaseSimulation(plan)
-  if (changesMachines === true) return runMachinesSimulation(plan)
-  if (hasReads === true) return runSimulation(plan, new ReadWorkload(plan))
-  if (hasTransactions === true) return runSimulation(plan, new TransactionWorkload())
+function runWorkload(plan: Plan, { workload }: SeedOptions): Promise<Outcome> {
+  if (workload === 'database') return runDatabaseSimulation(plan)
+  if (workload === 'machines') return runMachinesSimulation(plan)
+  if (workload === 'reads') return runSimulation(plan, new ReadWorkload(plan))
+  if (workload === 'transactions') return runSimulation(plan, new TransactionWorkload())
   // Only one seed in four has slow stops, because races need the quick handoffs of the others.
   const hasSlowStops = Number(plan.seed) % 4 === 3
-  const profile = isBusy === true ? busyProfile : { ...defaultProfile, hasSlowStops }
+  const profile = workload === 'busy' ? busyProfile : { ...defaultProfile, hasSlowStops }
   return runSimulation(plan, new RandomWorkload(profile))
 }
 

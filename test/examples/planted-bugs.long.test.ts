@@ -27,7 +27,7 @@ test.each(appMutants)('$name', ({ seenAs, also, ...mutant }) => {
 
 test(earlyUnlock.name, () => {
   onTestFinished(plant(folder, earlyUnlock))
-  expect(run('scenarios/sim/run.ts', '--transactions', '--seeds', '50', '--first', '--no-shrink')).toContain(
-    'not strictly serializable',
-  )
+  expect(
+    run('scenarios/sim/run.ts', '--workload', 'transactions', '--seeds', '50', '--first', '--no-shrink'),
+  ).toContain('not strictly serializable')
 })

@@ -1,4 +1,4 @@
-// Bugs in the reads from a node's own copy that need a rare order of events. The simulator's `--reads` has the others.
+// Bugs in the reads from a node's own copy that need a rare order of events. The simulator's `--workload reads` has the others.
 import type { Mutant } from './mutant.ts'
 
 const copies = 'test/node/features/queries/replica-reads/replica-reads.integration.test.ts'

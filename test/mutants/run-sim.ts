@@ -25,8 +25,8 @@ Exit codes: 0 all were caught, 1 one was not, or a seed fails without any.`
 
 function modeOf(mutant: Mutant): string[] | undefined {
   if (marginMutants.includes(mutant)) return ['--margin']
-  if (readMutants.includes(mutant)) return ['--reads']
-  return machineMutants.includes(mutant) ? ['--machines'] : undefined
+  if (readMutants.includes(mutant)) return ['--workload', 'reads']
+  return machineMutants.includes(mutant) ? ['--workload', 'machines'] : undefined
 }
 
 /** @returns undefined if no seed fails. A crash or a timeout is no catch, because no check has seen the bug. */

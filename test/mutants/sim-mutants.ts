@@ -238,7 +238,7 @@ export const marginMutants: readonly Mutant[] = [
   },
 ].map((mutant) => Object.assign(mutant, { tests: [] }))
 
-/** These need the simulator's `--machines`. */
+/** These need the simulator's `--workload machines`. */
 export const machineMutants: readonly Mutant[] = [
   {
     name: 'a torn write costs a node its copies',
@@ -260,7 +260,7 @@ export const machineMutants: readonly Mutant[] = [
   },
 ].map((mutant) => Object.assign(mutant, { tests: [] }))
 
-/** These need the simulator's `--reads`. */
+/** These need the simulator's `--workload reads`. */
 export const readMutants: readonly Mutant[] = [
   {
     name: 'a mirror shows a record that is not committed',

@@ -7,7 +7,7 @@ afterEach(() => void vi.restoreAllMocks())
 async function flawsOf(seeds: number, isTwice = false) {
   const flaws = []
   for (let seed = 1; seed <= seeds; seed++)
-    flaws.push(...(await runSeed(seed, { isDatabase: true, isTwice, isFirst: true })).flaws)
+    flaws.push(...(await runSeed(seed, { workload: 'database', isTwice, isFirst: true })).flaws)
   return flaws
 }
 

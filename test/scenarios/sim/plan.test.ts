@@ -36,8 +36,8 @@ test('needs one run to find that a failure requires no fault', async () => {
 })
 
 test('rejects non-numeric and unknown arguments', () => {
-  expect(readArguments(['--busy', '--replay', '9133', '--only', '2,5'])).toMatchObject({
-    isBusy: true,
+  expect(readArguments(['--workload', 'busy', '--replay', '9133', '--only', '2,5'])).toMatchObject({
+    workload: 'busy',
     from: 9133,
     seeds: 1,
     only: [2, 5],
@@ -45,6 +45,7 @@ test('rejects non-numeric and unknown arguments', () => {
   })
   expect(readArguments(['--seeds', 'many'])).toMatchObject({ type: 'wrong' })
   expect(readArguments(['--cores', '-1'])).toMatchObject({ type: 'wrong' })
+  expect(readArguments(['--workload', 'bussy'])).toMatchObject({ type: 'wrong' })
   expect(readArguments(['--sedes', '3'])).toMatchObject({ type: 'wrong' })
   expect(readArguments(['-h'])).toEqual({ type: 'help' })
 })
