@@ -75,12 +75,12 @@ export function sections(): Section[] {
 }
 
 export function pageIndex(): string {
-  const [first, ...others] = sections()
+  const [first, ...others] = sections() as [Section, ...Section[]]
   const lookUpStart = others.findIndex(({ title }) => title === 'Reference')
   return [
-    `## ${first!.title}`,
+    `## ${first.title}`,
     'Read these twelve pages in order. They are enough to build an app with logins and reports, deploy it on one server, and back it up.',
-    first!.pages.map((page, index) => `${index + 1}. ${linkTo(page)}`).join('\n'),
+    first.pages.map((page, index) => `${index + 1}. ${linkTo(page)}`).join('\n'),
     '## For later',
     'Read one of these when your app needs it.',
     ...others.slice(0, lookUpStart).map(listOf),
