@@ -1,12 +1,13 @@
 // Lets a simulation see what actors do, while it replays a failed seed. Without an observer, each place costs one check.
-import type { AskOptions, TellOptions } from './actor.ts'
-import type { Body } from './durable/transaction/coordinator.ts'
+import type { AskOptions, Self, TellOptions } from './actor.ts'
 import type { TaskOptions } from './handler-api.ts'
-import type { LocalRef } from './messaging/ref.ts'
-import type { TimerMessage, TimerSchedule } from './scheduling/actor-timer.ts'
-import type { ActorSelf } from './self.ts'
 
-export interface ObservedTimer extends TimerMessage, TimerSchedule {
+export interface ObservedTimer {
+  readonly key: string
+  readonly name: string
+  readonly payload: unknown
+  readonly delayMs: number
+  readonly periodMs?: number | undefined
   readonly isDurable: boolean
   readonly catchesUp: boolean
   readonly hasOwnKey: boolean
@@ -21,25 +22,25 @@ export type TaskBody = (signal: AbortSignal) => unknown
 
 /** It must not change the run, so it sets no timer and draws no random value. Each method runs within the caller's call. */
 export interface Observer {
-  told(to: LocalRef, name: string, payload: unknown, options: TellOptions | undefined): void
-  asked(to: LocalRef, name: string, payload: unknown, call: ObservedAsk): void
-  timerStarted(self: ActorSelf, timer: ObservedTimer): void
-  cancelled(self: ActorSelf, key: string): void
-  stashed(self: ActorSelf): void
-  usedTransient(self: ActorSelf, value: unknown, isAssigned: boolean): void
+  told(to: string, name: string, payload: unknown, options: TellOptions | undefined): void
+  asked(to: string, name: string, payload: unknown, call: ObservedAsk): void
+  timerStarted(self: Self, timer: ObservedTimer): void
+  cancelled(self: Self, key: string): void
+  stashed(self: Self): void
+  usedTransient(self: Self, value: unknown, isAssigned: boolean): void
   /** Calls `start` with a function that runs `run`, and returns its result, the task's key. */
-  task(self: ActorSelf, run: TaskBody, options: TaskOptions, start: (run: TaskBody) => string): string
+  task(self: Self, run: TaskBody, options: TaskOptions, start: (run: TaskBody) => string): string
   /** @returns the function to run in place of `body` */
-  transaction(body: Body): Body
+  transaction<E extends { readonly path: string }>(body: (...entities: E[]) => unknown): typeof body
   /** Present in the replay that finds the line of each assignment. */
   readonly tracer: StateTracer | undefined
 }
 
 /** Hands the handlers proxies of their state. */
 export interface StateTracer {
-  proxied(self: ActorSelf, state: unknown): unknown
-  replaced(self: ActorSelf): void
-  persisting<T>(self: ActorSelf, persist: () => T): T
+  proxied(self: Self, state: unknown): unknown
+  replaced(self: Self): void
+  persisting<T>(self: Self, persist: () => T): T
   /** Replaces the proxies in a value by their objects, in place. */
   unwrapped<T>(value: T): T
 }

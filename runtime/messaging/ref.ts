@@ -128,7 +128,7 @@ export class LocalRef implements Ref {
       deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
     else if (this.#receivesCopies) this.#tellWithOptions(name, payload, cause, undefined)
     else this.#tellSlowPath(name, payload, cause?.to, undefined)
-    observer?.told(this, name, payload, options)
+    observer?.told(this.path, name, payload, options)
   }
 
   /**
@@ -162,7 +162,7 @@ export class LocalRef implements Ref {
 
   ask(name: string, payload?: unknown, options?: AskOptions): Promise<never> {
     const reply = this.#ask(name, untraced(payload), options)
-    observation.observer?.asked(this, name, payload, { options, reply })
+    observation.observer?.asked(this.path, name, payload, { options, reply })
     return reply
   }
 

@@ -80,11 +80,13 @@ export class SeriesFooter {
 
 /** Whether a row fills the same cells as a record, and has an id or a date of the same form, which no label has. */
 function isLike(row: TextRow, record: TextRow): boolean {
-  const formOf = (cell: string | null = null): string =>
-    (cell ?? '').replaceAll(/\d+/g, '0').replaceAll(/\p{L}+/gu, 'a')
   const isKey = (cell: string | null, column: number): boolean =>
     /\d/.test(cell ?? '') && amountOf(cell) === undefined && formOf(cell) === formOf(record[column])
   return record.every((cell, column) => !isFilled(cell) || isFilled(row[column])) && row.some(isKey)
+}
+
+function formOf(cell: string | null = null): string {
+  return (cell ?? '').replaceAll(/\d+/g, '0').replaceAll(/\p{L}+/gu, 'a')
 }
 
 /** An export may round each row to cents, and its total separately. */

@@ -385,7 +385,7 @@ function checkedUpgrade(
   fresh: unknown,
 ): unknown {
   // The upgrade may change the old state in place.
-  const shared = sharedPaths(old, fresh)
+  const shared = [...sharedPaths(old, fresh)]
   const hadNaN = fieldWithNaN(old) !== undefined
   const state = spec.upgrade?.(old, version)
   if (state instanceof Promise) throw new TypeError('upgrade must not be async')
@@ -406,14 +406,13 @@ function checkedUpgrade(
 }
 
 /** The fields that both values have, at any depth, each before its own fields. */
-function sharedPaths(old: unknown, fresh: unknown): string[][] {
+function* sharedPaths(old: unknown, fresh: unknown, above: readonly string[] = []): Generator<string[]> {
   const had = new Set(fieldsOf(old))
-  return fieldsOf(fresh)
-    .filter((field) => had.has(field) && memberOf(old, field) !== undefined)
-    .flatMap((field) => [
-      [field],
-      ...sharedPaths(memberOf(old, field), memberOf(fresh, field)).map((path) => [field, ...path]),
-    ])
+  for (const field of fieldsOf(fresh)) {
+    if (!had.has(field) || memberOf(old, field) === undefined) continue
+    yield [...above, field]
+    yield* sharedPaths(memberOf(old, field), memberOf(fresh, field), [...above, field])
+  }
 }
 
 /** An upgrade may replace an object by a value of another kind, and may return `undefined` where `state()` has it. */

@@ -10,7 +10,7 @@ import { fieldPath } from './fields.ts'
 import { messageKey } from './recording.ts'
 import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { StateTracer } from '../../../../runtime/observer.ts'
-import type { ActorSelf } from '../../../../runtime/self.ts'
+import type { Self } from '../../../../runtime/actor.ts'
 import type { Callable } from '../../determinism-guard.ts'
 import type { Handled, Recording } from './recording.ts'
 
@@ -33,7 +33,7 @@ interface Trace {
 }
 
 export class AssignmentTracer implements StateTracer, Disposable {
-  readonly #current: (self: ActorSelf) => Handled | undefined
+  readonly #current: (self: Self) => Handled | undefined
   readonly #undo = new DisposableStack()
   readonly #traces = new Map<Handled, Trace>()
   readonly #targets = new WeakMap<object, object>()
@@ -41,23 +41,23 @@ export class AssignmentTracer implements StateTracer, Disposable {
   #persist: { readonly trace: Trace; readonly site: CallSite } | undefined = undefined
 
   /** @param current the message whose handler is running */
-  constructor(current: (self: ActorSelf) => Handled | undefined) {
+  constructor(current: (self: Self) => Handled | undefined) {
     this.#current = current
     const clone = structuredClone
     const cloneUnwrapped: typeof clone = (value, options) => clone(this.unwrapped(value), options)
     this.#undo.defer(replaceMember(globalThis, 'structuredClone', cloneUnwrapped))
   }
 
-  proxied(self: ActorSelf, state: unknown): unknown {
+  proxied(self: Self, state: unknown): unknown {
     const trace = this.#traceOf(self)
     return trace === undefined ? state : this.#proxyOf(state, '', trace)
   }
 
-  replaced(self: ActorSelf): void {
+  replaced(self: Self): void {
     this.#note(this.#traceOf(self), '')
   }
 
-  persisting<T>(self: ActorSelf, persist: () => T): T {
+  persisting<T>(self: Self, persist: () => T): T {
     const trace = this.#traceOf(self)
     // An event function that returns a new state assigns nothing. Its changes must not hide those of earlier events.
     if (trace?.writes.size === 0) this.#note(trace, '')
@@ -116,7 +116,7 @@ export class AssignmentTracer implements StateTracer, Disposable {
     if (!Object.is(raw, value)) put(raw)
   }
 
-  #traceOf(self: ActorSelf): Trace | undefined {
+  #traceOf(self: Self): Trace | undefined {
     const handled = this.#current(self)
     if (handled?.outcome !== 'running' || handled.actor === 'built-in') return undefined
     const trace = this.#traces.get(handled) ?? { writes: new Map(), proxies: new WeakMap() }
@@ -152,7 +152,7 @@ export class AssignmentTracer implements StateTracer, Disposable {
           return this.#proxyOf(member, fieldOf(target, key), trace)
         return (...args: unknown[]): unknown => {
           if (itemMovers.has(key)) this.#note(trace, pathOf())
-          return Reflect.apply(member as Callable, target, this.unwrapped(args) as unknown[])
+          return Reflect.apply(member as Callable, target, this.unwrapped(args))
         }
       },
       set: (target, key, value) => {
@@ -175,7 +175,7 @@ export class AssignmentTracer implements StateTracer, Disposable {
       if (typeof member !== 'function' || name === 'constructor') return member
       const fieldOf = (key: unknown): string => fieldPath(pathOf(), target, inspect(key))
       return (...given: unknown[]): unknown => {
-        const args = this.unwrapped(given) as unknown[]
+        const args = this.unwrapped(given)
         const isMap = target instanceof Map
         if (['set', 'add', 'delete', 'clear'].includes(String(name)))
           this.#note(trace, isMap && name !== 'clear' ? fieldOf(args[0]) : pathOf())

@@ -33,14 +33,13 @@ import {
 } from './recording.ts'
 import { StepRecorder } from './step-recorder.ts'
 import { VolatileRecorder } from './volatile-recorder.ts'
-import type { Body } from '../../../../runtime/durable/transaction/coordinator.ts'
 import type { History } from '../../../../node/features/workflows/history.ts'
 import type { Metadata } from '../../../../runtime/messaging/call-message.ts'
 import type { App } from '../../../../node/apps/app.ts'
-import type { AskOptions } from '../../../../runtime/actor.ts'
+import type { AskOptions, Self } from '../../../../runtime/actor.ts'
 import type { LocalRef } from '../../../../runtime/messaging/ref.ts'
 import type { Observer } from '../../../../runtime/observer.ts'
-import type { ActorSelf } from '../../../../runtime/self.ts'
+
 import type { ActorDefinition, Handler } from '../../../../runtime/definition.ts'
 import type { Envelope } from '../../../../runtime/messaging/envelope.ts'
 import type { Node } from '../../../../node/node.ts'
@@ -214,7 +213,7 @@ export class MessageRecorder implements Disposable {
   }
 
   /** @param self finds the message also on a node that is still starting */
-  #current(self?: ActorSelf): Handled | undefined {
+  #current(self?: Self): Handled | undefined {
     const cell = (self?.ref as LocalRef | undefined)?.runningCell
     const envelope = this.#runningMessage() ?? (cell && currentMessage(cell))
     return envelope && this.#byEnvelope.get(envelope)
@@ -269,9 +268,9 @@ export class MessageRecorder implements Disposable {
     const volatile = this.#volatile
     return {
       told: (to, name, payload, options) =>
-        this.#send(options?.reliable === true ? 'reliable' : 'tell', messageOf(to.path, name, payload)),
+        this.#send(options?.reliable === true ? 'reliable' : 'tell', messageOf(to, name, payload)),
       asked: (to, name, payload, { options, reply }) =>
-        this.#send('ask', messageOf(to.path, String(name), payload), { key: options?.idempotencyKey }, reply),
+        this.#send('ask', messageOf(to, name, payload), { key: options?.idempotencyKey }, reply),
       timerStarted: (self, { key, name, payload, delayMs: ms, periodMs, isDurable, catchesUp, hasOwnKey }) =>
         this.#send(periodMs === undefined ? 'after' : 'every', messageOf(self.path, name, payload), {
           key,
@@ -286,13 +285,13 @@ export class MessageRecorder implements Disposable {
     }
   }
 
-  #observedBody(body: Body): Body {
+  #observedBody<E extends { readonly path: string }>(body: (...entities: E[]) => unknown): typeof body {
     const asCaller = AsyncResource.bind((message: Message, own: Partial<Sent>) =>
       this.#send('ask', message, own),
     )
     return (...entities) => {
       const transaction = { hasThrown: false }
-      const observed = (entity: Parameters<Body>[number]): typeof entity =>
+      const observed = (entity: E): E =>
         observing(entity, (_, [name, payload], reply) => {
           asCaller(messageOf(entity.path, String(name), payload), { transaction })
           return reply
@@ -388,7 +387,7 @@ const pending = Symbol('pending')
 /** A promise that has settled wins a race against a later entry. */
 async function noteOutcome(one: Sent, reply: Promise<unknown>): Promise<void> {
   try {
-    const value = await Promise.race([reply, pending])
+    const value = await Promise.race([reply, Promise.resolve(pending)])
     one.isAnswered = value !== pending
     if (value instanceof Response && value.status >= 400 && one.kind === 'call')
       one.failure = `status ${value.status}`

@@ -4,13 +4,13 @@ import { changesOf, digestOf, fieldsOf } from './fields.ts'
 import { messageOf } from './recording.ts'
 import type { TaskOptions } from '../../../../runtime/handler-api.ts'
 import type { TaskBody } from '../../../../runtime/observer.ts'
-import type { ActorSelf } from '../../../../runtime/self.ts'
+import type { Self } from '../../../../runtime/actor.ts'
 import type { Fields } from './fields.ts'
 import type { Handled, Message, Sent } from './recording.ts'
 
 export interface Recorder {
   /** The message whose handler is running. */
-  current(self: ActorSelf): Handled | undefined
+  current(self: Self): Handled | undefined
   send(kind: Sent['kind'], message: Message, own: Partial<Sent>): Sent
 }
 
@@ -40,7 +40,7 @@ export class VolatileRecorder {
     this.#transients.delete(handled)
   }
 
-  task(self: ActorSelf, run: TaskBody, { context }: TaskOptions, start: (run: TaskBody) => string): string {
+  task(self: Self, run: TaskBody, { context }: TaskOptions, start: (run: TaskBody) => string): string {
     if (typeof run !== 'function' || this.#recorder.current(self)?.actor === 'built-in') return start(run)
     const key = start((signal) => {
       const end = (): void => void (sent.isAnswered = !signal.aborted)
@@ -59,14 +59,14 @@ export class VolatileRecorder {
     return key
   }
 
-  stashed(self: ActorSelf): void {
+  stashed(self: Self): void {
     const handled = this.#recorder.current(self)
     if (handled === undefined || handled.actor === 'built-in') return
     const { to, name, text, payload, digest } = handled
     this.#recorder.send('stash', { to, name, text, payload, digest }, { incarnation: self })
   }
 
-  usedTransient(self: ActorSelf, value: unknown, isAssigned: boolean): void {
+  usedTransient(self: Self, value: unknown, isAssigned: boolean): void {
     const handled = this.#recorder.current(self)
     if (handled?.outcome !== 'running') return
     const used = this.#transients.get(handled)
