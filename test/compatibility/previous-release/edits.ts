@@ -19,6 +19,16 @@ function addSchemas(file: string, type: string, schemas: string): Edit {
   }
 }
 
+function listAgents(agents: string, before: string): Edit {
+  const options = `${before}await using node = await startNode({\n  compatibility: '0.8',\n  apps: ['gateway'`
+  return {
+    row: 'A service with `data`, `store` or `cluster`, or a node with `data` and `apps`, that uses a durable entity type, workflow, queue or agent which no app lists and no loaded module exports',
+    file: 'docs/apps/agents/agents.md',
+    find: options,
+    replace: `${options}, (await import('troupe')).defineApp({ name: 'help', entities: [${agents}] })`,
+  }
+}
+
 export const edits: readonly Edit[] = [
   {
     row: 'A `presence` rule with `query: true` and no `allows`, in a room with `connected`',
@@ -67,6 +77,8 @@ export const edits: readonly Edit[] = [
     replace: '], temporary: true, threads: 0',
   })),
 
+  listAgents('support', '})\n'),
+  listAgents('researcher, assistant', "'Use slate.',\n)\n"),
   addSchemas('docs/build/access.md', 'team', 'invite: z.string()'),
   addSchemas('docs/build/live.md', 'list', 'add: z.string()'),
   addSchemas('docs/build/rooms.md', 'chat', 'say: z.string()'),
