@@ -8,7 +8,7 @@ import type { Self } from 'troupe'
 import type { Change, GovernanceSettings } from './changes.ts'
 import type { ProposalStatus, ProposalSummary } from './voting/types.ts'
 
-/** The most open proposals of one proposer. */
+/** The most open proposals of one proposer. Further ones are refused. */
 const openProposalsMax = 100
 /** Finished proposals that are listed. Older ones can still be read by ID. */
 const listedProposalsMax = 1_000

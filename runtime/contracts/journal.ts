@@ -1,9 +1,9 @@
 // Interface for durable storage of actor records; implemented in node/journal.
 import type { Fault } from '../fault.ts'
 
-/** Maximum record body size, in bytes. */
+/** Maximum record body size, in bytes. A record or a snapshot is one atomic write. */
 export const recordBytesMax = 16_777_216
-/** Maximum tags per record. */
+/** Maximum tags per record. Each is an index entry. */
 export const recordTagsMax = 16
 /** Maximum records per `read` or `feed`. */
 export const recordsAtOnceMax = 10_000

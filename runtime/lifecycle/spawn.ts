@@ -31,9 +31,9 @@ import type { LocalRef } from '../messaging/ref.ts'
 import type { SpawnOptions } from '../actor.ts'
 import type { RespawnOptions } from '../supervision.ts'
 
-/** Maximum actors per runtime. */
+/** Maximum actors per runtime. That many idle actors take about 4 GB. */
 export const actorsMax = 10_000_000
-/** Maximum depth of a supervision tree. */
+/** Maximum depth of a supervision tree. Stopping is recursive. */
 export const treeDepthMax = 256
 
 /** Sharing the empty array saves 32 bytes per actor. */

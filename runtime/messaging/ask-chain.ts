@@ -5,7 +5,7 @@ import { isControl } from './call-message.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from './envelope.ts'
 
-/** Maximum length of an ask chain; a longer one fails with `ask-cycle`. */
+/** Maximum length of an ask chain; a longer one fails with `ask-cycle`. Each ask walks its chain. */
 export const askChainMax = 100
 
 /**

@@ -7,7 +7,7 @@ import { deadLetterFault, deliver } from './router.ts'
 import type { Cell, WaitingOffer } from '../cell.ts'
 import type { TimerEntry } from '../scheduling/timer-queue.ts'
 
-/** Pending offers per actor. */
+/** Pending offers per actor. Without a limit, they would bypass the mailbox's bound. */
 export const offersMax = 10_000
 
 /** Settles once: sent, rejected, or timed out unsent. */

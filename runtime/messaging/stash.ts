@@ -5,7 +5,7 @@ import { toQueued } from './envelope.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from './envelope.ts'
 
-/** Stashed messages per actor. */
+/** Stashed messages per actor. Without a limit, they would bypass the mailbox's bound. */
 export const stashMax = 10_000
 
 /**

@@ -4,7 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { bytesKinds, firstBytesTag, Tagged } from './tagged.ts'
 import type { Bytes, BytesKind } from './tagged.ts'
 
-/** Bytes that one payload may take in the body of a frame. */
+/** Bytes that one payload may take in the body of a frame. It is encoded in one piece. */
 export const payloadBytesMax = 67_108_864
 /** Bytes of one payload's attachments together. */
 export const attachedBytesMax = 268_435_456

@@ -6,7 +6,10 @@ import { copyHistory, historyEvents } from './history.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { History, HistoryEvents, WorkflowSelf } from './history.ts'
 
-/** Serialized size of a workflow's input or result, a step's result or a signal. */
+/**
+ * Serialized size of a workflow's input or result, a step's result or a signal. A step whose result is larger, or
+ * cannot be serialized, pauses the run.
+ */
 export const workflowValueBytesMax = 1_048_576
 /** A commit is written early at these sizes, well below the journal's limits. */
 const batchEvents = 1_000

@@ -22,7 +22,10 @@ import type { Handled } from '../delivery-state.ts'
 import type { Mark, Tries } from './delivery-receipt.ts'
 import type { DurableContext, HandledMark, ReliableInbox, Staged } from '../durable-context.ts'
 
-/** Reliable senders of an actor that is not durable. A durable one archives the older ones, and has no limit. */
+/**
+ * Reliable senders of an actor that is not durable. Further ones are refused, because forgetting one could cause
+ * duplicates. A durable actor archives the older ones, and has no limit.
+ */
 export const sendersMax = 100_000
 /** Messages per acknowledgement batch: a quarter of the send window. */
 const acksTogetherMax = 16

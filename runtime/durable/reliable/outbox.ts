@@ -13,7 +13,7 @@ import type { Cell } from '../../cell.ts'
 import type { Commit, ReliableMessage } from '../../contracts/commit.ts'
 import type { DurableContext, ReliableOutbox, Staged } from '../durable-context.ts'
 
-/** Unacknowledged reliable messages per actor. */
+/** Unacknowledged reliable messages per actor. They are part of every snapshot. */
 export const outboxLettersMax = 10_000
 /** Uncommitted acknowledgements that trigger a dedicated record. */
 const arrivalsMax = 1_000
