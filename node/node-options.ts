@@ -40,7 +40,11 @@ export interface NodeOptions {
   readonly holdWork?: boolean
   /** Has no effect. */
   readonly compatibility?: '0.7' | '0.8'
-  /** How long the replaced states of entities without events are kept, for `revert` and their history. Default: not kept. */
+  /**
+   * How long the replaced states of entities without events are kept, for `revert` and their history. Default: not
+   * kept. Expired states are deleted once an hour, without activating their entities. If you remove the option, an
+   * entity on disk keeps its past states until it changes again.
+   */
   readonly historyKeepMs?: number
   /** Time every handler for `admin.latencies()`, at two clock reads per message. Default false; true in a service. */
   readonly latencies?: boolean

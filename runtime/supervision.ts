@@ -43,7 +43,10 @@ export interface SupervisionSpec {
   readonly periodMs: number
   /** One budget for all children (`shared`, the default, after OTP), or one for `each`. */
   readonly budget: 'shared' | 'each'
-  /** Whether it stops when significant children end: `never` (default), `any-significant` or `all-significant`. */
+  /**
+   * Whether it stops when significant children end: `never` (default), `any-significant` or `all-significant`. Only a
+   * child that terminates on its own, without restarting, counts.
+   */
   readonly autoShutdown: AutoShutdown
   /** Up to 1,000 rules that choose what to do about a failure. The first match decides. */
   readonly directives: readonly DirectiveRule[]
@@ -53,7 +56,10 @@ export interface SupervisionSpec {
 export interface ChildSpec {
   /** `transient` (default), `permanent` (the default of a listed child) or `temporary`. */
   readonly restart: RestartType
-  /** Whether it counts for `autoShutdown`; default false. */
+  /**
+   * Whether it counts for `autoShutdown`; default false. A significant child cannot be permanent, and cannot be used
+   * with `autoShutdown: 'never'`.
+   */
   readonly significant: boolean
   /** Time allowed for a graceful stop before a kill; Infinity disables the timeout. Default 5,000. */
   readonly shutdownMs: number

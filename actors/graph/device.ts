@@ -37,9 +37,15 @@ export interface DeviceOptions extends SyncOptions {
   readonly embedder?: Embedder | undefined
   /** `on-demand` fetches an attachment only when it is opened. Default `all`. */
   readonly attachments?: 'all' | 'on-demand' | undefined
-  /** Glob patterns of the paths that the linked folder neither reads nor writes. */
+  /**
+   * Glob patterns of the paths that the linked folder neither reads nor writes. As in git, a pattern without a leading
+   * or inner slash matches at any depth; there is no `!`. What was synced before stays in the graph.
+   */
   readonly ignore?: readonly string[] | undefined
-  /** The properties that hold the time of a save. In a merge, the later value wins. Default `updated` and `modified`. */
+  /**
+   * The properties that hold the time of a save. In a merge, the later value wins. Default `updated` and `modified`.
+   * ISO dates and whole numbers are compared; for any other notation, the file that was saved later wins.
+   */
   readonly stamps?: readonly string[] | undefined
   /** Has no effect. */
   readonly compatibility?: '0.7' | '0.8' | undefined

@@ -121,7 +121,11 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   /** Runs before the node drains. */
   stop?(app: AppContext<C, NoInfer<S>>): unknown
   readonly commands?: readonly AppCommand[]
-  /** Adds routes to an encapsulated Fastify instance. */
+  /**
+   * Adds routes to an encapsulated Fastify instance. A route requires `admin` unless its options say otherwise, as in
+   * `{ config: { role: 'view' } }`. A `public` route may check credentials of its own, and `rateLimit: false` exempts
+   * it from the rate limit. `request.caller` identifies the caller. Raw routes are not in the OpenAPI document.
+   */
   routes?(http: FastifyInstance, app: AppContext<C, NoInfer<S>>): unknown
   /** WebSocket endpoints by URL path. A segment such as `:key` matches any text. */
   readonly sockets?: Readonly<Record<string, AppSocket<C, NoInfer<S>> | EntitySocket<C, NoInfer<S>>>>
@@ -136,7 +140,11 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly pages?: readonly AppPage[]
   /** A built front end, served at `/`. The inspector is then at `/inspector/`. */
   readonly web?: AppWeb
-  /** Receives every audit event of this node. */
+  /**
+   * Receives every audit event of this node. There is one for each high-risk command, each operator's message and each
+   * refusal of a known caller. Events contain plain arguments, but no secrets, JSON values or files. The hook runs
+   * after the action and is not awaited, so a crash can lose the last events.
+   */
   audit?(event: AuditEvent, app: AppContext<C, NoInfer<S>>): unknown
   /** Awaited before a high-risk command runs on this node. If it throws, the command is refused. */
   auditIntent?(event: AuditIntent, app: AppContext<C, NoInfer<S>>): unknown
@@ -152,7 +160,10 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   pathOf?(name: string, app: AppContext<C, NoInfer<S>>): string | undefined | Promise<string | undefined>
   /** Carries out the command `move` for a root that the app places itself. Returns false for others; throws to refuse. */
   move?(move: AppMove, app: AppContext<C, NoInfer<S>>): boolean | Promise<boolean>
-  /** Supplies the node's authentication, replacing that of an earlier app. */
+  /**
+   * Supplies the node's authentication, replacing that of an earlier app. `authenticate` returns `{ id, roles, kind }`
+   * or undefined. `authorize` has the final say for every caller who is logged in, except the administrator token.
+   */
   auth?(app: AppContext<C, NoInfer<S>>): AuthProvider | Promise<AuthProvider>
 }
 

@@ -37,7 +37,12 @@ export interface ConnectOptions {
   readonly token?: string | TokenCallback | undefined
   /** How long a request waits for a connection, in milliseconds; default 10,000. */
   readonly connectTimeoutMs?: number
-  /** With several URLs, whether an entity's messages go to the one whose node owns it; default true. */
+  /**
+   * With several URLs, whether an entity's messages go to the one whose node owns it; default true. Everything else
+   * uses the main connection, which `status` and `url` describe. So do messages whose owner is not among the URLs, has
+   * not answered for three seconds, or does not recognize the caller. To keep the order, an entity stays on its socket
+   * until its last message has a reply: one that is only told stays where its first message went.
+   */
   readonly sendsToOwner?: boolean
   /** @internal */
   readonly platform?: Platform

@@ -1,6 +1,9 @@
 // The token that a client sends: a fixed one, a callback's, or that of a login.
 
-/** Called for each connection, and with `isRefused` when the server no longer accepts the last token. */
+/**
+ * Called for each connection, and with `isRefused` when the server no longer accepts the last token. Return a fresh
+ * token then. Watches and feeds continue, and the refused request is sent once more.
+ */
 export type TokenCallback = (reason: {
   readonly isRefused: boolean
 }) => string | undefined | Promise<string | undefined>

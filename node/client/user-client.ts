@@ -69,7 +69,11 @@ const codec = 'exact'
 const travelMs = 5_000
 const readMs = 30_000
 
-/** Acts as one user over `fetch`, as in a server action or a serverless function. @throws {Fault} `url-invalid` `request-invalid` */
+/**
+ * Acts as one user over `fetch`, as in a server action or a serverless function. A request fails with
+ * `connection-lost` five seconds after an ask's timeout, and after 35 s for a read. Limit a `call` with `signal`.
+ * @throws {Fault} `url-invalid` `request-invalid`
+ */
 export function fetchClient<A extends AppTypes = never>(
   url: string,
   { token, cookie }: FetchClientOptions = {},

@@ -390,8 +390,9 @@ export function defineAgent<C = undefined, const N extends string = string, Body
 }
 
 /**
- * Makes a tool that gives a task to another agent. The child gets the parent's context, caller and remaining budget.
- * It stops with the parent, and its approvals are decided on the parent. List both agents in the app's `entities`.
+ * Makes a tool that gives a task to another agent. The child gets the parent's context, caller and remaining budget. It
+ * stops with the parent, and its approvals are decided on the parent. List both agents in the app's `entities`. The
+ * child's cost is added to the parent's when it returns or is cancelled.
  */
 export function agentTool<C>(agent: Agent<C>, description: string): Tool<C> {
   const tool: ChildTool = {

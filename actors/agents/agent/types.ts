@@ -34,7 +34,13 @@ export interface Tool<C = unknown> {
   run(input: Record<string, unknown>, context: ToolContext<C>): unknown
 }
 
-/** What the AI SDK's `tool()` returns. */
+/**
+ * What the AI SDK's `tool()` returns. `execute` gets an empty list of `messages`, and the model gets only the last
+ * value of a generator. A tool without `execute`, which would run in the browser or at the provider, fails the task
+ * before the first model call. If the tool has `toModelOutput`, the model gets only what that function returns, also in
+ * later turns, summaries and `recall`. Pages get the tool's own result. If the function throws, the error is logged,
+ * and the model learns only that the call succeeded. A file that the function names by URL is not downloaded.
+ */
 export interface SdkTool {
   readonly description?: unknown
   readonly inputSchema: object
@@ -56,7 +62,11 @@ export interface AgentFilePart {
   readonly base64: string
 }
 
-/** `tools` lists the server's tools that the agent may call, and `needsApproval` those that a person must approve. */
+/**
+ * `tools` lists the server's tools that the agent may call, and `needsApproval` those that a person must approve. A
+ * thread's agents of one type share an MCP session, which is renewed if the server ends it. From an MCP tool, the model
+ * gets text, resources, links, images and PDFs, and a note for other content.
+ */
 export type McpServer = {
   readonly tools: readonly string[]
   readonly needsApproval?: readonly string[]
@@ -112,9 +122,15 @@ export interface AgentSpec<C = unknown, Body = unknown, Fields = unknown> extend
     step: { readonly stepNumber: number; readonly body: Body | undefined },
     context: ToolContext<C>,
   ): AgentStepSettings | undefined | Promise<AgentStepSettings | undefined>
-  /** Stores the model's reasoning, and shows it to every watcher. Default false. */
+  /**
+   * Stores the model's reasoning, and shows it to every watcher. Default false. OpenAI sends it only if the agent also
+   * sets `reasoningEffort`.
+   */
   readonly showsReasoning?: boolean
-  /** Adds the tool `recall`, which searches the turns and notes that have left the context. Default false. */
+  /**
+   * Adds the tool `recall`, which searches the turns and notes that have left the context. Default false. Customers do
+   * not see that tool's results.
+   */
   readonly recalls?: boolean
   /**
    * Returns the app's own query fields, from the conversation's first message. Declaring it makes the index fit for
@@ -143,9 +159,16 @@ export interface AgentSpec<C = unknown, Body = unknown, Fields = unknown> extend
   readonly outputTokensMax?: number
   /** The tools' context for a turn, from the entity's key and the id of the client that sent it. */
   context?(turn: { readonly key: string; readonly caller: string | undefined }): C
-  /** Characters of earlier turns that the model sees. Default 400,000. */
+  /**
+   * Characters of earlier turns that the model sees. Default 400,000. The context is shorter if the model or
+   * `spendUsdMax` requires that, or if the turns take over 2.4 million characters to store, which many long tool
+   * results can cause.
+   */
   readonly contextLengthMax?: number
-  /** Returns the summary that replaces the previous one and these messages. Default: excerpts. */
+  /**
+   * Returns the summary that replaces the previous one and these messages. Default: excerpts. It can call a model with
+   * `chat`.
+   */
   compact?(
     old: { readonly summary: string; readonly messages: readonly ChatMessage[] },
     context: ToolContext<C>,

@@ -167,6 +167,12 @@ export const deviceCommands: readonly AppCommand[] = [
   defineCommand({
     name: 'graph passphrase',
     summary: 'Set or change the passphrase that protects this device.',
+    details:
+      'With --replace-key, the device gets a new master key and a new identity, which takes the rank of the old ' +
+      'one; the old one is removed on all devices. That needs all paired devices online, and changes nothing ' +
+      'otherwise. Contacts, group chats and the clients of a relay know the old identity, so if there are any ' +
+      'it refuses until you add --leave-chats. A cluster cannot replace its key: export the graph and import it ' +
+      'into a new one.',
     role: 'admin',
     parameters: {
       ...passphraseParameters('the new passphrase'),

@@ -39,7 +39,13 @@ const vertexTable: Table = { key: vertexType, columns: new Set() }
 export interface ImportOptions extends TableDeclarations {
   /** Of the files without a byte order mark. Default UTF-8. */
   readonly encoding?: string | undefined
-  /** Makes each row of edges a node between its ends, so that rows with the same ends and type are all kept. */
+  /**
+   * Makes each row of edges a node between its ends, so that rows with the same ends and type are all kept. The node's
+   * ID is the row's `id`, the file's name and a hash of its path, as in `17@january-5d41402abc`, so each file's rows
+   * are kept. Without an `id` column, the row is known by its values, so a corrected row or a new column adds a node,
+   * and the report names the earlier nodes that match no row. A moved or copied file is another table. Its rows that
+   * equal those of a file that is gone are reported as bad rows, so that they are not counted twice.
+   */
   readonly edgesAsNodes?: boolean | undefined
   /** Receives the numbers of files and rows. The total may grow. */
   readonly progress?: (done: number, all: number) => void

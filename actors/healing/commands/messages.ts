@@ -36,6 +36,12 @@ export const messageCommands: readonly AppCommand[] = [
   defineCommand({
     name: 'healing replay',
     summary: 'Send a message that was set aside again, and remove it once its handler has succeeded.',
+    details:
+      'The replay runs after the messages that were behind it, without the original sender or metadata, and ' +
+      'repeats any outside calls that the handler made before it hung. It fails with replay-unsafe if the ' +
+      'message may already have taken effect: its handler had persisted or saved, it was an ask that the caller ' +
+      'may have retried, or an earlier replay failed or timed out. Then check the actor, and discard the ' +
+      'message or add --force.',
     role: 'operate',
     parameters: {
       ...parameters,

@@ -74,6 +74,10 @@ export interface TaskSpec {
   readonly after?: readonly string[]
   readonly read?: Endpoint
   readonly sql?: string
+  /**
+   * The script gets numbers that it would round as strings, with a warning, so compute with `BigInt(row.n)`. The task
+   * fails if `+` adds in some rows of a column and joins digits in others.
+   */
   readonly javascript?: string
   readonly python?: string
   readonly redact?: RedactSpec
@@ -88,8 +92,11 @@ export interface TaskSpec {
   readonly perRun?: boolean
   /** A sink may replace its target's rows with none, or a source may have none. */
   readonly allowEmpty?: boolean
+  /** Overrides the pipeline's `retry`. */
   readonly retry?: RetrySpec
+  /** Overrides the pipeline's `timeoutMs`. */
   readonly timeoutMs?: number
+  /** For the task's SQL, which spills to disk beyond it; default 512. */
   readonly memoryMiB?: number
 }
 
@@ -104,6 +111,10 @@ export interface Pipeline {
   readonly description?: string
   /** For the dates of its SQL, the times in its exports, and its schedule. Default UTC. */
   readonly timeZone?: string
+  /**
+   * After downtime, `catchUp` is `once` to run the latest missed time, `each` to run all, or `skip` to run none. The
+   * next run's warnings list skipped times.
+   */
   readonly schedule?: {
     readonly cron: string
     readonly timeZone?: string
@@ -113,8 +124,11 @@ export interface Pipeline {
   readonly params?: Params
   /** For runs without a server. A server uses the project's connections of the same names. */
   readonly connections?: Readonly<Record<string, Endpoint>>
+  /** Tasks at once; default 4. The runs of one pipeline never overlap. */
   readonly parallelism?: number
+  /** Default `{ attemptsMax: 3, delayMs: 1000, factor: 2 }`. Errors in SQL and failed checks are not retried. */
   readonly retry?: RetrySpec
+  /** For each attempt of a task; default one hour. */
   readonly timeoutMs?: number
   readonly tasks: Readonly<Record<string, TaskSpec>>
 }

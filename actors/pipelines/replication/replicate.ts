@@ -40,7 +40,10 @@ export interface ReplicateOptions {
   /** Tables, or columns as `TABLE.COLUMN`. The target remembers them until they are named in `include`. */
   readonly exclude?: readonly string[] | undefined
   readonly include?: readonly string[] | undefined
-  /** An existing publication, which selects the tables. Their owner's rights are then not needed. */
+  /**
+   * An existing publication, which selects the tables. Their owner's rights are then not needed. It must have all their
+   * rows, key columns and operations, and `publish_via_partition_root` for partitions.
+   */
   readonly publication?: string | undefined
   /** Tables to copy again. */
   readonly resync?: readonly string[] | undefined

@@ -27,7 +27,9 @@ const running = new WeakSet<object>()
 
 export interface CronJob<P = unknown> extends CronSchedule {
   readonly payload?: P
-  /** After downtime: run `once` for all missed times (default), run `each`, or `skip` them. */
+  /**
+   * After downtime: run `once` for all missed times (default), run `each`, or `skip` those that are over a minute late.
+   */
   readonly catchUp?: CatchUp
 }
 

@@ -91,8 +91,9 @@ export interface StepOptions<T = unknown> extends Partial<QueuedAs> {
   readonly timeoutMs?: number
   /**
    * Selects the errors which mean that the step had no effect, such as a payment library's "card declined". They count
-   * like a thrown `Fault`, and the workflow gets them as `step-failed`. If this function throws, the outcome stays unknown.
-   * It must return `true`, and not a promise.
+   * like a thrown `Fault`, and the workflow gets them as `step-failed`. If this function throws, the outcome stays
+   * unknown. It must return `true`, and not a promise. The `cause` of `step-failed` has the error's `name`, `message`
+   * and `code`.
    */
   isRefusal?(error: unknown): boolean
   /** Undoes the completed step if the workflow later fails or is cancelled. */

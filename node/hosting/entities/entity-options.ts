@@ -21,7 +21,8 @@ export interface EntityOptions {
   readonly residentMax?: number
   /**
    * Idle time before passivation, in milliseconds; 100 to 2,147,483,647. Without it, that time is 60,000, and a durable
-   * entity that was used only once passivates as soon as 2,048 newer ones are active in its thread.
+   * entity that has no resources and was used only in its first second passivates as soon as 2,048 newer ones are
+   * active in its thread.
    */
   readonly idleMs?: number
   /**

@@ -42,9 +42,15 @@ export interface AppSimulation<A extends App = App> {
 export interface SimulateAppOptions<A extends App = App, S = undefined> {
   /** Runs before the faults, for each seed. What it returns is the `state` of the other two. */
   setup?(simulation: AppSimulation<A> & { readonly node: Node }): S | Promise<S>
-  /** Runs during the faults, and for at most five minutes after them. */
+  /**
+   * Runs during the faults, and must end within five virtual minutes after them. Time passed with `skip` does not
+   * count.
+   */
   workload(simulation: AppSimulation<A> & { readonly state: S }): unknown
-  /** Runs once the cluster has recovered and the workflows have come to rest. Throw to fail. */
+  /**
+   * Runs once the cluster has recovered, no step is running and the services' own delays of up to a minute have passed.
+   * Throw to fail.
+   */
   check?(simulation: AppSimulation<A> & { readonly node: Node; readonly state: S }): unknown
   /** Default 10. */
   readonly seeds?: number
@@ -52,14 +58,23 @@ export interface SimulateAppOptions<A extends App = App, S = undefined> {
   readonly from?: number
   /** The numbers of the faults to inject, from a failure's report. Default: all. */
   readonly only?: readonly number[]
-  /** The next version, to which nodes are upgraded one at a time. */
+  /**
+   * The next version, to which nodes are upgraded one at a time. In `check`, `node.entity` accepts a definition of
+   * either version.
+   */
   readonly newer?: App
   /**
    * True adds a fault: a handler of an entity or a step throws for a while, and is then fixed. A second release of the
-   * app is instead rolled out to all nodes and back. Default false.
+   * app is instead rolled out to all nodes and back. Default false. With a release, each odd seed replaces the nodes
+   * one by one while the workload runs. No node fails in those seeds, but clients still lose connections, so the
+   * workload must repeat a failed query. A release cannot be combined with `newer`.
    */
   readonly badRelease?: boolean | App
-  /** Entity types or paths that may end with stuck work, paused by a bug, in a crash loop or, for a type, unindexed. Default: none. */
+  /**
+   * Entity types or paths that may end with stuck work, paused by a bug, in a crash loop or, for a type, unindexed.
+   * Default: none. For such an entity, `skip` neither waits nor stops at its other timers, so those timers may fire
+   * late.
+   */
   readonly allowStuck?: readonly string[]
   /** The app's configuration. */
   readonly config?: unknown

@@ -64,7 +64,10 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   details:
     'Named and unnamed roots move with their state; the per-node actors of apps stay and are not counted. Entities move with their shards. For a node that is away, it ends the wait for its return. ' +
     'Roots that cannot move keep running and are reported, and the exit code is 1. An interrupt skips the remaining moves. ' +
-    'The drain lasts until --undo, also through a restart of the node. --undo makes the node accept roots again but does not move any back.',
+    'The drain lasts until --undo, also through a restart of the node. --undo makes the node accept roots again but does not move any back. ' +
+    'The drain also lasts through a lost lease. A restarted node starts its apps and per-node actors, and ' +
+    'takes no other work. --undo also works while the node is away. A new machine under the same name starts ' +
+    'undrained, and so does a restarted node on PostgreSQL, which has new keys.',
   risk: 'high',
   role: 'operate',
   parameters: {

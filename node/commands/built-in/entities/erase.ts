@@ -65,7 +65,10 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
   name: 'erase',
   summary: "Remove an actor's records, and those of its descendants, from every node or from the store.",
   details:
-    'Kills the actor, and removes its events, snapshots, timers, idempotency keys and replicas. This cannot be undone. A node that is away erases its copy when it returns. A continuous backup repeats the erasure in every restore. Other backups, exports and projections are not changed.',
+    'Kills the actor, and removes its events, snapshots, timers, idempotency keys and replicas. This cannot be undone. A node that is away erases its copy when it returns. A continuous backup repeats the erasure in every restore. Other backups, exports and projections are not changed. ' +
+    'On PostgreSQL and without a cluster, an erasure is complete when the command returns, and --status fails ' +
+    'with erasure-unknown. The command refuses with records-unavailable if no current copy is on a live node, ' +
+    'or if the actor is a stopped root with a copy on a node that is down.',
   risk: 'high',
   role: 'admin',
   parameters: {

@@ -15,7 +15,9 @@ export const exportStates: Command<
   name: 'export',
   summary: "Write the current state of each of a type's entities as a line of JSON.",
   details:
-    'It activates no entity. It is no snapshot: each state is read when its turn comes. Dates, maps, sets and bytes are written as over HTTP, such as {"$date":"…"}. An entity that cannot be read ends it with a fault.',
+    'It activates no entity. It is no snapshot: each state is read when its turn comes. Dates, maps, sets and bytes are written as over HTTP, such as {"$date":"…"}. An entity that cannot be read ends it with a fault. ' +
+    'With --since, a line {"reset":true} says that every entity follows, a deletion has "deleted":true, and ' +
+    'the last line has the "position" for the next --since.',
   role: 'operate',
   parameters: {
     type: text('entity type'),

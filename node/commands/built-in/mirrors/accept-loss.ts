@@ -43,7 +43,10 @@ export const acceptLoss: Command<AcceptLossInput, AcceptLossResult> = defineComm
   name: 'accept-loss',
   summary: 'Give up the records that only a lost node has.',
   details:
-    "Actors that wait for the node continue from the newest copy on a live node, or empty if there is none. Acknowledged writes may be lost, so first restore the node's journal from your backup. Without --confirm, only shows what is waiting.",
+    "Actors that wait for the node continue from the newest copy on a live node, or empty if there is none. Acknowledged writes may be lost, so first restore the node's journal from your backup. Without --confirm, only shows what is waiting. " +
+    'It lists the waiting roots, the transactions that the loss may split, and the entities whose surviving ' +
+    'copy may be outdated. For each entity type and root, it prints the time of the newest write that a live ' +
+    'node has: the data returns to that time or earlier.',
   risk: 'high',
   role: 'admin',
   parameters: { holder: nodeName('the node whose journal is gone'), confirm: flag('accept the loss') },

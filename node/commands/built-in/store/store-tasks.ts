@@ -46,7 +46,11 @@ const migrate = defineCommand<MigrateInput, MigrationReport>({
   name: 'store migrate',
   summary:
     'Copy a stopped node or cluster into an empty PostgreSQL store, or out of one, and verify the copy.',
-  details: 'It needs TROUPE_CLUSTER_SECRET. The source stays usable, and a failed migration stores nothing.',
+  details:
+    'It needs TROUPE_CLUSTER_SECRET. The source stays usable, and a failed migration stores nothing. ' +
+    'Into a store, it takes the newest in-sync copy of each actor, with snapshots and timers, plus a ' +
+    "cluster's named roots and the identity key, in one transaction. It refuses a store that already has a " +
+    'cluster, and folders that the council log shows to be incomplete.',
   risk: 'high',
   role: 'admin',
   parameters: {

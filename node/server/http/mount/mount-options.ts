@@ -7,13 +7,15 @@ export interface MountOptions {
   /** Such as `/troupe`. Clients connect to this path. */
   readonly path: string
   /**
-   * Replaces Troupe's tokens and sessions below the path. Returns nothing for a visitor who is not logged in. Runs
-   * for each request and WebSocket operation, and every 2.5 s for a socket with open operations.
+   * Replaces Troupe's tokens and sessions below the path. Returns nothing for a visitor who is not logged in. Runs for
+   * each request and WebSocket operation, and every 2.5 s for a socket with open operations. It also runs before a room
+   * gets a client's messages. If it throws or takes 10 s, the request fails.
    */
   readonly authenticate?: ((request: LoginRequest) => MountUser | Promise<MountUser>) | undefined
   /**
    * The operators' roles that `authenticate` may grant, with those that they include. By default it grants none,
-   * because the server's own `admin` may mean something else. A role that includes another of them is ignored too.
+   * because the server's own `admin` may mean something else. A role that includes another of them is ignored too. The
+   * operators' roles are `view`, `trace`, `operate` and `admin`.
    */
   readonly operatorRoles?: readonly ('view' | 'trace' | 'operate' | 'admin')[] | undefined
 }

@@ -45,7 +45,9 @@ export const clusterRecover: Command = defineCommand<RecoverInput, RecoverResult
   summary: 'Make a stopped node the only voter, after most voters are lost for good.',
   details:
     'Without --lost, it only shows the voters and the log position. Stop all survivors, and recover exactly one: ' +
-    'the one with the highest term, then index. The lost nodes are revoked and must stay off.',
+    'the one with the highest term, then index. The lost nodes are revoked and must stay off. ' +
+    'The previous log is kept as council.before-recovery-TIME. The command refuses if it can reach another ' +
+    'node, or if the remaining voters could form a quorum without this one. The node must have the CA key.',
   risk: 'high',
   role: 'admin',
   parameters: {
