@@ -24,6 +24,16 @@ export function checkRetry(subject: string, policy: RetryPolicy = {}): void {
     ['factor', 1],
     ['delayMsMax', 0],
   ] as const
+  const known: readonly string[] = [...minimums.map(([field]) => field), 'when']
+  const unknown = Object.keys(policy).find((field) => !known.includes(field))
+  if (unknown !== undefined)
+    throw new Fault(
+      'retry-invalid',
+      `Cannot use the retry policy of "${subject}": it has no option "${unknown}"`,
+      {
+        hint: `Use ${known.join(', ')}.`,
+      },
+    )
   for (const [field, min] of minimums) {
     const value = policy[field]
     if (value === undefined || (typeof value === 'number' && value >= min)) continue

@@ -1,5 +1,6 @@
 // What a simulated app's users, services and nodes did, as lines of text.
 import { inspect } from 'node:util'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import type { FaultLine } from '../../testing/history/run-log.ts'
 import type { Outcome } from '../simulation.ts'
 import type { Arena } from '../workloads/story.ts'
@@ -30,7 +31,13 @@ export function brief(value: unknown): string {
   }
   if (value instanceof Response) return String(value.status)
   if (value === undefined || value instanceof Error) return value?.message ?? ''
-  return inspect(value, { breakLength: Infinity, compact: true }).slice(0, 100)
+  return cut(inspect(value, { breakLength: Infinity, compact: true }), 100)
+}
+
+/** Escapes and shortens a line. A UUID counts as eight characters, so that ids do not push out the values. */
+export function cut(text: string, characters: number): string {
+  const uuids = text.slice(0, 2 * characters).match(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g) ?? []
+  return escapeText(text, characters + 28 * uuids.length)
 }
 
 export interface TimelineEvent {

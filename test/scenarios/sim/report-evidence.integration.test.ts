@@ -61,3 +61,23 @@ test('blames no change for a number that the check has not read from an entity',
   expect(report).toContain('the check failed')
   expect(report).not.toMatch(/first wrong change|computed:/)
 })
+
+test('prints the values that the message of a Vitest assertion leaves out', async () => {
+  const ids = Array.from({ length: 21 }, (_, index) => `order${index}`)
+  const report = await reportOf([['add', 3]], () => expect(ids).toEqual(ids.toSpliced(7, 1)))
+  expect(report).toContain("only found: 'order7'")
+})
+
+test('lists the last changes of the field from which the check has read a number', async () => {
+  const messages = [
+    ['fee', 8],
+    ['add', 60],
+    ['fee', 9],
+    ['add', 40],
+    ['order', 'a1'],
+  ]
+  const report = await reportOf(messages, async ({ node }) =>
+    expect((await node.entity(wallet, 'ada').ask('get')).credit).toBe(84),
+  )
+  expect(report.match(/(?<=last change: \S+ )\w+/g)).toEqual(['add', 'fee', 'order'])
+})

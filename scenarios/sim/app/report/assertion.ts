@@ -6,11 +6,17 @@ export interface TestFailure {
   readonly part: 'workload' | 'check'
   /** `before` is what the assertion has expected, and `after` what it has found. */
   readonly differences: readonly Change[]
+  /** Its message has one line. Vitest prints the values apart from that. */
+  readonly isTerse: boolean
 }
 
 /** Node.js, Vitest and Chai put the values on the error, and Jest in its `matcherResult`. */
 export function testFailureOf(part: TestFailure['part'], error: unknown): TestFailure {
   const { matcherResult = error } = Object(error) as { matcherResult?: unknown }
   const { actual, expected } = Object(matcherResult) as { actual?: unknown; expected?: unknown }
-  return { part, differences: changesOf(fieldsOf(expected), fieldsOf(actual)) }
+  return {
+    part,
+    differences: changesOf(fieldsOf(expected), fieldsOf(actual)),
+    isTerse: !String(error).includes('\n'),
+  }
 }

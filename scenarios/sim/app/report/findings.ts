@@ -1,5 +1,7 @@
 // What a recording says about a failure: the possible causes, and the changes to look at when none explains it.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
+import { cut } from '../timeline.ts'
+import { changesText } from './fields.ts'
 import { mentions } from './focus.ts'
 import { computedValueText, lastChangesOf, lastChangeText } from './last-changes.ts'
 import { codeAt } from './source-lines.ts'
@@ -29,9 +31,14 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
   const explains = ({ weight, actors, text }: Suspicion): boolean =>
     weight >= explainingWeight && (mentions(focus, text) || actors.some((one) => focus.subjects.has(one)))
   const explanation = suspicions.slice(0, 1).find(explains)
-  const wrong = wrongChangeOf(recording, focus, explanation)
+  const change = wrongChangeOf(recording, focus, explanation)
+  // The write that has stored a value is innocent if a cause says why that value was never removed.
+  const isLeftOver =
+    change?.isAddition === true && suspicions.slice(0, 1).some(({ text }) => mentions(focus, text))
+  const wrong = isLeftOver ? undefined : change
+  const compared = comparedLines(recording, focus).map((line) => cut(line, 300))
   const found = { suspicions, wrongChange: wrong?.handled, lastChanges: lastChangesOf(recording, focus) }
-  if (explanation !== undefined) return { ...found, pointers: [] }
+  if (explanation !== undefined) return { ...found, pointers: compared }
   const computed = computedValueText(focus, time)
   const pointers = [
     ...(wrong ? [wrongChangeText(wrong, time), `  ${wrong.reason}.`, ...quoted(wrong.place)] : []),
@@ -40,7 +47,17 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
       .filter((one) => one !== wrong?.handled)
       .map((one) => lastChangeText(one, focus, time)),
   ]
-  return { ...found, pointers: pointers.map((line) => escapeText(line, 300)) }
+  return { ...found, pointers: [...compared, ...pointers.map((line) => cut(line, 300))] }
+}
+
+/** What the assertion has compared, if its message leaves that out. */
+function comparedLines({ failure }: Recording, { actual, expected }: Focus): string[] {
+  if (failure?.isTerse !== true || failure.differences.every(({ field }) => field === '')) return []
+  const only = { found: actual.difference(expected), expected: expected.difference(actual) }
+  const lines = Object.entries(only).flatMap(([side, values]) =>
+    values.size === 0 ? [] : `only ${side}: ${[...values].join(', ')}`,
+  )
+  return lines.length > 0 ? lines : [`expected → found: ${changesText(failure.differences, 3)}`]
 }
 
 /** Only the first cause is followed by its code. */

@@ -12,10 +12,16 @@ const changesShown = 3
 /** The last change by each handler and sending line. Those of the named values and fields come first. */
 export function lastChangesOf({ handled }: Recording, focus: Focus): Handled[] {
   const changes = handled.filter(tookEffect)
+  // An assertion of a bare number names no field, but the entity that the check has read it from does.
+  const ofSource = changes.filter(({ to }) => to === focus.source?.to).flatMap((one) => one.changes)
+  const sourceChanges = new Set(ofSource)
+  const lastValues = new Map(ofSource.map(({ field, after }) => [field, after ?? '']))
+  const isAsserted = (change: Change): boolean =>
+    sourceChanges.has(change) && focus.actual.has(lastValues.get(change.field) ?? '')
   const fitOf = (one: Handled): number =>
     4 * Number(carries(focus, one)) +
     2 * Number(focus.subjects.has(one.to)) +
-    Number(one.changes.some((change) => isNamed(change, focus)))
+    Number(one.changes.some((change) => isNamed(change, focus) || isAsserted(change)))
   const near = changes.filter((one) => fitOf(one) > 0)
   const ranked = (near.length > 0 ? near : changes.filter(({ to }) => focus.actors.has(to)))
     .toReversed()

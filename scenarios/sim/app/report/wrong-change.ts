@@ -19,6 +19,8 @@ export interface WrongChange {
   readonly change: Change | undefined
   readonly place: string | undefined
   readonly reason: string
+  /** It has only stored a value that should be gone, so a missing removal would explain that too. */
+  readonly isAddition?: boolean
 }
 
 interface Write {
@@ -119,7 +121,7 @@ function assertedValue({ own, focus }: Writes): WrongChange | undefined {
     const last = adding.at(-1)
     // A common value, such as a status, is right in most entities.
     if (last !== undefined && new Set(adding.map(({ handled }) => handled.to)).size === 1)
-      return { ...last, reason: `It has stored ${value}, which the check does not expect` }
+      return { ...last, isAddition: true, reason: `It has stored ${value}, which the check does not expect` }
   }
   return undefined
 }

@@ -29,8 +29,15 @@ interface Failure {
 
 function* halfDoneWork(recording: Recording, time: TimeText): Generator<Suspicion> {
   const handlings = new Map(recording.handled.filter(tookEffect).map((one) => [one.sent, one]))
+  // A call whose reply was lost has the outcome of a repetition with its key.
+  const refusedKeys = new Set(
+    recording.sent.flatMap(({ kind, key, failure }) =>
+      kind === 'call' && failure?.startsWith('status 4') === true ? (key ?? []) : [],
+    ),
+  )
+  const isRefused = ({ failure, key = '' }: Sent): boolean => failure !== undefined || refusedKeys.has(key)
   const isEffect = (one: Sent): boolean =>
-    one.kind === 'call' ? !one.isUndelivered && !isRead(one) && one.failure === undefined : handlings.has(one)
+    one.kind === 'call' ? !one.isUndelivered && !isRead(one) && !isRefused(one) : handlings.has(one)
   for (const failure of [
     ...failedCommands(recording),
     ...failedHandlers(recording),
