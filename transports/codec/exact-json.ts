@@ -107,6 +107,14 @@ function dateText(date: Date): string | number | null {
   return /^\d{4}-/.test(text) ? text : ms
 }
 
+/** `Date` guesses at other notations, takes a time without an offset as local, and turns 30 February into March. */
+function isIsoTime(text: string): boolean {
+  const [, day] =
+    /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d))?$/.exec(text) ??
+    []
+  return day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2))
+}
+
 function bytesToJson(value: ArrayBufferView | ArrayBuffer): unknown {
   const bytes = ArrayBuffer.isView(value)
     ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
@@ -210,8 +218,11 @@ class ExactJsonDecoder {
 
   #date(content: unknown): Date {
     if (content === null) return new Date(NaN)
-    const date = typeof content === 'string' || typeof content === 'number' ? new Date(content) : undefined
-    return date === undefined || Number.isNaN(date.getTime()) ? this.#refuse('not a date') : date
+    const isExact = typeof content === 'number' || (typeof content === 'string' && isIsoTime(content))
+    const date = new Date(isExact ? content : NaN)
+    return Number.isNaN(date.getTime())
+      ? this.#refuse('not a date such as 2026-01-31 or 2026-01-31T09:30:00Z')
+      : date
   }
 
   #list(mark: string, content: unknown): readonly unknown[] {

@@ -253,7 +253,7 @@ export function columnOf(text: string, name: string): number {
 /** The fault of one line. */
 export function malformed(line: number, column: number, what: string): Fault {
   return new Fault('export-malformed', `Cannot read line ${line} of the export, column ${column}: ${what}`, {
-    hint: 'Give an unchanged file of "troupe journal export". A file of "troupe export" cannot be imported.',
+    hint: 'Give an unchanged file of "troupe journal export". A file of "troupe export" is read by "troupe import".',
     details: { line, column },
   })
 }

@@ -1,10 +1,12 @@
 // export: writes the current states of a type's entities as JSON Lines.
+import { removedFields, shapeOf } from '../../../../runtime/durable/state/state-fields.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { isRef } from '../../../../runtime/messaging/ref.ts'
 import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { option, text } from '../../framework/parameters.ts'
+import type { ActorDefinition } from '../../../../runtime/definition.ts'
 import type { Command } from '../../framework/define.ts'
 import type { EntityChange } from '../../../features/changes/entity-changes.ts'
 
@@ -35,7 +37,7 @@ export const exportStates: Command<
         })
       for await (const change of node.queries.changes(type, since)) {
         signal.throwIfAborted()
-        yield 'state' in change ? { ...change, state: toExactJson(change.state, isRef) } : change
+        yield 'state' in change ? lineOf(node.entityManager.register.get(type)?.definition, change) : change
       }
       return
     }
@@ -48,8 +50,27 @@ export const exportStates: Command<
       signal.throwIfAborted()
       for (const { key, version, state, fault } of entities) {
         if (fault !== undefined) throw Fault.from(fault)
-        yield { key, ...(version !== undefined && { version }), state: toExactJson(state, isRef) }
+        yield lineOf(node.entityManager.register.get(type)?.definition, { key, version, state })
       }
     }
   },
 })
+
+interface StateLine {
+  readonly key: string
+  readonly version?: number | undefined
+  readonly state: unknown
+  /** The fields of `state()` that a handler has deleted, which `import` would otherwise bring back. */
+  readonly removed?: readonly string[]
+}
+
+function lineOf(definition: ActorDefinition | undefined, { key, version, state }: StateLine): StateLine {
+  const isOwn = definition?.keepsState === true && definition.version === version
+  const removed = isOwn ? (removedFields(state, shapeOf(definition.spec.state?.(key))) ?? []) : []
+  return {
+    key,
+    ...(version !== undefined && { version }),
+    state: toExactJson(state, isRef),
+    ...(removed.length > 0 && { removed }),
+  }
+}

@@ -2,6 +2,8 @@
 import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
 import { comparedFields, indexFieldsOf, rowFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { currentState } from '../../../../runtime/durable/state/replay.ts'
+import { fieldsOf } from '../../../../runtime/durable/state/state-fields.ts'
+import { roundingIn } from '../../../platform/exact-numbers.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
@@ -35,7 +37,7 @@ export class ImportLines {
     this.#host = host
     this.#codec = codec
     this.#definition = definition
-    this.#tables = definition.spec.columns === undefined ? [] : tablesOf(definition)
+    this.#tables = tablesOf(definition)
   }
 
   /** Undefined for the first and last line of `export --since`. @throws {Fault} `import-refused` */
@@ -51,21 +53,35 @@ export class ImportLines {
     const definition = this.#definition
     const given: unknown = JSON.parse(text)
     if (!isPlainObject(given)) throw new TypeError('it is not an object')
+    const rounding = roundingIn(text)
+    if (rounding !== undefined) throw new TypeError(rounding)
+    if (given['deleted'] === true) throw new TypeError('it is a deletion, and import only creates entities')
     if (/^(reset|position)$/.test(Object.keys(given).join())) return undefined
-    const { key, version = definition.version, state, ...others } = given
+    const { key, version = definition.version, state, removed = [], ...others } = given
     const [other] = Object.keys(others)
     if (other !== undefined) throw new TypeError(`it has the unknown field "${other}"`)
     if (typeof key !== 'string' || state === undefined)
       throw new TypeError('it needs a string "key" and a "state"')
     if (typeof version !== 'number' || !Number.isSafeInteger(version) || version < 1)
       throw new TypeError('"version" is not a positive whole number')
+    if (!Array.isArray(removed)) throw new TypeError('"removed" is not a list')
     const path = entityPath(definition, key)
     const entity = storedEntity(definition, path)
     const written = fromExactJson(state, (to) => refAt(this.#host, to))
-    const data = currentState(entity, { version, data: written })
-    if (isPlainObject(entity.fresh()) && !isPlainObject(data)) throw new TypeError('"state" is not an object')
+    const initial = entity.fresh()
+    // The lines of `export` have a version, and may lack a field that a later release has added.
+    if (!('version' in given)) checkSpelling(written, initial)
+    const data = currentState(entity, { version, data: written, removed: removed.map(String) })
+    if (isPlainObject(initial)) {
+      if (!isPlainObject(data)) throw new TypeError('"state" is not an object')
+      checkCollections(data, initial, definition.spec.columns)
+    }
+    const lacking = removedFields(data, shapeOf(initial))
     const body = new Uint8Array(
-      this.#codec.encode({ state: { version: definition.version, data } }, 'store its state'),
+      this.#codec.encode(
+        { state: { version: definition.version, data, ...(lacking && { removed: lacking }) } },
+        'store its state',
+      ),
     )
     cellsOf(this.#tables, key, data)
     const fields =
@@ -74,6 +90,30 @@ export class ImportLines {
       throw new TypeError(`index returns more than ${indexFieldsMax} fields`)
     if (fields !== null) encodeFields(this.#codec, path, fields)
     return { path, body }
+  }
+}
+
+/** A state may have optional fields and may lack fields, but both at once are probably a misspelling. */
+function checkSpelling(state: unknown, initial: unknown): void {
+  const [given, known] = [new Set(fieldsOf(state)), new Set(fieldsOf(initial))]
+  const [[unknown], [missing]] = [given.difference(known), known.difference(given)]
+  if (unknown !== undefined && missing !== undefined)
+    throw new TypeError(
+      `it has "${unknown}", which state() lacks, and lacks "${missing}"; correct the name, or give both`,
+    )
+}
+
+/** JSON has no Map or Set, so a file that was written by hand easily has a list or an object there. */
+function checkCollections(
+  state: Record<string, unknown>,
+  initial: Record<string, unknown>,
+  columns: object = {},
+): void {
+  for (const [field, value] of Object.entries(initial)) {
+    const Kind = [Map, Set, Array].find((one) => value instanceof one)
+    const given = state[field] ?? value
+    if (Kind !== undefined && !(given instanceof Kind) && Reflect.get(columns, field) !== 'json')
+      throw new TypeError(`"${field}" holds a value that is no ${Kind.name}`)
   }
 }
 

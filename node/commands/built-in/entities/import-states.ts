@@ -48,7 +48,7 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
   parameters: {
     type: text('an entity type without events'),
     file: file('a line for each entity: {"key":"…","state":{…}}'),
-    dryRun: flag('only check the file'),
+    dryRun: flag('only check the file, without looking at the stored entities'),
     replace: flag('overwrite the entities that have another state'),
   },
   examples: ['import customer ./customers.jsonl --dry-run'],
@@ -64,6 +64,9 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
           style.paint('bad', style.safe(`line ${line}: ${path} is ${reason}`, 500)),
         ),
         ...(different > 0 ? ['Pass --replace to overwrite the entities that are different.'] : []),
+        ...(deleted > 0
+          ? ['A key that was erased or forgotten is never brought back. Give it another key.']
+          : []),
       ].join('\n'),
   },
   async run(input, context) {
@@ -77,6 +80,12 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
     const reader = await ExportReader.open(disk, input.file)
     try {
       return await importFile(reader, definition, input, context)
+    } catch (error) {
+      if (!Fault.is(error) || error.code !== 'export-malformed') throw error
+      throw new Fault('import-refused', error.message.replace(' of the export', ''), {
+        hint: 'Save the file as UTF-8, with one entity on each line.',
+        details: error.details,
+      })
     } finally {
       await reader.close()
     }

@@ -11,10 +11,14 @@ const person = defineEntity('person', {
   version: 2,
   state: () => ({ name: '', age: 0, more: null as unknown }),
   upgrade: ({ years, ...old }: any) => ({ ...old, age: years }),
-  columns: { age: 'number' },
   index: ({ name }) => ({ initial: name.charAt(0) }),
-  on: { get: ({ state }) => state, close: (self) => self.forget() },
+  on: {
+    get: ({ state }) => state,
+    close: (self) => self.forget(),
+    drop: ({ state }: any) => delete state.more,
+  },
 })
+const shelf = defineEntity('shelf', { state: () => ({ tags: new Set() }), on: {} })
 const log = defineEntity('log', { state: () => ({}), events: { noted() {} }, on: {} })
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-import-'))
@@ -31,7 +35,7 @@ function load(lines: unknown[], options = {}) {
 }
 
 beforeAll(async () => {
-  const apps = [defineApp({ name: 'people', entities: [person, log] })]
+  const apps = [defineApp({ name: 'people', entities: [person, shelf, log] })]
   service = await startService({
     apps,
     threads: 0,
@@ -94,6 +98,12 @@ test.each([
   { key: 'b', state: { age: 'old' } },
   { key: 'b', state: { name: null } },
   { key: 'b', version: 3, state: {} },
+  { key: 'b', state: { nmae: 'Bo' } },
+  '{"key":"b","state":{"more":9007199254740993}}',
+  ...['01.05.2024', '2024-02-30T00:00:00Z', '2024-05-01T00:30:00', 'unknown 1'].map(($date) => ({
+    key: 'b',
+    state: { more: { $date } },
+  })),
 ])('a bad line is named, and nothing is imported: %#', async (line) => {
   await expect(load([{ key: 'first', state: {} }, line])).rejects.toMatchObject({
     code: 'import-refused',
@@ -104,4 +114,22 @@ test.each([
 
 test('a type with events is refused', async () => {
   await expect(load([], { type: 'log' })).rejects.toMatchObject({ code: 'import-refused' })
+})
+
+test('a list is no Set, and a file must be UTF-8', async () => {
+  await expect(load([{ key: 'a', state: { tags: ['x'] } }], { type: 'shelf' })).rejects.toThrow('no Set')
+  writeFileSync(file, '{"key":"ü","state":{}}', 'latin1')
+  await expect(client.call('import', { type: 'person', file })).rejects.toMatchObject({
+    hint: expect.stringContaining('UTF-8'),
+  })
+})
+
+test('a deleted field stays deleted through an export and an import', async () => {
+  await service.node.entity(person, 'zed').ask('drop')
+  const lines = await Array.fromAsync<any>(
+    await (service.node.apps as any).stream('export', { type: 'person' }),
+  )
+  const line = lines.find(({ key }) => key === 'zed')
+  expect(await load([line, { ...line, key: 'copy' }])).toMatchObject({ equal: 1, created: 1 })
+  expect(await service.node.entity(person, 'copy').ask('get')).toStrictEqual({ name: '', age: 0 })
 })
