@@ -2,7 +2,7 @@
 import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
 import { comparedFields, indexFieldsOf, rowFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { currentState } from '../../../../runtime/durable/state/replay.ts'
-import { fieldsOf } from '../../../../runtime/durable/state/state-fields.ts'
+import { fieldsOf, removedFields, shapeOf } from '../../../../runtime/durable/state/state-fields.ts'
 import { roundingIn } from '../../../platform/exact-numbers.ts'
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
