@@ -28,7 +28,7 @@ export class Poller {
     if (this.#policyHash === '') this.#enforce({ default: 'deny', rules: [] })
     // A passed command may belong to an app that starts after this one.
     void Promise.allSettled([app.node.apps.start()]).then(() => (this.#areAppsStarted = true))
-    app.every(pollIntervalMs, 'refresh the message policy', () => this.#poll())
+    app.upkeep(pollIntervalMs, 'refresh the message policy', () => this.#poll())
   }
 
   async stop(): Promise<void> {
@@ -43,7 +43,7 @@ export class Poller {
     if (update.messagePolicy !== undefined) this.#enforce(update.messagePolicy)
     this.#policyHash = update.policyHash
     this.openProposals = update.open
-    for (const id of update.pending.toReversed()) this.#execute(id)
+    if (!node.isHoldingWork) for (const id of update.pending.toReversed()) this.#execute(id)
   }
 
   #execute(id: string): void {

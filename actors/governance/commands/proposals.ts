@@ -1,6 +1,7 @@
 // Commands that create, show, decide and verify proposals.
 import { Fault, defineCommand, param } from 'troupe'
 import { percentBounds, periodBounds } from '../config.ts'
+import { execute } from '../executor.ts'
 import { governance } from '../governance.ts'
 import { parseCommandData } from '../terms.ts'
 import { parseBallot } from '../voting/ballot.ts'
@@ -8,7 +9,7 @@ import { voterNameIn } from '../voting/names.ts'
 import { rules, statuses } from '../voting/types.ts'
 import { isProposer, voterOf } from './accounts.ts'
 import { asciiJson, oneLine, parseJsonFile, renderProposal, voteParameters, voterName } from './shared.ts'
-import type { AppCommand, AppContext, Node } from 'troupe'
+import type { AppCommand, AppContext, Caller, Node } from 'troupe'
 import type { Proposal, ProposalSummary } from '../voting/types.ts'
 import type { Verification } from '../voting/verify.ts'
 
@@ -92,8 +93,10 @@ export const proposalCommands: readonly AppCommand[] = [
     role: 'view',
     parameters: { id: proposalId, wait: param.flag('wait until it is decided and executed') },
     http: { method: 'GET', path: '/proposals/:id' },
-    run: ({ id, wait }, { node, signal }) =>
-      wait ? governance(node).wait(id, { signal }) : governance(node).get(id),
+    async run({ id, wait }, { app, node, caller, signal }) {
+      if (wait && node.isHoldingWork) await runHeld(app, id, caller)
+      return wait ? governance(node).wait(id, { signal }) : governance(node).get(id)
+    },
     render: renderProposal,
   }),
   defineCommand({
@@ -193,4 +196,15 @@ function renderList(proposals: readonly ProposalSummary[]): string {
     return `${id.padEnd(idWidth)}  ${status.padEnd(9)}  ${votes.padEnd(24)}  ${oneLine(title)}`
   })
   return lines.join('\n')
+}
+
+/** A node that holds its work runs a passed command only if an administrator waits for it. */
+async function runHeld(app: AppContext, id: string, { roles }: Caller): Promise<void> {
+  const { status, execution } = await governance(app.node).get(id)
+  const stage = execution?.status ?? status
+  if (stage === 'pending' && roles.includes('admin')) await execute(app, id)
+  else if (['open', 'pending', 'running'].includes(stage))
+    throw new Fault('proposal-timeout', `The proposal "${id}" is ${stage}, and the node holds its work`, {
+      hint: 'Start the service.',
+    })
 }
