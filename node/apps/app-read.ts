@@ -136,7 +136,8 @@ function readContext(
         node.queries.query(type, query, { dependsOn }),
       ) ?? node.queries.query(type, query))
       count(0, result.rows.length + (result.groups?.length ?? 0))
-      memory.hold(result)
+      memory.hold(result.rows)
+      if (result.groups !== undefined) memory.hold(result.groups)
       return result as never
     },
     sql: sqlTag(async (statement, values) => {

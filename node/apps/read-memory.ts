@@ -4,6 +4,7 @@
 // time, and the reads that wait take turns. A read that finds large states loads fewer still, because a burst of them
 // from other nodes would delay the renewal of leases.
 import { Fault } from '../../runtime/fault.ts'
+import { isPlainObject } from '../../runtime/predicates.ts'
 import { memoryBudget, memoryRefusal } from '../platform/memory-budget.ts'
 import { estimateBytes } from '../platform/state-size.ts'
 import { originalOf } from '../features/live-views/lazy-copy.ts'
@@ -27,6 +28,9 @@ interface LoadWindow {
   size: number
   running: number
 }
+
+const rowsSampled = 3
+const valueBytes = 32
 
 const loadsByClock = new WeakMap<Clock, StateLoads>()
 
@@ -65,8 +69,11 @@ export class ReadMemory {
   }
 
   /** @throws {Fault} `query-too-large` `requests-full` */
-  hold(result: unknown): void {
-    this.#add(estimateBytes(result))
+  hold(rows: readonly object[]): void {
+    const step = Math.ceil(rows.length / rowsSampled)
+    let bytes = 0
+    for (let at = 0; at < rows.length; at += step) bytes += step * rowBytes(rows[at], 3)
+    this.#add(bytes)
   }
 
   /** Also for a read that has caught the refusal, because its result would lack data. */
@@ -96,6 +103,17 @@ export class ReadMemory {
       hint: 'Read fewer entities at a time, query their indexed fields instead, or give the node a larger heap.',
     })
   }
+}
+
+/** A row is plain data, and every query has some, so this leaves only unusual values to `estimateBytes`. */
+function rowBytes(value: unknown, levels: number): number {
+  if (typeof value === 'string') return valueBytes + value.length
+  if (typeof value !== 'object' || value === null || value instanceof Date) return valueBytes
+  if (levels > 0 && Array.isArray(value)) return valueBytes + value.length * rowBytes(value[0], levels - 1)
+  if (levels === 0 || !isPlainObject(value)) return estimateBytes(value)
+  let bytes = valueBytes
+  for (const member of Object.values(value)) bytes += rowBytes(member, levels - 1)
+  return bytes
 }
 
 function priorityOf(totalBytes: number): 'quiet' | 'normal' {

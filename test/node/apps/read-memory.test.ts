@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
+import { memoryBudget } from '../../../node/platform/memory-budget.ts'
 import { ReadMemory } from '../../../node/apps/read-memory.ts'
 
 /** The most loads that ran at once. */
@@ -21,4 +22,13 @@ async function peakOf(state: unknown): Promise<number> {
 test('a read loads four large states at a time, and more of small ones', async () => {
   expect(await peakOf({ text: 'x'.repeat(1_000_000) })).toBe(4)
   expect(await peakOf({ text: 'x' })).toBeGreaterThan(4)
+})
+
+test('rows that exceed the budget together are refused', async () => {
+  await using node = await startTestNode()
+  const memory = new ReadMemory('all', node.runtime.host.clock)
+  const row = { key: 'a', fields: { tags: ['x'.repeat(500_000), 'x'.repeat(500_000)] } }
+  const rows = Array.from({ length: memoryBudget.capacityBytes / 900_000 }, () => row)
+  expect(() => memory.hold(rows)).toThrow('it reads more than')
+  memory.release()
 })

@@ -9,10 +9,10 @@ export const requestWaitMsMax = 3_000
 export const queuedRequestsMax = 100_000
 /**
  * A write needs about seven turns of the event loop, and waits for one slice of other requests in each. But actors on the
- * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests. With this length
- * and `passingWritesMost`, a write takes about as long as a read.
+ * main thread also get a turn after each slice, so short slices leave less of a busy thread to requests. They also cost
+ * more CPU, because fewer replies and records share a system call.
  */
-const sliceMs = 0.75
+const sliceMs = 2
 /** Writes that may pass the queue between two slices, since they wait for further turns after their start. */
 const passingWritesMost = 2
 /** A queue whose oldest request is younger is a burst. */

@@ -5,17 +5,15 @@ import { expect, test, vi } from 'vitest'
 import { defineApp, defineCommand, startService } from '../../../../../index.ts'
 import { connect } from '../../../../../node/client/index.ts'
 
-test('a burst starts in slices of 0.75 ms in each turn', async () => {
+test('a burst starts in slices of 2 ms in each turn', async () => {
   let nowMs = 0
   let inTurn = 0
   const turns: number[] = []
   function run(): void {
-    nowMs += 0.25
+    nowMs++
     if (inTurn++ === 0) setImmediate(() => (turns.push(inTurn), (inTurn = 0)))
   }
-  const commands = [
-    defineCommand({ name: 'render', summary: 'Take a quarter of a millisecond.', role: 'public', run }),
-  ]
+  const commands = [defineCommand({ name: 'render', summary: 'Take a millisecond.', role: 'public', run })]
   using data = mkdtempDisposableSync(join(tmpdir(), 'troupe-slices-'))
   await using service = await startService({
     apps: [defineApp({ name: 'sample', commands })],
@@ -30,5 +28,5 @@ test('a burst starts in slices of 0.75 ms in each turn', async () => {
   using _ = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
   await Promise.all(Array.from({ length: 200 }, () => client.call('render')))
   // The first and the last turns are not full.
-  expect(turns.toSorted((a, b) => a - b)[turns.length >> 1]).toBe(3)
+  expect(turns.toSorted((a, b) => a - b)[turns.length >> 1]).toBe(2)
 })
