@@ -36,7 +36,7 @@ const contradiction = (encoding: string): Fault =>
   undecodable(
     `UTF-8, but its encoding is set to ${encoding}`,
     encoding,
-    'Set encoding (--encoding) to utf-8. If other files that are read with it need the code page, save them all as UTF-8 (in Excel, "CSV UTF-8").',
+    'Save it as UTF-8 with a byte order mark (in Excel, "CSV UTF-8"), or set encoding (--encoding) to utf-8 and save the files that are read with it as UTF-8 too.',
   )
 const isCodePage = (encoding: string): boolean => !encoding.startsWith('utf-')
 

@@ -95,7 +95,7 @@ test.each([
 ])('with HTTP on %s, other nodes connect to %s', (httpHost, address, logged) => {
   const levels = []
   const host = {
-    events: { emit: (_, __, { level }) => levels.push(level) },
+    events: { log: (level) => levels.push(level) },
   }
   expect([peerListenAddresses({ url: 'postgres://db/shop', httpHost }, host), levels]).toEqual([
     [address],
