@@ -28,7 +28,9 @@ export function startSimulatedEngine(memoryMiB: number): EngineLink {
       if (isClosed || thread !== own)
         return Promise.resolve({ id: 0, problem: 'ended', message: 'it was closed' })
       own.port.postMessage({ engine, memoryMiB, request: { id: 0, method, input } }, [])
-      if (real.wait(own.signal, 0, 0, hangMs) === 'timed-out') {
+      // The notification of the previous response can come this late, and must not count as a response.
+      while (Atomics.load(own.signal, 0) === 0) {
+        if (real.wait(own.signal, 0, 0, hangMs) !== 'timed-out') continue
         thread = undefined
         throw new Error(`The SQL engine has not answered within ${hangMs / 1_000} s of real time`)
       }
