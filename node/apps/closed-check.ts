@@ -67,7 +67,7 @@ function unnarrowedQueries({ name }: ActorDefinition, rules: readonly Rule[]): E
   if (!rules.some(({ query, allows }) => query === true && allows !== undefined)) return undefined
   return {
     problem: `a rule with "allows" has "query: true", so a query of "${name}" would search the rows of other users too`,
-    hint: 'Replace true by a function that selects the rows of the caller, such as: query: ({ caller }) => ({ owner: caller.id }).',
+    hint: 'Replace true by a function that selects the rows of the caller, such as: query: ({ caller }) => ({ owner: caller.id }). In "expose", add "where".',
   }
 }
 

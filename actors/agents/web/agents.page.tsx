@@ -69,7 +69,7 @@ function Requests({ project }: { project: string }) {
   const requests = useCommand<Generation[]>('agents ls', { project }, { refreshMs: 3_000 })
   const [sources, setSources] = useState<string[]>([])
   const listed = useFiles(project)
-  const { upload, progress } = useUpload(project)
+  const { upload, progress } = useUpload(project, { corrects: true })
   const choices = useSourceChoices(project, sources)
   const [taken, setTaken] = useState<File>()
   const [problem, setProblem] = useState<string>()

@@ -159,7 +159,9 @@ test('runs a tool exactly when Zod accepts its arguments, with either kind of sc
     standard: defineTool({ description: 'Count.', parameters: schema, run: () => 'ran' }),
     json: { description: 'Count.', parameters: z.toJSONSchema(schema), run: () => 'ran' },
   }
-  const agent = node.entity(defineAgent('typed', { ...base, tools, memoryMax: 0 }), 'a')
+  const type = defineAgent('typed', { ...base, tools, memoryMax: 0 })
+  node.entities(type)
+  const agent = node.entity(type, 'a')
   for (const tool of Object.keys(tools)) {
     for (const more of [{}, { n: 10 }, { to: [] }, { to: ['a'] }, { to: ['a@example.com'] }, { unit: 'g' }]) {
       const input = { n: 1, ...more }
@@ -235,8 +237,11 @@ test('uses an MCP server over HTTP with its headers', async () => {
   })
   await once(http.listen(0, '127.0.0.1'), 'listening')
   const server = { url: `http://127.0.0.1:${http.address().port}/mcp`, tools: ['ping'] }
-  const run = (name, headers) =>
-    runAgent(node.entity(defineAgent(name, { ...base, mcp: [{ ...server, headers }] }), 'a'), task)
+  function run(name, headers) {
+    const type = defineAgent(name, { ...base, mcp: [{ ...server, headers }] })
+    node.entities(type)
+    return runAgent(node.entity(type, 'a'), task)
+  }
   script = useTool('ping', {})
   expect(await run('authorized', { authorization: 'Bearer test' })).toMatchObject({ answer: 'pong' })
   expect(await run('anonymous', {})).toMatchObject({ fault: { code: 'mcp-unavailable' } })

@@ -14,6 +14,7 @@ test("an agent's context holds a long conversation, and its history shows attach
   })
   const config = { gateway: { providers: { test: { url: provider.url, models: ['chat'] } } } }
   await using node = await startNode({ apps: ['gateway'], config, data: temporaryFolder() })
+  node.entities(agent)
   const chat = node.entity(agent, 'one')
   const files = [{ name: 'a.txt', url: `data:text/plain;base64,${btoa('private')}` }]
   for (const id of 'abcdefghijkl') {

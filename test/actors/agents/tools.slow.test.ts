@@ -38,7 +38,13 @@ const http = createServer(async (incoming, response) => {
 const mcp = (options) => ({
   mcp: [{ url: `http://127.0.0.1:${http.address().port}`, tools: ['send'], ...options }],
 })
-const define = (name, spec) => defineAgent(name, { model: 'm', instructions: 'Help.', ...spec })
+const types = []
+
+function define(name, spec) {
+  types.push(defineAgent(name, { model: 'm', instructions: 'Help.', ...spec }))
+  node.entities(types.at(-1))
+  return types.at(-1)
+}
 
 async function start() {
   const gateway = { providers: { p: { type: 'openai', url: provider.url, models: ['m'] } } }
@@ -50,6 +56,7 @@ async function start() {
     apps: ['gateway'],
     config: { gateway },
   })
+  for (const type of types) node.entities(type)
 }
 
 beforeAll(async () => {

@@ -64,7 +64,8 @@ test('when a refused ask succeeds in its retry, the next ask runs again although
   using link = await badLink(service.url)
   using client = connect(link.url, { token: 'ada' })
   const [entity, direct] = [client.entity('gate', 'a'), service.node.entity(gate, 'a')]
-  await entity.ask('read')
+  // Otherwise setting the label would create the entity, which is a change.
+  await entity.ask('count')
   link.isDeaf = true
   const replies = [entity.ask('checked', undefined, retry), entity.ask('label', '', retry)]
   void entity.ask('open').catch(() => {})

@@ -184,7 +184,8 @@ describe('rejects', () => {
     ['a handled one without a sender', [null, null, null, null, null, null, [['from', null, 1]]]],
     ['a reply without a key', [null, null, null, null, null, null, null, [[]]]],
     ['a reply with two answers', [null, null, null, null, null, null, null, [['k', 1, 2]]]],
-    ['one field too many', [null, null, null, null, null, null, null, null, null, null, null]],
+    ['one field too many', Array(12).fill(null)],
+    ['a patch of an unknown format', [...Array(10).fill(null), [99, [], null]]],
   ])('a body with %s', (_, row) => {
     expect(() => codec.decode(bodyOf(...row))).toThrow(
       expect.objectContaining({

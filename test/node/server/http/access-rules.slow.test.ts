@@ -68,11 +68,14 @@ test('every channel follows its rule, also while it is open', async () => {
           : byKey,
       }),
     }
-    if (!isReleased) spec.access[type] = { ...common, ...parts, topic: has('topic'), query: has('query') }
+    // It selects every row, so only `allows` hides the others.
+    const where = isNarrow ? () => ({}) : undefined
+    if (!isReleased)
+      spec.access[type] = { ...common, ...parts, topic: has('topic'), query: has('query') && (where ?? true) }
     else
       spec.expose.push(
         { ...common, ...parts, path: `${type}/*` },
-        ...(has('query') ? [{ ...common, query: type }] : []),
+        ...(has('query') ? [{ ...common, query: type, where }] : []),
       )
     if (isReleased && has('topic')) spec.topics.push({ ...common, topic: `${type}/*` })
   }
