@@ -96,7 +96,7 @@ export function* closedByDefault(app: App, apps: readonly App[]): Generator<Type
       yield {
         type,
         problem: "users' signals can have no payload",
-        hint: 'If they need one, add: accepts: { signal: SCHEMA }.',
+        hint: 'If they need one, add: accepts: { signal: z.object({ name: z.string(), payload: SCHEMA }) }.',
       }
     const showing = rules.filter(showsData)
     if (
