@@ -66,7 +66,6 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   if (request.lease !== undefined) {
     const lease = new SharedLease(request.lease)
     enforceLease(lease, runtime.host.scheduler, contracts.clock, inside.aheadMs)
-    runtime.host.isInCluster = true
     runtime.host.formatLevel = () => lease.formatLevel
   }
   const fault = contracts.definitions === undefined ? await loadAll(definitions, request.load) : undefined
@@ -86,7 +85,6 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     rpc,
     directory,
   })
-  rootHost.endpoint.isHashed = (path) => directory.isHashed(path)
   const services = new WorkerServices(rootHost.endpoint, definitions)
   runtime.host.services = services
   runtime.host.remoteSpawner = {

@@ -214,7 +214,6 @@ export interface Host {
   readonly givenUp: GivenUpActors
   readonly supervision: Supervision
   readonly isStrict: boolean
-  isInCluster: boolean
   /** Undefined on a node without a journal. */
   durability: Durability | undefined
   /** What this runtime may store; see `newestFormatLevel`. */

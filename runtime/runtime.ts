@@ -107,7 +107,6 @@ export class Runtime {
       traces: this.traces,
       isStrict: deps.isStrict ?? false,
       durability: deps.durability,
-      isInCluster: false,
       formatLevel: () => newestFormatLevel,
       idSecret: () => undefined,
       heldWork: undefined,

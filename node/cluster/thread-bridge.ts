@@ -26,7 +26,6 @@ export class ThreadBridge {
     coordinator.directory.clusterDirectory = guide
     coordinator.directory.homes.ended = (entry) => guide.released(entry)
     coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
-    runtime.host.isInCluster = true
     runtime.host.formatLevel = () => services.facts().formatLevel
     runtime.host.idSecret = () => services.facts().setting(idSecretKey)
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })

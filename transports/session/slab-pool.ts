@@ -17,10 +17,6 @@ export class SlabPool {
     return this.#kept.length
   }
 
-  get smallKept(): number {
-    return this.#smallKept.length
-  }
-
   take(): Slab {
     return this.#kept.pop() ?? new Slab(slabBytesMax)
   }

@@ -50,8 +50,6 @@ export class Endpoint {
   readonly ids: IdTranslator | undefined
   /** Records that were written to threads that died before they read them. */
   lostRecords = 0
-  /** Whether an entity is known to start in a worker. */
-  isHashed: (path: string) => boolean = () => false
   readonly #deps: EndpointDeps
   readonly #routing: InboundHandlerDeps
 

@@ -33,8 +33,6 @@ export interface JournalFinding {
 
 export interface JournalSizes {
   readonly logBytes: number
-  /** Absent if unknown. */
-  readonly indexBytes?: number | undefined
   readonly segments: number
   /** Bytes after the checkpoint, which are replayed on open. */
   readonly tailBytes: number

@@ -44,7 +44,6 @@ export class CouncilStore {
   #broken: Error | undefined
   /** Whether a sync or rename is unfinished. If one fails, the contents of the disk are unknown. */
   #isUnsure = false
-  syncs = 0
 
   private constructor(storage: CouncilStorage, self: number, lives: number, generation: number) {
     this.#storage = storage
@@ -125,7 +124,6 @@ export class CouncilStore {
     this.#isUnsure = true
     await file.sync()
     this.#isUnsure = false
-    this.syncs++
     this.#offset += bytes.length
     if (this.#endMark !== undefined) await writeEndMark(this.#endMark, this.#generation, this.#offset)
   }
@@ -148,7 +146,6 @@ export class CouncilStore {
       await file.close()
       throw error
     }
-    this.syncs++
     await this.#file?.close()
     this.#file = file
     this.#generation = generation

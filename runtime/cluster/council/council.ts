@@ -137,17 +137,11 @@ export interface Council {
 
 /** Monotonic counters since startup. */
 export interface CouncilCounts {
-  readonly messagesIn: number
   readonly messagesOut: number
   /** Malformed or unauthorized messages. */
   readonly messagesBad: number
-  /** Disk syncs. */
-  readonly syncs: number
   /** Applied entries, including skipped duplicates. */
   readonly applied: number
-  readonly duplicates: number
-  readonly elections: number
-  readonly snapshotsSent: number
   readonly snapshotsTaken: number
   readonly compactions: number
 }
@@ -178,11 +172,6 @@ export interface CouncilOptions {
   readonly couldVote?: (from: number) => boolean
   /** If omitted, nothing is persisted. */
   readonly storage?: CouncilStorage | undefined
-  /**
-   * Whether this node may become a voter. Default: if it has storage. A voter without storage must never restart
-   * under the same number: it could vote twice in a term and elect two leaders.
-   */
-  readonly mayVote?: boolean
   /** Bootstraps a cluster with this node as sole voter if the storage is empty. Set on exactly one node, once. */
   readonly found?: boolean
   /** Members to ask for the leader besides the known voters; called on each attempt. Default none. */

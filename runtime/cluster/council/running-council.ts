@@ -50,7 +50,7 @@ export class RunningCouncil implements Council {
   readonly #reader: PendingReads
   readonly #applier: EntryApplier
   readonly #watchers: CouncilWatchers
-  readonly #counts = { messagesIn: 0, messagesOut: 0, messagesBad: 0 }
+  readonly #counts = { messagesOut: 0, messagesBad: 0 }
   #writes: Write[] = []
   #sequence = 0
   #writing: Promise<void> | undefined
@@ -108,7 +108,7 @@ export class RunningCouncil implements Council {
     return this.#raft.soleSince
   }
   get counts(): CouncilCounts {
-    return { ...this.#counts, ...this.#applier.counts, ...this.#raft.counts, syncs: this.#store?.syncs ?? 0 }
+    return { ...this.#counts, ...this.#applier.counts, snapshotsTaken: this.#raft.snapshotsTaken }
   }
 
   propose(command: Uint8Array, options?: ProposeOptions): Promise<CommitResult> {
@@ -147,7 +147,6 @@ export class RunningCouncil implements Council {
       this.#counts.messagesBad++
       return
     }
-    this.#counts.messagesIn++
     this.#guarded(() => this.#take(from, this.#admitted(from, message)))
     this.wake()
   }
@@ -433,7 +432,7 @@ export interface EntryApplierDeps {
 
 export class EntryApplier {
   readonly #deps: EntryApplierDeps
-  readonly counts = { applied: 0, duplicates: 0, compactions: 0 }
+  readonly counts = { applied: 0, compactions: 0 }
   #longSinceMs: number | undefined
 
   constructor(deps: EntryApplierDeps) {
@@ -450,7 +449,6 @@ export class EntryApplier {
       if (entry === undefined) throw new Error('A committed entry is missing from the log')
       const outcome = replica.apply(entry)
       this.counts.applied++
-      if (outcome.isDuplicate) this.counts.duplicates++
       if (entry.member === options.self) proposer.applied(entry, outcome)
     }
     reader.applied(replica.applied)

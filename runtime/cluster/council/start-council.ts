@@ -45,7 +45,7 @@ export async function openCouncil(options: CouncilOptions): Promise<CouncilDeps>
     term: stored.term,
     vote: stored.vote,
     log,
-    canVote: options.mayVote ?? storage !== undefined,
+    canVote: storage !== undefined,
     timing: { ...defaultTiming, ...options.timing },
     random: options.random,
     contacts: options.contacts ?? (() => []),

@@ -32,8 +32,6 @@ export interface FailureMonitorOptions {
    * retry it in a later term, when its evidence may be stale.
    */
   readonly onDecision: (decision: FailureDecision) => void
-  /** The set of suspected members changed. */
-  readonly onOpinions?: ((suspicions: readonly Suspicion[]) => void) | undefined
 }
 
 export class FailureMonitor {
@@ -249,9 +247,7 @@ export class FailureMonitor {
 
   /** Checks all peers and returns whether the suspicions changed. */
   #updateSuspicions(): boolean {
-    const hasChanged = this.#detector.check(this.#options.clock.now())
-    if (hasChanged) this.#options.onOpinions?.(this.opinions)
-    return hasChanged
+    return this.#detector.check(this.#options.clock.now())
   }
 
   #evaluate(): void {

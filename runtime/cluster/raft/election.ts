@@ -23,8 +23,6 @@ export class Election {
   /** Votes of the current term. They count until the term ends, even during a later pre-vote. */
   #ballot: Ballot | undefined = undefined
   #isPostponed = false
-  /** Elections started. */
-  count = 0
 
   constructor(state: RaftState) {
     this.#state = state
@@ -67,7 +65,6 @@ export class Election {
   #campaign(now: number, isTransfer: boolean): void {
     const state = this.#state
     state.setTermAndVote(state.term + 1, state.self)
-    this.count++
     this.#pre = undefined
     this.#ballot = { granted: new Set(), sequence: state.out.sequence, isTransfer }
     this.#requestVotes({ term: state.term, isPre: false, isTransfer }, now)

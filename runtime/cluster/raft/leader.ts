@@ -32,8 +32,6 @@ export class Leader {
   #transfer: { readonly to: number; readonly until: number; isAsked: boolean } | undefined
   /** Rule 26: a transfer target may campaign at any later time, which voids the lease. */
   #isLeaseGone = false
-  /** Learners rejected at `followersMax`. */
-  rejectedLearners = 0
   /** Rule 17 or 30: the leader must step down. */
   mustStepDown = false
 
@@ -45,13 +43,6 @@ export class Leader {
     for (const voter of state.log.voters) this.#add(voter, this.#startIndex, now)
     const start: Proposal = { kind: 'start', member: 0, counter: 0, settled: 0, data: new Uint8Array(0) }
     state.append([newEntry(this.#startIndex, state.term, start)])
-  }
-
-  get counts(): { readonly snapshotsSent: number; readonly dropped: number } {
-    return {
-      snapshotsSent: this.#replicator.snapshotsSent,
-      dropped: this.#readIndex.dropped + this.rejectedLearners,
-    }
   }
 
   get isStarted(): boolean {
@@ -192,10 +183,7 @@ export class Leader {
 
   #add(member: number, next: number, now: number): Progress | undefined {
     if (member === this.#state.self) return undefined
-    if (this.#members.size >= followersMax && !this.#isVoter(member)) {
-      this.rejectedLearners++
-      return undefined
-    }
+    if (this.#members.size >= followersMax && !this.#isVoter(member)) return undefined
     const progress = new Progress(member, next, now)
     this.#members.set(member, progress)
     return progress

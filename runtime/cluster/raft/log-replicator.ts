@@ -15,7 +15,6 @@ export class LogReplicator {
   /** Messages sent in this term. */
   round = 0
   hasLease = false
-  snapshotsSent = 0
 
   constructor(state: RaftState) {
     this.#state = state
@@ -85,7 +84,6 @@ export class LogReplicator {
     if (snapshot === undefined) return
     const bytes = encodeSnapshot(snapshot)
     progress.snapshotTransfer = { snapshot, bytes, crc: crc32(bytes), offset: 0, sentAt: now }
-    this.snapshotsSent++
     this.#sendChunk(progress, progress.snapshotTransfer, now)
   }
 

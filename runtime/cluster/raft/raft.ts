@@ -29,7 +29,6 @@ export class Raft {
   #soleSince = Infinity
   #ledUntil = -Infinity
   #yieldsAt = -Infinity
-  #snapshotsSent = 0
 
   constructor(start: RaftStart) {
     this.#state = new RaftState(start)
@@ -63,13 +62,8 @@ export class Raft {
   get transferTarget(): number | undefined {
     return this.#leader?.transferTarget
   }
-  get counts(): {
-    readonly elections: number
-    readonly snapshotsSent: number
-    readonly snapshotsTaken: number
-  } {
-    const snapshotsSent = this.#snapshotsSent + (this.#leader?.counts.snapshotsSent ?? 0)
-    return { elections: this.#election.count, snapshotsSent, snapshotsTaken: this.#follower.snapshotsTaken }
+  get snapshotsTaken(): number {
+    return this.#follower.snapshotsTaken
   }
 
   /** Whether this node holds the leader lease. */
@@ -225,7 +219,6 @@ export class Raft {
 
   #stepDown(now: number): void {
     if (this.#leader !== undefined) {
-      this.#snapshotsSent += this.#leader.counts.snapshotsSent
       this.contactAt(now)
       this.#state.resetElection(now)
       this.#discovery.dueAt = now

@@ -33,17 +33,15 @@ export class ReadIndex {
   #waiting: WaitingRead[] = []
   /** Whether pending reads need a heartbeat round. */
   needsRound = false
-  /** Reads dropped at the limit; their senders retry. */
-  dropped = 0
 
   get count(): number {
     return this.#waiting.length
   }
 
+  /** Drops a read at the limit; its sender retries. */
   ask(from: number, id: number): void {
     if (this.#waiting.length < readsWaitingMax)
       this.#waiting.push({ from, id, index: undefined, round: Infinity })
-    else this.dropped++
   }
 
   /** Rules 15 and 16. @returns the newly confirmed reads */

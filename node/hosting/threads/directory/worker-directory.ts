@@ -29,11 +29,6 @@ export class WorkerDirectory implements DirectoryClient {
     this.#journal = journal
   }
 
-  /** Whether the path's type is known to start in workers. */
-  isHashed(path: string): boolean {
-    return this.#threads.has(typeOf(path))
-  }
-
   resolve(path: string, answer: (home: Home | undefined) => void): void {
     // The call fails only if the main thread is gone, in which case this worker is exiting too.
     void this.#rootHost()

@@ -51,7 +51,6 @@ export class PostgresCouncil implements Council {
   readonly #watchers = new Set<CouncilWatcher>()
   #member = 0
   #requests = 0
-  #messagesIn = 0
   #messagesBad = 0
   #stopped: { readonly cause: Error | undefined } | undefined
 
@@ -113,16 +112,8 @@ export class PostgresCouncil implements Council {
   }
 
   get counts(): CouncilCounts {
-    const raftOnly = {
-      syncs: 0,
-      duplicates: 0,
-      elections: 0,
-      snapshotsSent: 0,
-      snapshotsTaken: 0,
-      compactions: 0,
-    }
-    const messagesBad = this.#messagesBad
-    return { ...raftOnly, messagesIn: this.#messagesIn, messagesOut: 0, messagesBad, applied: this.applied }
+    const raftOnly = { messagesOut: 0, snapshotsTaken: 0, compactions: 0 }
+    return { ...raftOnly, messagesBad: this.#messagesBad, applied: this.applied }
   }
 
   async propose(command: Uint8Array, options: ProposeOptions = {}): Promise<CommitResult> {
@@ -152,7 +143,6 @@ export class PostgresCouncil implements Council {
   transfer(): void {}
 
   receive(from: number, bytes: Uint8Array): void {
-    this.#messagesIn++
     if (!this.#deps.receive(from, bytes)) this.#messagesBad++
   }
 

@@ -229,7 +229,7 @@ test('counts and ignores malformed messages', async () => {
   expect([council.counts.messagesBad, council.role, council.term]).toEqual([2, 'leader', term])
 })
 
-test('a node without storage stays a learner unless mayVote is set', async () => {
+test('a node without storage stays a learner', async () => {
   const world = await three('diskless')
   const incarnation = await world.start(4, { contacts: [1], isDiskless: true })
   const written = world.write(4, 'x')
