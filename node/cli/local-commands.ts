@@ -6,7 +6,7 @@ import { defineCommand } from '../commands/framework/define.ts'
 import type { Command } from '../commands/framework/define.ts'
 import type { Column } from '../commands/framework/format/columns.ts'
 import type { LocalNode, LocalNodes } from '../cluster/local/local-nodes.ts'
-import type { Signature } from '../commands/framework/signature.ts'
+import type { Style } from '../commands/framework/format/style.ts'
 
 interface NameInput {
   readonly name: string
@@ -26,7 +26,24 @@ const columns: readonly Column<LocalNode>[] = [
 ]
 
 export function localCommands(nodes: LocalNodes): readonly Command[] {
-  return [listing(nodes), killing(nodes), ending(nodes), starting(nodes)]
+  return [
+    listing(nodes),
+    change(
+      nodes,
+      'kill',
+      'Kill a local node with SIGKILL, leaving the others to detect the failure.',
+      (node, style) => style.paint('warning', `${node?.name ?? ''} is killed`),
+    ),
+    change(
+      nodes,
+      'stop',
+      'Stop a local node gracefully, moving its actors to other nodes first.',
+      (node, style) => style.paint('good', `${style.characters.ok} ${node?.name ?? ''} has ended`),
+    ),
+    change(nodes, 'start', 'Start a stopped local node and wait until it is up.', (node, style) =>
+      style.paint('good', `${style.characters.ok} ${node?.name ?? ''} is up, process ${node?.pid ?? ''}`),
+    ),
+  ]
 }
 
 function listing(local: LocalNodes): Command {
@@ -46,54 +63,24 @@ function listing(local: LocalNodes): Command {
   })
 }
 
-function killing(local: LocalNodes): Command {
+function change(
+  local: LocalNodes,
+  act: 'kill' | 'stop' | 'start',
+  summary: string,
+  print: (node: LocalNode | undefined, style: Style) => string,
+): Command {
   return defineCommand<NameInput, LocalNode | undefined>({
-    ...named('kill', 'Kill a local node with SIGKILL, leaving the others to detect the failure.'),
-    runsIn: 'console',
-    run: async ({ name }) => {
-      await local.kill(name)
-      return local.nodes.find((node) => node.name === name)
-    },
-    view: { print: (node, style) => style.paint('warning', `${node?.name ?? ''} is killed`) },
-  })
-}
-
-function ending(local: LocalNodes): Command {
-  return defineCommand<NameInput, LocalNode | undefined>({
-    ...named('stop', 'Stop a local node gracefully, moving its actors to other nodes first.'),
-    runsIn: 'console',
-    run: async ({ name }) => {
-      await local.end(name)
-      return local.nodes.find((node) => node.name === name)
-    },
-    view: {
-      print: (node, style) => style.paint('good', `${style.characters.ok} ${node?.name ?? ''} has ended`),
-    },
-  })
-}
-
-function starting(local: LocalNodes): Command {
-  return defineCommand<NameInput, LocalNode | undefined>({
-    ...named('start', 'Start a stopped local node and wait until it is up.'),
-    runsIn: 'console',
-    run: async ({ name }) => {
-      await local.start(name)
-      return local.nodes.find((node) => node.name === name)
-    },
-    view: {
-      print: (node, style) =>
-        style.paint('good', `${style.characters.ok} ${node?.name ?? ''} is up, process ${node?.pid ?? ''}`),
-    },
-  })
-}
-
-function named(act: 'kill' | 'stop' | 'start', summary: string): Signature<NameInput> {
-  return {
     name: `local ${act}`,
     summary,
     risk: 'high',
     role: 'admin',
     parameters: { name: text('node name: n1, n2, …') },
     examples: [`local ${act} n2`],
-  }
+    runsIn: 'console',
+    run: async ({ name }) => {
+      await local[act === 'stop' ? 'end' : act](name)
+      return local.nodes.find((node) => node.name === name)
+    },
+    view: { print },
+  })
 }

@@ -4,7 +4,7 @@ import { copyRecord } from './tail.ts'
 import { indexDamaged, isIndexDamage } from './index/record-index.ts'
 import { damaged } from './damage-tracker.ts'
 import { journalHead } from './index/head.ts'
-import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
+import { compareWakeTimes, limitOf } from '../../runtime/contracts/journal.ts'
 import { isPlaceholder } from './log/stored-record.ts'
 import { ReadBatcher } from './index/read-batcher.ts'
 import type {
@@ -48,7 +48,7 @@ export class JournalReader {
 
   async read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]> {
     const { repair, indexedUpTo, owners } = this.#deps
-    const most = limited(countMax)
+    const most = limitOf(countMax)
     return this.#batcher.run(id, 'records', async () => {
       try {
         return await this.#records(id, fromSeq, most)
@@ -84,7 +84,7 @@ export class JournalReader {
   }
 
   async feed(from: number, { countMax, tags }: FeedOptions): Promise<FeedPage> {
-    const most = limited(countMax)
+    const most = limitOf(countMax)
     if (most === 0) return { records: [], next: Math.max(1, from) }
     if (tags !== undefined) return this.#tagged(Math.max(1, from), tags, most)
     const { records, next, holes } = await this.#deps.log.read(Math.max(1, from), most)
@@ -104,7 +104,7 @@ export class JournalReader {
 
   async heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]> {
     const { gate, index, owners, repair } = this.#deps
-    const most = limited(countMax)
+    const most = limitOf(countMax)
     return gate.run(async () => {
       const upTo = this.#deps.log.tip - 1
       const stored = new Map<string, Head>()
@@ -128,7 +128,7 @@ export class JournalReader {
 
   async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<Wakes> {
     const { gate, index, owners, log } = this.#deps
-    const most = limited(countMax)
+    const most = limitOf(countMax)
     return gate.run(async () => {
       const said = owners.waking(log.tip - 1)
       const kept: WakeTime[] = []
@@ -269,10 +269,6 @@ function checkContiguous(
 
 function missing(id: string, seq: number): Fault {
   return indexDamaged(`Cannot read the index of "${id}": record ${seq} is missing`)
-}
-
-function limited(countMax: number): number {
-  return Math.max(0, Math.min(countMax, recordsAtOnceMax))
 }
 
 function isBetween(position: number, from: number, end: number): boolean {

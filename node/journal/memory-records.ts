@@ -1,4 +1,5 @@
 // One actor's records and claim in the in-memory journal.
+import { partitionPoint } from '../../runtime/binary-search.ts'
 import { conflicting, fenced } from './append-faults.ts'
 import { snapshotsKeptMax } from './index/head.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -115,13 +116,6 @@ export class MemoryRecords {
 
   /** Lower-bound search by sequence number. */
   #firstAt(seq: number): number {
-    let low = 0
-    let high = this.#records.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#records[middle]?.seq ?? Infinity) < seq) low = middle + 1
-      else high = middle
-    }
-    return low
+    return partitionPoint(this.#records, (record) => record.seq < seq)
   }
 }

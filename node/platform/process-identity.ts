@@ -59,18 +59,10 @@ async function bootId(): Promise<string> {
 }
 
 async function threadCount(pid: number): Promise<number> {
-  try {
-    return (await readdir(`/proc/${pid}/task`)).length
-  } catch {
-    return 0
-  }
+  return (await readdir(`/proc/${pid}/task`).catch(() => [])).length
 }
 
 /** Empty if unreadable, since not every system has /proc. */
-async function textOf(path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch {
-    return ''
-  }
+function textOf(path: string): Promise<string> {
+  return readFile(path, 'utf8').catch(() => '')
 }

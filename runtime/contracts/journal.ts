@@ -8,6 +8,10 @@ export const recordTagsMax = 16
 /** Maximum records per `read` or `feed`. */
 export const recordsAtOnceMax = 10_000
 
+export function limitOf(countMax: number): number {
+  return Math.max(0, Math.min(countMax, recordsAtOnceMax))
+}
+
 /**
  * A replica's sequence numbers equal the owner's modulo this span. A replica with unacknowledged, divergent records
  * restarts after the next multiple, so no mapping table is needed.

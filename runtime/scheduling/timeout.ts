@@ -45,11 +45,15 @@ export async function withTimeout<T>(
 
 /**
  * Waits for a promise unless the signal aborts first.
- * @throws {Fault} `command-cancelled`
+ * @throws {Fault} `command-cancelled`, or that of `faultOf`
  */
-export async function unlessAborted<T>(signal: CancelSignal, promise: Promise<T>): Promise<T> {
+export async function unlessAborted<T>(
+  signal: CancelSignal,
+  promise: Promise<T>,
+  faultOf: () => Fault = cancelledFault,
+): Promise<T> {
   const { promise: cancelled, reject } = Promise.withResolvers<never>()
-  const cancel = (): void => reject(cancelledFault())
+  const cancel = (): void => reject(faultOf())
   if (signal.aborted) cancel()
   signal.addEventListener('abort', cancel, { once: true })
   try {

@@ -1,13 +1,16 @@
 // Runs a scenario on an existing cluster, from a visitor node in this process.
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { missingHolders, shardIn } from '../../runtime/cluster/state/replica-set.ts'
 import { isVisitor, visitorLabel } from '../../runtime/cluster/state/member.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { hasOptedIn } from '../chaos/attach/guest.ts'
 import { GuestFaults, notOptedIn } from './guest-faults.ts'
-import { ScratchFolder } from './scratch-folder.ts'
 import { startNode } from '../../node/start-node.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
+import type { DisposableTempDir } from 'node:fs'
 import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -25,12 +28,12 @@ export class AttachedEnvironment implements Environment {
 
   readonly #signal: CancelSignal
   /** Holds the journal of the script's node. */
-  readonly #folder: ScratchFolder
+  readonly #folder: DisposableTempDir
   readonly #faults: GuestFaults
   /** A script that disrupts nodes keeps their names and order while they are down, as in the other modes. */
   readonly #fixedNames: readonly string[] | undefined
 
-  private constructor(node: Node, folder: ScratchFolder, { signal, chaos }: EnvironmentOptions) {
+  private constructor(node: Node, folder: DisposableTempDir, { signal, chaos }: EnvironmentOptions) {
     this.node = node
     this.#folder = folder
     this.#signal = signal
@@ -45,7 +48,7 @@ export class AttachedEnvironment implements Environment {
     const [requiredKind] = Object.entries(kinds)
     if (requiredKind !== undefined)
       throw missing(`${requiredKind[0]} has to be of the kind ${requiredKind[1]}`)
-    const folder = await ScratchFolder.open()
+    const folder = await mkdtempDisposable(join(tmpdir(), 'troupe-scenario-'))
     try {
       const node = await startNode({ log: false, ...ownOptions(options, cluster, folder.path) })
       const environment = new AttachedEnvironment(node, folder, options)

@@ -1,13 +1,16 @@
 // Runs a scenario on a cluster of local processes. The script's node runs in this process.
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
 import { RealAppTest } from '../chaos/app/real-app-test.ts'
 import { runningService } from '../../node/service/service-file.ts'
-import { ScratchFolder } from './scratch-folder.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import { startNode } from '../../node/start-node.ts'
 import { StoreNodes } from './store-nodes.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
+import type { DisposableTempDir } from 'node:fs'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { LocalNodes } from '../../node/cluster/local/local-nodes.ts'
@@ -19,7 +22,7 @@ export class LocalEnvironment implements Environment {
   readonly node: Node
   readonly clock: Clock
   readonly #nodes: LocalNodes | StoreNodes | undefined
-  readonly #folder: ScratchFolder
+  readonly #folder: DisposableTempDir
   readonly #signal: CancelSignal
   readonly #test: RealAppTest | undefined
   readonly #seed: number
@@ -28,7 +31,7 @@ export class LocalEnvironment implements Environment {
     node: Node
     clock: Clock
     nodes: LocalNodes | StoreNodes | undefined
-    folder: ScratchFolder
+    folder: DisposableTempDir
     signal: CancelSignal
     test: RealAppTest | undefined
     seed: number
@@ -44,7 +47,7 @@ export class LocalEnvironment implements Environment {
 
   static async open(given: EnvironmentOptions): Promise<LocalEnvironment> {
     const clock = new SystemClock()
-    const folder = await ScratchFolder.open()
+    const folder = await mkdtempDisposable(join(tmpdir(), 'troupe-scenario-'))
     let nodes: LocalNodes | StoreNodes | undefined
     let test: RealAppTest | undefined
     try {
@@ -201,7 +204,7 @@ async function entry(
   return { cluster: { folder, passphraseFile, seeds } }
 }
 
-async function close(nodes: LocalNodes | StoreNodes | undefined, folder: ScratchFolder): Promise<void> {
+async function close(nodes: LocalNodes | StoreNodes | undefined, folder: DisposableTempDir): Promise<void> {
   await nodes?.stop()
   await folder[Symbol.asyncDispose]()
 }

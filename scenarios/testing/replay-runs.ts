@@ -1,5 +1,5 @@
 // Replays the stored runs of a workflow against its current code.
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { bodyOfWorkflow } from '../../node/features/workflows/workflow.ts'
@@ -26,9 +26,7 @@ export async function replayRuns(workflow: Pick<Definition, 'name'>, file: strin
   const definition = compiled(workflow)
   const body = bodyOfWorkflow(definition)
   await using cleanup = new AsyncDisposableStack()
-  const journal = cleanup.adopt(await mkdtemp(join(tmpdir(), 'troupe-replay-')), (path) =>
-    rm(path, { recursive: true }),
-  )
+  const journal = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-replay-'))).path
   const node = cleanup.use(await startNode({ journal, log: false }))
   const { durability, clock } = node.runtime.host
   if (body === undefined || durability === undefined)

@@ -1,6 +1,6 @@
 // Opens stored data for a check without changing it: folders and backups as a temporary copy, PostgreSQL in place.
 import { existsSync } from 'node:fs'
-import { copyFile, cp, mkdtemp, rm } from 'node:fs/promises'
+import { copyFile, cp, mkdtempDisposable, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
@@ -57,9 +57,7 @@ export async function openStores(places: readonly string[], options: OpenOptions
       'Check the URL and its schema. Before the first release, pass --allow-empty.',
     )
   }
-  const scratch = cleanup.adopt(await mkdtemp(join(tmpdir(), 'troupe-check-')), (path) =>
-    rm(path, { recursive: true, force: true }),
-  )
+  const scratch = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-check-'))).path
   const copies = places.map((place, index) => ({ place, copy: join(scratch, String(index)) }))
   // Before any journal, since a journal that is behind the council's record of it is taken for an old copy.
   for (const { place, copy } of copies)

@@ -1,4 +1,5 @@
 // Tracks a move's progress and lets the requester cancel it until it commits.
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { moveCancelled } from '../../hosting/root-moves/root-move.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 
@@ -53,14 +54,7 @@ export class MoveTracker {
    */
   async unlessCancelled<T>(promise: Promise<T>): Promise<T> {
     this.check()
-    const { promise: cancelled, reject } = Promise.withResolvers<never>()
-    const stop = (): void => reject(moveCancelled(this.#rootPath))
-    this.signal.addEventListener('abort', stop, { once: true })
-    try {
-      return await Promise.race([promise, cancelled])
-    } finally {
-      this.signal.removeEventListener('abort', stop)
-    }
+    return await unlessAborted(this.signal, promise, () => moveCancelled(this.#rootPath))
   }
 }
 

@@ -1,5 +1,6 @@
 // Authenticated encryption of trust files, bound to the file name, with a passphrase-derived key.
 import { createCipheriv, createDecipheriv, hkdf, scrypt } from 'node:crypto'
+import { promisify } from 'node:util'
 import { isSameSecret, secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import { Fault } from '../../../runtime/fault.ts'
 
@@ -92,11 +93,6 @@ function scrypted(passphrase: string, { salt, power }: KeyDerivationParams): Pro
   })
 }
 
-function expanded(root: Uint8Array, info: string, bytes: number): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    hkdf('sha256', root, new Uint8Array(0), info, bytes, (error, key) => {
-      if (error === null) resolve(new Uint8Array(key))
-      else reject(error)
-    })
-  })
+async function expanded(root: Uint8Array, info: string, bytes: number): Promise<Uint8Array> {
+  return new Uint8Array(await promisify(hkdf)('sha256', root, new Uint8Array(0), info, bytes))
 }

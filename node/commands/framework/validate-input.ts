@@ -1,6 +1,7 @@
 // Turns external values into a command's input: text conversion, file contents and schemas.
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 import { argumentInvalid, inputOf } from './input.ts'
 import { json, LocalFile } from './parameters.ts'
 import { parseDuration } from './usage.ts'
@@ -138,12 +139,8 @@ export function fromText(parameter: AnyParameter | undefined, value: unknown): u
 
 /** A number that would be rounded stays text. @throws {Fault} `payload-invalid` if it is part of a larger value */
 export function jsonOrText(text: string): unknown {
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    return text
-  }
+  const value = tryParseJson(text)
+  if (value === undefined) return text
   const problem = roundingIn(text)
   if (problem === undefined) return value
   if (typeof value === 'number') return text

@@ -2,6 +2,7 @@
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { roundingIn } from '../../platform/exact-numbers.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 
 /** Characters of a refused literal that are shown. */
 const shownMax = 40
@@ -17,7 +18,7 @@ export async function literal(text: string): Promise<unknown> {
 }
 
 async function parse(text: string): Promise<unknown> {
-  const strict = json(text)
+  const strict = tryParseJson(text)
   if (strict !== undefined) return strict
   // Load the JSON5 parser lazily: most payloads are plain JSON.
   const { default: json5 } = await import('json5')
@@ -25,14 +26,6 @@ async function parse(text: string): Promise<unknown> {
     return json5.parse<unknown>(text)
   } catch (error) {
     throw literalInvalid(text, error)
-  }
-}
-
-function json(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return undefined
   }
 }
 

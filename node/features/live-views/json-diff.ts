@@ -1,5 +1,6 @@
 // Computes the patch between two JSON values. Its size follows the change, also for moved and inserted list items.
 import { setOwn } from '../../../runtime/own-property.ts'
+import { isRecord } from '../../../runtime/predicates.ts'
 
 /** A shorter string is replaced whole. */
 const editedLength = 64
@@ -31,7 +32,7 @@ export type Patch =
 export function diff(before: unknown, after: unknown): Patch | undefined {
   if (before === after) return undefined
   if (Array.isArray(before) && Array.isArray(after)) return diffList(before, after)
-  if (isFields(before) && isFields(after)) return diffFields(before, after)
+  if (isRecord(before) && isRecord(after)) return diffFields(before, after)
   if (typeof before === 'string' && typeof after === 'string' && after.length > editedLength) {
     const [start, end] = commonEnds(before, after)
     return ['text', start, after.slice(start, after.length - end), end]
@@ -58,18 +59,14 @@ function hasSameShape(before: unknown, after: unknown): boolean {
   // A list whose items have moved up, such as a chat's last lines, is better served by `diffList`.
   if (Array.isArray(before) && Array.isArray(after))
     return before.length === after.length && !isEqual(before[1], after[0])
-  return isFields(before) && isFields(after) && isEqual(Object.keys(before), Object.keys(after))
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return isRecord(before) && isRecord(after) && isEqual(Object.keys(before), Object.keys(after))
 }
 
 function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (Array.isArray(a))
     return Array.isArray(b) && a.length === b.length && a.every((item, index) => isEqual(item, b[index]))
-  if (!isFields(a) || !isFields(b)) return false
+  if (!isRecord(a) || !isRecord(b)) return false
   const [keys, others] = [Object.keys(a), Object.keys(b)]
   return (
     keys.length === others.length && keys.every((key, at) => key === others[at] && isEqual(a[key], b[key]))

@@ -1,6 +1,7 @@
 // Validates an export file and imports its records.
 import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 import { ExportReader } from './export-file.ts'
 import { parseLine } from './export-line.ts'
 import { Importer } from './importer.ts'
@@ -79,7 +80,7 @@ async function check(reader: ExportReader, { signal, progress }: ProgressOptions
   for await (const { text, number, crc, end: bytes, isEnded } of reader.lines()) {
     if (end !== undefined) throw truncated(`line ${number} follows the end marker`)
     // A partial line means truncation; do not parse it.
-    if (!isEnded && !isJson(text)) throw truncated(`line ${number} is not whole`)
+    if (!isEnded && tryParseJson(text) === undefined) throw truncated(`line ${number} is not whole`)
     const line = parseLine(text, number)
     if ((line.is === 'head') !== (lines++ === 0)) throw truncated(`line ${number} is not where it belongs`)
     if (line.is === 'record') records++
@@ -118,13 +119,4 @@ function truncated(how: string): Fault {
   return new Fault('export-cut', `Cannot import the file: ${how}`, {
     hint: 'Export again, or copy the file again; nothing was imported.',
   })
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
 }

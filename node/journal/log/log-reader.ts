@@ -1,4 +1,5 @@
 // Reads durable records by position.
+import { partitionPoint } from '../../../runtime/binary-search.ts'
 import { readRecords } from './frame.ts'
 import { SegmentScan } from './segment-scan.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
@@ -73,14 +74,7 @@ export class LogReader {
   /** The first segment with records at or after a position. */
   #segmentOf(position: number): Segment | undefined {
     const { segments } = this.#deps
-    let low = 0
-    let high = segments.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((segments[middle]?.endPosition ?? Infinity) <= position) low = middle + 1
-      else high = middle
-    }
-    return segments[low]
+    return segments[partitionPoint(segments, ({ endPosition }) => endPosition <= position)]
   }
 
   async #readSegment(segment: Segment, page: Page): Promise<void> {

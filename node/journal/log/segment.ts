@@ -1,4 +1,5 @@
 // In-memory metadata of one log file, with a sparse index from positions to offsets.
+import { partitionPoint } from '../../../runtime/binary-search.ts'
 import { segmentHeaderBytes, segmentName } from './layout.ts'
 import { isCompacted } from './segment-header.ts'
 import type { SegmentHeader } from './segment-header.ts'
@@ -48,13 +49,7 @@ export class Segment {
 
   /** The offset from which to scan for a position. */
   offsetBefore(position: number): number {
-    let low = 0
-    let high = this.#marks.length - 1
-    while (low < high) {
-      const middle = Math.ceil((low + high) / 2)
-      if ((this.#marks[middle]?.position ?? Infinity) <= position) low = middle
-      else high = middle - 1
-    }
-    return this.#marks[low]?.offset ?? segmentHeaderBytes
+    const after = partitionPoint(this.#marks, (mark) => mark.position <= position)
+    return this.#marks[Math.max(0, after - 1)]?.offset ?? segmentHeaderBytes
   }
 }

@@ -1,6 +1,8 @@
 // Offers each app's commands as an MCP server, over the Streamable HTTP transport without sessions.
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { isRecord } from '../../../runtime/predicates.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 import { requestInvalid } from '../http/fault-status.ts'
 import { publicRoute } from '../http/http-context.ts'
 import { checkDepth, checkNumbers } from '../http/json.ts'
@@ -38,7 +40,7 @@ export function addMcpRoutes(http: FastifyInstance, context: HttpContext): void 
       caller: context.guard.withAddress(request.caller, request.raw),
       signal: controller.signal,
     }
-    const body = parse(request.body)
+    const body = tryParseJson(String(request.body))
     if (body === undefined)
       return await reply.code(400).send(responseOf(null, failure(codes.parse, 'The body is not JSON')))
     checkDepth(body)
@@ -83,11 +85,11 @@ function admit({ node }: HttpContext, { caller, headers }: FastifyRequest, name:
 
 /** A notification, or a client's response, gets no response. */
 async function respond(exchange: Exchange, message: unknown): Promise<object[]> {
-  const { jsonrpc, id, method, params = {}, result, error } = isFields(message) ? message : ({} as Fields)
+  const { jsonrpc, id, method, params = {}, result, error } = isRecord(message) ? message : ({} as Fields)
   const hasId = typeof id === 'string' || Number.isSafeInteger(id)
   if (jsonrpc === '2.0' && (typeof method === 'string' ? id === undefined : (result ?? error) !== undefined))
     return []
-  if (jsonrpc !== '2.0' || !hasId || typeof method !== 'string' || !isFields(params))
+  if (jsonrpc !== '2.0' || !hasId || typeof method !== 'string' || !isRecord(params))
     return [
       responseOf(hasId ? id : null, failure(codes.request, 'The message is not a JSON-RPC 2.0 request')),
     ]
@@ -127,7 +129,7 @@ async function callTool({ context, app, caller, signal }: Exchange, params: Fiel
   const command = app.commands?.find((one) => isTool(one) && toolName(one) === name)
   if (command === undefined)
     return failure(codes.params, `There is no tool ${escapeText(JSON.stringify(name ?? null), 100)}`)
-  if (!isFields(input)) return failure(codes.params, 'The arguments are not an object')
+  if (!isRecord(input)) return failure(codes.params, 'The arguments are not an object')
   try {
     return {
       result: toolResult(command, await context.node.apps.call(command.name, input, { caller, signal })),
@@ -135,18 +137,6 @@ async function callTool({ context, app, caller, signal }: Exchange, params: Fiel
   } catch (error) {
     return { result: toolFailure(context.report(error, caller)) }
   }
-}
-
-function parse(body: unknown): unknown {
-  try {
-    return JSON.parse(String(body))
-  } catch {
-    return undefined
-  }
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function failure(code: number, message: string): Outcome {

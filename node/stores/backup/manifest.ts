@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 import { isMissingData } from './missing-data.ts'
 import { isSealedKey } from './identity-key.ts'
 import { SystemDisk } from '../../platform/system/system-disk.ts'
@@ -120,12 +121,8 @@ export async function readManifest(backup: string): Promise<Manifest> {
   if (existsSync(join(backup, 'nodes')) && !existsSync(join(backup, manifestName)))
     throw backupUnfinished(backup)
   const text = await new SystemDisk().read(join(backup, manifestName), manifestBytesMax)
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    throw backupDamaged(backup, `${manifestName} is not JSON`)
-  }
+  const value = tryParseJson(text)
+  if (value === undefined) throw backupDamaged(backup, `${manifestName} is not JSON`)
   const { troupe, format, at, files, identityKey, missing, unpaused, leftOut } = Object(value) as Record<
     string,
     unknown

@@ -1,5 +1,5 @@
 // Validates failure detection messages from peers.
-import { isCount } from '../../predicates.ts'
+import { isCount, isRecord } from '../../predicates.ts'
 import { suspicionsMax, phiMax } from './suspicion.ts'
 import type { Heartbeat, FailureMessage } from './failure-message.ts'
 import type { Suspicion } from './suspicion.ts'
@@ -8,7 +8,7 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** @returns undefined if invalid; unknown fields are dropped */
 export function readFailureMessage(value: unknown): FailureMessage | undefined {
-  if (!isFields(value)) return undefined
+  if (!isRecord(value)) return undefined
   const { type, nonce, subject, sequence } = value
   switch (type) {
     case 'beat':
@@ -41,7 +41,7 @@ function readBeat(fields: Fields): Heartbeat | undefined {
 }
 
 function readSuspicion(value: unknown): Suspicion | undefined {
-  if (!isFields(value)) return undefined
+  if (!isRecord(value)) return undefined
   const { member, says, evidence, silentMs, phi, forMs, hadConnection, flaps, heardBy } = value
   if (says !== 'suspects' && says !== 'link-broken') return undefined
   if (evidence !== 'silence' && evidence !== 'unreachable' && evidence !== 'refused') return undefined
@@ -49,10 +49,6 @@ function readSuspicion(value: unknown): Suspicion | undefined {
   if (!isTime(phi) || phi > phiMax || typeof hadConnection !== 'boolean') return undefined
   if (!Array.isArray(heardBy) || heardBy.length > suspicionsMax || !heardBy.every(isCount)) return undefined
   return { member, says, evidence, silentMs, phi, forMs, hadConnection, flaps, heardBy: heardBy.slice() }
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isTime(value: unknown): value is number {

@@ -1,4 +1,5 @@
 // This node's group entries, versioned so that peers can request missed changes.
+import { partitionPoint } from '../../binary-search.ts'
 import { deltaBytesMax, deltaChangesMax } from './group-message.ts'
 import type { GroupChange, GroupDelta, DeltaRequest } from './group-message.ts'
 
@@ -107,14 +108,7 @@ export class LocalEntries {
 
   /** Log index of the first change after `version`. */
   #after(version: number): number {
-    let low = 0
-    let high = this.#log.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#log[middle]?.version ?? Infinity) <= version) low = middle + 1
-      else high = middle
-    }
-    return low
+    return partitionPoint(this.#log, (change) => change.version <= version)
   }
 }
 

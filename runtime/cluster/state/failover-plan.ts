@@ -1,6 +1,6 @@
 // Plans failover for roots that lost their member. Colocated roots are assigned together.
+import { prefixesOf } from '../../path.ts'
 import { actorOnLoss } from './home.ts'
-import { prefixesOf } from './home-table.ts'
 import { hosting } from '../placement/hosting.ts'
 import { inSyncMembers, missingHolders, noReplicas } from './replica-set.ts'
 import { isOpen } from './member.ts'

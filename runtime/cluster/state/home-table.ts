@@ -1,6 +1,6 @@
 // The homes of named roots, indexed by path, path prefix and member.
 import { invariant } from '../../invariant.ts'
-import { findInAncestors } from '../../path.ts'
+import { findInAncestors, prefixesOf } from '../../path.ts'
 import { homeBytes } from './home.ts'
 import type { Home } from './home.ts'
 
@@ -104,13 +104,6 @@ export class HomeTable {
     invariant(home !== undefined, 'An index refers to an unknown home')
     return home
   }
-}
-
-/** `a`, `a/b` of `a/b/c`. */
-export function prefixesOf(path: string): string[] {
-  const found: string[] = []
-  for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) found.push(path.slice(0, cut))
-  return found
 }
 
 function add<K>(index: Map<K, Set<string>>, key: K, rootPath: string): void {

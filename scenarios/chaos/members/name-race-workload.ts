@@ -1,4 +1,5 @@
 // Name race workload: all nodes spawn the same name at once, then message, watch and stop the winner.
+import { within } from '../../../runtime/scheduling/timeout.ts'
 import { machineMs } from './machine-clock.ts'
 import { incarnationVariable, logEvent } from './member-log.ts'
 import { recordingActor } from './recording-actors.ts'
@@ -41,10 +42,8 @@ export class NameRaceWorkload {
   async stop(): Promise<void> {
     this.#alarm?.cancel()
     for (const name of this.#open.keys()) this.#node.find(name)?.stop()
-    const late = Promise.withResolvers<void>()
-    const alarm = this.#clock.alarm(this.#clock.now() + downTimeoutMs, late.resolve)
-    await Promise.race([late.promise, Promise.all([...this.#open.values()].map(({ promise }) => promise))])
-    alarm.cancel()
+    const allDown = Promise.all([...this.#open.values()].map(({ promise }) => promise))
+    await within(this.#clock, { ms: downTimeoutMs }, allDown)
     for (const path of this.#watched) logEvent({ type: 'ended', path, cause: 'stopped' })
     this.#watched.clear()
   }

@@ -1,5 +1,6 @@
 // An in-memory Table whose simulated crashes lose its most recent batches, each atomically.
 import { invariant } from '../../../runtime/invariant.ts'
+import { partitionPoint } from '../../../runtime/binary-search.ts'
 import type { Table, TableChange, TableEntry, TableRange } from '../../../node/journal/index/table.ts'
 
 /** Batches that a crash can lose; older ones are durable. */
@@ -93,15 +94,7 @@ class Store {
 
   /** Counts the keys before `key`, optionally including it. */
   #place(key: string, isIncluded: boolean): number {
-    const keys = this.#keys ?? []
-    let [low, high] = [0, keys.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      const one = keys[middle] ?? ''
-      if (one < key || (isIncluded && one === key)) low = middle + 1
-      else high = middle
-    }
-    return low
+    return partitionPoint(this.#keys ?? [], (one) => one < key || (isIncluded && one === key))
   }
 
   #set(key: string, value: Uint8Array | undefined): void {

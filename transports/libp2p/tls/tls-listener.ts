@@ -1,4 +1,5 @@
 // A listening TLS port. Limits handshakes, and passes members to libp2p and joining nodes to the join endpoint.
+import { once } from 'node:events'
 import { createServer } from 'node:tls'
 import { joinProtocol, joinServerName } from '../identity/tls-options.ts'
 import { verifyPeer } from '../identity/verify-peer.ts'
@@ -92,13 +93,7 @@ export class TlsListener {
   }
 
   async listen({ host, port }: HostPort): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject)
-      this.#server.listen({ host, port, backlog: backlogMax }, () => {
-        this.#server.off('error', reject)
-        resolve()
-      })
-    })
+    await once(this.#server.listen({ host, port, backlog: backlogMax }), 'listening')
   }
 
   /** Runs the handshake over a stream that arrived elsewhere. */

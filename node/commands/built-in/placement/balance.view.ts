@@ -1,7 +1,7 @@
 // Console output shared by `spread` and `rebalance`.
 import { tableLines } from '../../framework/format/columns.ts'
 import { table } from '../../framework/format/view.ts'
-import { timeText } from '../../framework/format/units.ts'
+import { percentText, timeText } from '../../framework/format/units.ts'
 import type { BalanceResult, BalanceMove } from './balancing.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { View } from '../../framework/format/view.ts'
@@ -27,7 +27,8 @@ export const balanceView: View<BalanceResult> = {
   print(data, style) {
     const { moves, overMs, roots, imbalanceBefore } = data
     const measured = `measured for ${timeText(overMs)}: ${roots} root${roots === 1 ? '' : 's'}`
-    if (moves.length === 0) return `nothing to move; ${measured}, threads ${percent(imbalanceBefore)} apart`
+    if (moves.length === 0)
+      return `nothing to move; ${measured}, threads ${percentText(imbalanceBefore)} apart`
     const refused = moves.flatMap(({ fault }) => (fault === null ? [] : [faultLine(fault, style)]))
     return [`${measured}; ${apartText(data)}`, ...tableLines(moves, columns, style), ...refused].join('\n')
   },
@@ -36,7 +37,7 @@ export const balanceView: View<BalanceResult> = {
 /** How far the busiest and the idlest thread are apart. */
 function apartText({ imbalanceBefore, imbalanceAfter, moves }: BalanceResult): string {
   const isPlan = moves.every(({ outcome }) => outcome === 'planned')
-  return `threads ${percent(imbalanceBefore)} apart, ${percent(imbalanceAfter)} ${isPlan ? 'if these moved' : 'by the same measure now'}`
+  return `threads ${percentText(imbalanceBefore)} apart, ${percentText(imbalanceAfter)} ${isPlan ? 'if these moved' : 'by the same measure now'}`
 }
 
 function faultLine(
@@ -44,8 +45,4 @@ function faultLine(
   style: Style,
 ): string {
   return `${style.paint('bad', style.safe(code))}: ${style.safe(message, 500)}`
-}
-
-function percent(share: number): string {
-  return `${Math.round(share * 100)} %`
 }

@@ -1,4 +1,5 @@
 // Console output for `move`, with a confirmation for disruptive moves.
+import { threadText } from '../../../hosting/threads/placement/place.ts'
 import { sizeText, timeText } from '../../framework/format/units.ts'
 import type { Moved } from './move-result.ts'
 import type { move as command } from './move.ts'
@@ -68,9 +69,4 @@ function weightText({ actors, messages, bytes, shard }: Moved): string {
     return `shard ${shard.number}, with about one in 256 entities of ${shard.types.join(', ')}`
   const mail = messages === 0 ? '' : `, ${messages} message${messages === 1 ? '' : 's'}`
   return `${actors} actor${actors === 1 ? '' : 's'}${mail}, about ${sizeText(bytes)}`
-}
-
-/** `the main thread`, `thread 2`. */
-export function threadText(slot: number): string {
-  return slot === 0 ? 'the main thread' : `thread ${slot}`
 }

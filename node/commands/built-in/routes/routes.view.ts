@@ -1,5 +1,5 @@
 // Console output for `routes` and `reroute`.
-import { countText, sizeText, timeText } from '../../framework/format/units.ts'
+import { countText, percentText, sizeText, timeText } from '../../framework/format/units.ts'
 import { tableLines } from '../../framework/format/columns.ts'
 import { table } from '../../framework/format/view.ts'
 import type { Column } from '../../framework/format/columns.ts'
@@ -63,8 +63,4 @@ function pathText({ state, via, pinnedMs, isCompressed }: RouteLine): string {
 function directText({ state, directRttMs, directLoss }: RouteLine): string {
   if (state === 'direct' || state === 'relayed') return 'in use'
   return directRttMs === null ? 'down' : `${timeText(directRttMs)}, ${percentText(directLoss ?? 0)} loss`
-}
-
-function percentText(share: number): string {
-  return `${Math.round(share * 100)} %`
 }

@@ -1,4 +1,5 @@
 // Formats the result of a command that has no `render` of its own.
+import { isRecord } from '../../../../runtime/predicates.ts'
 import { tableLines } from './columns.ts'
 import { pairLines } from './pairs.ts'
 import { toJson } from '../../../platform/to-json.ts'
@@ -13,7 +14,7 @@ export function resultText(result: unknown, style: Style): string {
   if (isTable(value)) return tableText(value, style)
   if (Array.isArray(value))
     return value.length === 0 ? '(none)' : value.map((one) => cellText(one, style)).join('\n')
-  if (!isRow(value)) return cellText(value, style)
+  if (!isRecord(value)) return cellText(value, style)
   const pairs: [string, string][] = []
   const tables: string[] = []
   for (const [key, member] of Object.entries(value)) {
@@ -55,10 +56,6 @@ function valueText(value: unknown): string {
   return typeof value === 'string' ? value : toJson(value)
 }
 
-function isRow(value: unknown): value is Row {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
 function isTable(value: unknown): value is Row[] {
-  return Array.isArray(value) && value.length > 0 && value.every(isRow)
+  return Array.isArray(value) && value.length > 0 && value.every(isRecord)
 }

@@ -35,3 +35,8 @@ export function timeText(ms: number): string {
 export function dayTime(iso: string): string {
   return iso.slice(11, 23)
 }
+
+/** `25 %` of 0.25. */
+export function percentText(share: number): string {
+  return `${Math.round(share * 100)} %`
+}

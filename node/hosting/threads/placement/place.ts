@@ -201,7 +201,8 @@ function shown({ path, slot }: ColocatedRoot): string {
   return `"${path}" in ${threadText(slot)}`
 }
 
-function threadText(slot: number): string {
+/** `the main thread`, `thread 2`. */
+export function threadText(slot: number): string {
   return slot === 0 ? 'the main thread' : `thread ${slot}`
 }
 

@@ -1,5 +1,4 @@
 // The operations that a journal in PostgreSQL needs for its own actors. Each is idempotent and may be retried.
-import { recordsAtOnceMax } from '../../../../runtime/contracts/journal.ts'
 import type { Append, JournalHead, JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { HeadRow } from './rows.ts'
 
@@ -62,7 +61,3 @@ export interface JournalBackend {
 }
 
 export type RecordCursor = Pick<JournalRecord, 'seq' | 'position'>
-
-export function limitOf(countMax: number): number {
-  return Math.max(0, Math.min(countMax, recordsAtOnceMax))
-}

@@ -1,9 +1,8 @@
 // The journal of a trusted node of a PostgreSQL cluster, with the cluster-wide feed and timers.
-import { recordsAtOnceMax } from '../../../../runtime/contracts/journal.ts'
+import { limitOf, recordsAtOnceMax } from '../../../../runtime/contracts/journal.ts'
 import { checkpointPrefix } from '../../../journal/checkpoint-prefix.ts'
 import { readConnectionBudget } from '../connection-checks.ts'
 import { FeedTip } from './feed-tip.ts'
-import { limitOf } from './journal-backend.ts'
 import { replacesState } from '../../../journal/past-state-policy.ts'
 import { SqlJournalBackend } from './sql-journal-backend.ts'
 import { StoreJournal } from './store-journal.ts'

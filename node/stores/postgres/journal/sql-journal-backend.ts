@@ -1,8 +1,8 @@
 // The SQL statements of the journal.
 import { isKeyStream } from '../../../../runtime/durable/keys/key-archive.ts'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
+import { limitOf } from '../../../../runtime/contracts/journal.ts'
 import { obsoleteRetention } from '../housekeeping.ts'
-import { limitOf } from './journal-backend.ts'
 import { encodeTags, escapeTag, headColumns, headOf, recordColumns, recordOf } from './rows.ts'
 import type {
   FeedOptions,

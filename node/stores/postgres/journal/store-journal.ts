@@ -1,8 +1,8 @@
 // Claims, replays and appends actors' records in a PostgreSQL store, directly or through a trusted node.
 import { Fault } from '../../../../runtime/fault.ts'
 import { invariant } from '../../../../runtime/invariant.ts'
+import { limitOf } from '../../../../runtime/contracts/journal.ts'
 import { closed, describeRecord } from '../../../journal/append-faults.ts'
-import { limitOf } from './journal-backend.ts'
 import { claimRejected, JournalWriter } from './writer.ts'
 import type { Append, Claim, JournalHead, JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { BatchResult } from './append-batch.ts'

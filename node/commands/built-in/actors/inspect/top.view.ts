@@ -2,7 +2,7 @@
 import { actorColumns, withPlace } from '../../../framework/format/actor-columns.ts'
 import { tableLines } from '../../../framework/format/columns.ts'
 import { table } from '../../../framework/format/view.ts'
-import { dayTime, timeText } from '../../../framework/format/units.ts'
+import { countText, dayTime, timeText } from '../../../framework/format/units.ts'
 import type { Sample } from '../../../../features/sampler.ts'
 import type { Placed } from '../../../framework/dispatch/location.ts'
 import type { Frame, top as command } from './top.ts'
@@ -39,14 +39,10 @@ export const top: ViewOf<typeof command> = {
 
 function frameText(frame: Frame, style: Style): string {
   const { node, nodes, at, actors, rate, restarts, deadLetters, sort, rows } = frame
-  const head = `${style.paint('strong', style.safe(nodes === undefined ? node : nodes.join(' '), 200))}  ${dayTime(at).slice(0, 8)}  ${plural(actors, 'actor')}, ${rate} messages/s, ${plural(restarts, 'restart')}, ${plural(deadLetters, 'dead letter')}`
+  const head = `${style.paint('strong', style.safe(nodes === undefined ? node : nodes.join(' '), 200))}  ${dayTime(at).slice(0, 8)}  ${countText(actors, 'actor')}, ${rate} messages/s, ${countText(restarts, 'restart')}, ${countText(deadLetters, 'dead letter')}`
   return [
     head,
     style.paint('faint', `by ${sort}`),
     ...tableLines(rows, withPlace(columns, rows), style),
   ].join('\n')
-}
-
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
