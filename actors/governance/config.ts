@@ -5,8 +5,8 @@ import type { MessagePolicy } from './message-policy.ts'
 import type { Voter } from './voting/types.ts'
 
 const dayMs = 86_400_000
-/** The longest voting or credit period: one year. */
-const votingPeriodMsMax = 365 * dayMs
+/** The longest voting or credit period. */
+const votingPeriodMsMax = 31_536_000_000
 export const periodBounds = { min: 100, max: votingPeriodMsMax }
 export const percentBounds = { min: 0, max: 100 }
 

@@ -268,7 +268,7 @@ export const commands: readonly CliCommand[] = [
       model: textOption(
         'named-entity model for names: a Hugging Face ID or a folder; default TROUPE_PII_MODEL',
       ),
-      encoding: textOption('of the input, such as windows-1250; default detected'),
+      encoding: textOption('of the input, such as windows-1250; default UTF-8'),
     },
     async run({ action, type, model, encoding }, context) {
       const options = {

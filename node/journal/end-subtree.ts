@@ -6,7 +6,7 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
 
-/** Attempts to end an actor's records. The actor restarts, so its new claim can overtake the tombstone. */
+/** Attempts to delete the stored data of an actor that keeps restarting, and so claims that data again. */
 const attemptsMax = 10
 
 /** Each stream with the epoch of its tombstone. */

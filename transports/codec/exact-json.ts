@@ -10,7 +10,7 @@ import { bytesKinds } from './tagged.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { BytesKind } from './tagged.ts'
 
-/** Maximum JSON depth: 64 payload levels, three JSON levels per map, plus the enclosing record. */
+/** Depth of a value that is written as JSON. It fits a payload of 64 nested Maps, each of which takes three levels. */
 export const exactLevelsMax = 256
 
 type IsRef = (value: unknown) => value is { readonly path: string }

@@ -53,11 +53,11 @@ for (const token of [tokens.int32, tokens.longText, tokens.longList, tokens.loos
   operandBytes[token] = 4
 for (const token of [tokens.float, tokens.bigint]) operandBytes[token] = 8
 
-/** Shapes cached per lane. The two-byte id would allow more. */
+/** Lists of field names that a connection remembers, so that later messages need not repeat them. */
 export const shapesMax = 1_024
-/** Keys of a shape; records with more are dictionaries. */
+/** Fields of an object whose names a connection remembers. A larger object is sent with its names each time. */
 export const shapeKeysMax = 64
 /** Values in one body, keys and tags included. */
 export const bodyValuesMax = 4_194_304
-/** Maximum nesting of lists, records and tags: three per payload level, plus frame and fault overhead. */
+/** Depth of an encoded message. Each level of its payload takes up to three, and the frame and a fault take the rest. */
 export const bodyDepthMax = 208

@@ -3,7 +3,7 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 
 /** Spins in a row that may find nothing before the reader starts to skip them. */
 const missesTolerated = 2
-/** How often in a row an idle thread's busy wait for messages is skipped. */
+/** Times in a row that an idle thread sleeps at once, before it tries polling for messages again. */
 const skipsMax = 64
 
 /**

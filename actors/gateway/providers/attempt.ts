@@ -33,7 +33,7 @@ import type { Mode, ProviderRequest } from './provider-request.ts'
 import type { Target } from './routing.ts'
 import type { Service } from './service.ts'
 
-/** Attempts of a corrected request: one for each thing that a model can refuse, and two for its output limit. */
+/** Attempts of one request to a model, when the gateway corrects what the model has refused. */
 const triesMax = 7
 /** Unparsed frames are kept up to this length, because their size matters only if no usage follows. */
 const unmeasuredLength = 65_536

@@ -6,7 +6,7 @@ import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/en
 import { Fault } from 'troupe'
 
 const markBytes = 3
-/** Bytes of valid UTF-8, from a file's first character beyond ASCII, after which the file counts as UTF-8. */
+/** How much of a file with a declared code page is examined. If that much is valid UTF-8, counted from the first character beyond ASCII, the file is refused. */
 const heldBytesMax = 2 ** 20
 
 /** What a page offers for a file that does not decode. */

@@ -2,7 +2,6 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { Group, recordLength, tagsLength } from '../../journal/log/group.ts'
 import { encodeReplicationMessage, namesPerMessageMax } from './replication-protocol.ts'
-import type { HomeMark } from '../../../runtime/cluster/commands/command.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type {
@@ -121,15 +120,6 @@ export class ReplicationClient<M> {
       await new Promise<void>((resolve) => this.#whenRoom.push(resolve))
     const answer = await this.#ask({ type: 'open', number: this.#deps.nextNumber(), actors })
     return answer.type === 'opened' ? answer.found : []
-  }
-
-  /**
-   * Declares roots in sync and returns whether the peer accepted that as a mirror.
-   * @throws {Fault} `node-lost`
-   */
-  async hold(since: number, roots: readonly HomeMark[]): Promise<boolean> {
-    const answer = await this.#ask({ type: 'hold', number: this.#deps.nextNumber(), since, roots })
-    return answer.type === 'held' && answer.isMirror
   }
 
   take(answer: ReplicationResponse): void {

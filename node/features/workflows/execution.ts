@@ -113,17 +113,17 @@ export class Execution {
     )
   }
 
-  /** A payload may change between releases. But if the old payload comes next, the code has moved that ask, and would repeat it. */
+  /**
+   * A payload may change between releases. But if another call now has the old payload, the code has moved that ask, and
+   * would repeat it or give it another's result.
+   */
   get movedAsk(): StepRecord | undefined {
-    return this.#changedAsks.find((done) =>
-      this.pending.some(
-        ({ key, name, target, digest }) =>
-          name === done.name &&
-          target === done.target &&
-          digest === done.digest &&
-          !this.#history.steps.has(key),
-      ),
-    )
+    if (this.#changedAsks.length === 0) return undefined
+    const { steps } = this.#history
+    const isMatched = ({ key, digest }: StepRequest): boolean =>
+      steps.has(key) && (steps.get(key)?.digest ?? digest) === digest
+    const unmatched = new Set(this.inOrder.filter((request) => !isMatched(request)).map(askOf))
+    return this.#changedAsks.find((done) => unmatched.has(askOf(done)))
   }
 
   /** The call that a record belongs to, if the function has made it. */
@@ -243,6 +243,10 @@ export class Execution {
     this.patches.set(name, isPatched)
     return isPatched
   }
+}
+
+function askOf({ name, target, digest }: Pick<StepRecord, 'name' | 'target' | 'digest'>): string {
+  return JSON.stringify([name, target, digest])
 }
 
 /** A step begins after the function has gone on, and may have changed the object. Queues and functions are not copied. */

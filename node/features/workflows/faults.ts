@@ -170,7 +170,7 @@ export function isBugInBody(error: unknown): boolean {
 export function askMoved(path: string, name: string): Fault {
   return workflowDiverged(
     path,
-    `the code would repeat the step "${name}", because another ask of that name now comes before it`,
+    `the code has moved the step "${name}": another ask of that name now has its place`,
     `the step "${name}"`,
   )
 }

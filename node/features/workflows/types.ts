@@ -192,7 +192,7 @@ export interface Flow<S = unknown> {
   sleepUntil(name: string, time: Date | number): Promise<void>
   /** When the run started or its latest step, sleep or wait ended, in milliseconds since 1970. The same in every replay. */
   now(): number
-  /** A UUID that is the same in every replay, and differs for each call and run. Make secrets in a step instead. */
+  /** A UUID that is the same in every replay, and differs for each call and run. Nobody outside the service can compute it. */
   uuid(name?: string): string
   /** Who sent the signal of this name that the function has received last; undefined if no client did. */
   senderOf(signal: string): string | undefined

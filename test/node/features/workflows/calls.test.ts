@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { defineActor, defineApp, defineEntity, defineQueue, defineWorkflow, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { serveInProcess } from '../../../support/serve.ts'
+import { openRun } from './fixture.ts'
 
 const wallet = defineEntity('wallet', {
   state: () => ({ balance: 0 }),
@@ -79,6 +80,32 @@ test.each(['child', 'ask'])('the result of one %s is not replayed to another', a
   const { fault } = await second.entity(sale('artist'), 's').ask('signal', { name: 'audited' })
   expect(fault).toMatchObject({ code: 'workflow-diverged', message: expect.stringContaining('/venue') })
 })
+
+test.each([
+  [[1, 2, 3], 'completed'],
+  [[1, 2, 4], 'completed'],
+  [[2, 1, 3], 'running'],
+  [[1, 3, 2], 'running'],
+  [[2, 3, 1], 'running'],
+  [[4, 1, 2, 3], 'running'],
+])(
+  'a run that has credited 1, 2 and 3 meets code that credits %j, and is then %s',
+  async (amounts, status) => {
+    const code = (all: number[]) => async (flow) => {
+      for (const amount of all) await flow.ask(wallet, 'ada', 'credit', amount)
+      await flow.waitFor('go')
+    }
+    const first = await openRun(code([1, 2, 3]))
+    await first.send('start')
+    await first.node.stop()
+    const { send } = await first.deploy(code(amounts))
+    const { fault, ...run } = await send('signal', { name: 'go' })
+    expect([run.status, fault?.code]).toEqual([
+      status,
+      status === 'running' ? 'workflow-diverged' : undefined,
+    ])
+  },
+)
 
 test('each period after continueAsNew gets a child of its own', async () => {
   const plan = defineWorkflow('plan', async (flow, left: number) => {
