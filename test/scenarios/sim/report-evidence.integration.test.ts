@@ -10,6 +10,14 @@ const wallet = defineEntity('wallet', {
     add: ({ state }, amount: number) => (state.credit += amount),
     fee: ({ state }, amount: number) => void (state.credit -= amount),
     order: ({ state }, id: string) => void state.orders.push(id),
+    topUp({ state }, { id, amount }) {
+      if (state.orders.at(-1) === id) return
+      state.orders.push(id)
+      state.credit += amount
+    },
+    earn({ state }, amount: number) {
+      if (state.orders.length === 0) state.credit += 3 * amount
+    },
     get: ({ state }) => ({ credit: state.credit }),
   },
 })
@@ -65,7 +73,7 @@ test('blames no change for a number that the check has not read from an entity',
 test('prints the values that the message of a Vitest assertion leaves out', async () => {
   const ids = Array.from({ length: 21 }, (_, index) => `order${index}`)
   const report = await reportOf([['add', 3]], () => expect(ids).toEqual(ids.toSpliced(7, 1)))
-  expect(report).toContain("only found: 'order7'")
+  expect(report).toContain("extra: 'order7'")
 })
 
 test('lists the last changes of the field from which the check has read a number', async () => {
@@ -79,5 +87,34 @@ test('lists the last changes of the field from which the check has read a number
   const report = await reportOf(messages, async ({ node }) =>
     expect((await node.entity(wallet, 'ada').ask('get')).credit).toBe(84),
   )
-  expect(report.match(/(?<=last change: \S+ )\w+/g)).toEqual(['add', 'fee', 'order'])
+  expect(report.match(/(?<=last change: \S+ )\w+/g)).toEqual(['add', 'fee'])
+})
+
+const creditIs =
+  (credit) =>
+  async ({ node }) =>
+    expect(await node.entity(wallet, 'ada').ask('get')).toEqual({ credit })
+
+test('names the handler that has applied a message twice, and the field that differs', async () => {
+  const [first, second] = [1, 2].map((n) => ['topUp', { id: `event${n}`, amount: 500 * n }])
+  const report = await reportOf([first, second, first], creditIs(1_500))
+  expect(report).toMatch(/first wrong change.*topUp.*event1.*\n.*applied the same message before/)
+  expect(report).toContain('> topUp({ state }, { id, amount }) { if (state.orders.at(-1) === id) return')
+  expect(report).toMatch(/credit 1500 → 2000/)
+})
+
+test.each([
+  ['has added its payload', [['add', 14]]],
+  [
+    'has run again without effect',
+    [
+      ['earn', 4],
+      ['order', 'a1'],
+      ['earn', 9],
+    ],
+  ],
+])('does not blame the only change of a number if its handler %s', async (_, messages) => {
+  const report = await reportOf(messages, creditIs(47))
+  expect(report).toContain('last change')
+  expect(report).not.toContain('first wrong change')
 })

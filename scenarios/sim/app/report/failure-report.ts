@@ -48,7 +48,11 @@ export function failureReport(
     new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),
   )
   const guarantee = guaranteeLines(brokenGuarantees, startMs)
-  const hints = isTroupesOwn ? [] : hintsOf(least)
+  // A cause that names its line replaces the hints about the same request.
+  const urls = suspicions.flatMap(({ text }) => text.match(/\bhttps?:\/\/\S+/g) ?? [])
+  const hints = isTroupesOwn
+    ? []
+    : hintsOf(least).filter((hint) => !urls.some((url) => hint.includes(` ${url} `)))
   const doubt =
     outcome.digest === least.digest
       ? []

@@ -11,8 +11,13 @@ import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
 import type { Handled, Recording } from './recording.ts'
 
-/** Unless the first cause has this weight and concerns the failure, the report also lists the changes of what has failed. */
-const explainingWeight = 2.5
+/** Of a first cause that concerns the failure. */
+const weights = {
+  /** The report lists no changes beside it. */
+  explaining: 2.5,
+  /** The report blames no change that may be its result. */
+  plausible: 1.5,
+}
 /** Of a call that goes through helpers. */
 const linesQuoted = 2
 
@@ -28,14 +33,15 @@ export const noFindings: Findings = { suspicions: [], wrongChange: undefined, la
 
 export function findingsOf(recording: Recording, focus: Focus, time: TimeText): Findings {
   const suspicions = suspicionsOf(recording, focus, time)
-  const explains = ({ weight, actors, text }: Suspicion): boolean =>
-    weight >= explainingWeight && (mentions(focus, text) || actors.some((one) => focus.subjects.has(one)))
-  const explanation = suspicions.slice(0, 1).find(explains)
+  const concerning = suspicions
+    .slice(0, 1)
+    .find(({ actors, text }) => mentions(focus, text) || actors.some((one) => focus.subjects.has(one)))
+  const weight = concerning?.weight ?? 0
+  const explanation = weight >= weights.explaining ? concerning : undefined
   const change = wrongChangeOf(recording, focus, explanation)
-  // The write that has stored a value is innocent if a cause says why that value was never removed.
-  const isLeftOver =
-    change?.isAddition === true && suspicions.slice(0, 1).some(({ text }) => mentions(focus, text))
-  const wrong = isLeftOver ? undefined : change
+  const mayBeResult =
+    explanation === undefined && weight >= weights.plausible && change?.isSelfEvident !== true
+  const wrong = mayBeResult ? undefined : change
   const compared = comparedLines(recording, focus).map((line) => cut(line, 300))
   const found = { suspicions, wrongChange: wrong?.handled, lastChanges: lastChangesOf(recording, focus) }
   if (explanation !== undefined) return { ...found, pointers: compared }
@@ -53,11 +59,13 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
 /** What the assertion has compared, if its message leaves that out. */
 function comparedLines({ failure }: Recording, { actual, expected }: Focus): string[] {
   if (failure?.isTerse !== true || failure.differences.every(({ field }) => field === '')) return []
-  const only = { found: actual.difference(expected), expected: expected.difference(actual) }
-  const lines = Object.entries(only).flatMap(([side, values]) =>
-    values.size === 0 ? [] : `only ${side}: ${[...values].join(', ')}`,
+  const { differences } = failure
+  const only = { extra: actual.difference(expected), missing: expected.difference(actual) }
+  const items = Object.entries(only).flatMap(([side, values]) =>
+    values.size === 0 ? [] : `${side}: ${[...values].join(', ')}`,
   )
-  return lines.length > 0 ? lines : [`expected → found: ${changesText(failure.differences, 3)}`]
+  const isOfList = differences.some(({ field }) => field.includes('['))
+  return isOfList && items.length > 0 ? items : [`expected → found: ${changesText(differences, 3)}`]
 }
 
 /** Only the first cause is followed by its code. */

@@ -1,5 +1,5 @@
 // Chooses the few lines of a history that the first screen of a report shows.
-import { escapeText } from '../../../../runtime/faults/escape.ts'
+import { cut } from '../timeline.ts'
 import { carries, mentions } from './focus.ts'
 import { folded } from './folding.ts'
 import type { Suspicion } from './causes/suspicion.ts'
@@ -139,7 +139,7 @@ function nearest(
     .toSorted((a, b) => a.distance - b.distance)
     .slice(0, count)
     .toSorted((a, b) => a.index - b.index)
-    .map(({ line }) => Object.assign({}, line, { text: escapeText(line.text, screenWidth) }))
+    .map(({ line }) => Object.assign({}, line, { text: cut(line.text, screenWidth) }))
 }
 
 function involves({ text, actors = text.split(/[\s:"]+/) }: HistoryLine, some: ReadonlySet<string>): boolean {

@@ -91,7 +91,7 @@ function keyOf(path: string): string {
   return path.slice(path.indexOf('/') + 1)
 }
 
-function isId(word: string): boolean {
+export function isId(word: string): boolean {
   return /\d/.test(word) && /[a-z]/i.test(word)
 }
 

@@ -18,11 +18,15 @@ export function lastChangesOf({ handled }: Recording, focus: Focus): Handled[] {
   const lastValues = new Map(ofSource.map(({ field, after }) => [field, after ?? '']))
   const isAsserted = (change: Change): boolean =>
     sourceChanges.has(change) && focus.actual.has(lastValues.get(change.field) ?? '')
+  const isOfField = (one: Handled): boolean =>
+    one.changes.some((change) => isNamed(change, focus) || isAsserted(change))
   const fitOf = (one: Handled): number =>
-    4 * Number(carries(focus, one)) +
-    2 * Number(focus.subjects.has(one.to)) +
-    Number(one.changes.some((change) => isNamed(change, focus) || isAsserted(change)))
-  const near = changes.filter((one) => fitOf(one) > 0)
+    4 * Number(carries(focus, one)) + 2 * Number(focus.subjects.has(one.to)) + Number(isOfField(one))
+  // If the failed field is known, a change of another field would look like a suspect.
+  const isFieldKnown = changes.some((one) => focus.subjects.has(one.to) && isOfField(one))
+  const near = changes.filter((one) =>
+    isFieldKnown ? carries(focus, one) || (focus.subjects.has(one.to) && isOfField(one)) : fitOf(one) > 0,
+  )
   const ranked = (near.length > 0 ? near : changes.filter(({ to }) => focus.actors.has(to)))
     .toReversed()
     .toSorted((a, b) => fitOf(b) - fitOf(a))

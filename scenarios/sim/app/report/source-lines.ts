@@ -1,17 +1,23 @@
 // Names the lines of the app's files, finds where its functions begin, and quotes the lines that a report names.
 import { readFileSync } from 'node:fs'
-import { findSourceMap } from 'node:module'
+import { findSourceMap, SourceMap } from 'node:module'
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
+import type { SourceMapPayload } from 'node:module'
 
 const quotedWidth = 160
 
 /** By their names in a report. Only these are quoted, because a payload can look like the name of any file. */
 const namedFiles = new Map<string, string>()
 
-interface Position {
+interface Script {
   readonly url: string
+  readonly sourceMapURL?: string | undefined
+}
+
+interface Position {
+  readonly script: Script
   /** From zero, in the code that runs. */
   readonly line: number
   readonly column: number
@@ -43,11 +49,11 @@ export class FunctionLines {
     const wanted = new Set(functions.filter((one) => typeof one === 'function'))
     if (!process.features.inspector || wanted.size === 0) return
     const session = new (process.getBuiltinModule('node:inspector').Session)()
-    const urls = new Map<string, string>()
+    const scripts = new Map<string, Script>()
     const expression = "globalThis[Symbol.for('troupe.located')]"
     session.connect()
     // A session in the same thread answers synchronously.
-    session.on('Debugger.scriptParsed', ({ params }) => void urls.set(params.scriptId, params.url))
+    session.on('Debugger.scriptParsed', ({ params }) => void scripts.set(params.scriptId, params))
     session.post('Debugger.enable')
     for (const run of wanted) {
       Reflect.set(globalThis, Symbol.for('troupe.located'), run)
@@ -68,9 +74,9 @@ export class FunctionLines {
               lineNumber?: number
               columnNumber?: number
             }
-            const url = urls.get(scriptId)
-            if (url?.startsWith('file:') === true && !isTroupes(fileURLToPath(url)))
-              this.#positions.set(run, { url, line: lineNumber, column: columnNumber })
+            const script = scripts.get(scriptId)
+            if (script?.url.startsWith('file:') === true && !isTroupes(fileURLToPath(script.url)))
+              this.#positions.set(run, { script, line: lineNumber, column: columnNumber })
           },
         )
       })
@@ -99,23 +105,28 @@ export class FunctionLines {
   }
 }
 
-function originalLine({ url, line, column }: Position): string | undefined {
-  const entry = findSourceMap(url)?.findEntry(line, column)
-  if (entry === undefined || !('originalSource' in entry)) return lineText(fileURLToPath(url), line + 1)
-  const { originalSource, originalLine: mapped } = entry
-  return lineText(
-    originalSource.startsWith('file:') ? fileURLToPath(originalSource) : originalSource,
-    mapped + 1,
-  )
+function originalLine({ script, line, column }: Position): string | undefined {
+  const entry = sourceMapOf(script)?.findEntry(line, column)
+  if (entry === undefined || !('originalSource' in entry))
+    return lineText(fileURLToPath(script.url), line + 1)
+  const source = new URL(entry.originalSource, script.url)
+  return lineText(source.protocol === 'file:' ? fileURLToPath(source) : source.href, entry.originalLine + 1)
 }
 
-/** The code of each line that a text names. A line that opens a block is continued with the next one. */
+/** Node.js knows only the maps of the modules that it has loaded itself. Vitest and Jest put theirs into the script. */
+function sourceMapOf({ url, sourceMapURL = '' }: Script): SourceMap | undefined {
+  const inline = /^data:.*?base64,(.*)/.exec(sourceMapURL)?.[1]
+  if (inline === undefined) return findSourceMap(url)
+  return new SourceMap(JSON.parse(Buffer.from(inline, 'base64').toString()) as SourceMapPayload)
+}
+
+/** The code of each line that a text names. A line that opens a block is continued with the first two of that block. */
 export function codeAt(text: string): string[] {
   return linesNamedIn(text).flatMap(([name, line]) => {
-    const [own = '', next = ''] = linesOf(name)
-      .slice(line - 1, line + 1)
+    const [own = '', ...next] = linesOf(name)
+      .slice(line - 1, line + 2)
       .map((one) => one.trim())
-    const code = own.endsWith('{') ? `${own} ${next}` : own
+    const code = own.endsWith('{') ? [own, ...next].join(' ') : own
     return code ? escapeText(code, quotedWidth) : []
   })
 }

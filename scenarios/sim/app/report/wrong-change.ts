@@ -3,6 +3,7 @@
 // Only the test knows what is right, and only at the end. So each rule needs evidence, which the report states.
 import { typeOf } from './causes/suspicion.ts'
 import { changesText } from './fields.ts'
+import { isId } from './focus.ts'
 import { changeCauseText, messageKey, placeText, senderText, tookEffect } from './recording.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Change } from './fields.ts'
@@ -19,8 +20,8 @@ export interface WrongChange {
   readonly change: Change | undefined
   readonly place: string | undefined
   readonly reason: string
-  /** It has only stored a value that should be gone, so a missing removal would explain that too. */
-  readonly isAddition?: boolean
+  /** Its evidence is in the change itself. Any other change may only be the result of a mistake elsewhere. */
+  readonly isSelfEvident?: boolean
 }
 
 interface Write {
@@ -45,6 +46,7 @@ type Rule = (writes: Writes) => WrongChange | undefined
 /** The strongest evidence first. */
 const rules: readonly Rule[] = [
   invalidValue,
+  repeatedMessage,
   assertedValue,
   unusualStep,
   missingAmount,
@@ -91,11 +93,27 @@ function invalidValue({ own }: Writes): WrongChange | undefined {
   const found = own.find(({ change }) =>
     /\b(NaN|undefined|Infinity|Invalid Date)\b|\[object /.test(change.after ?? ''),
   )
-  return found && { ...found, reason: 'It has stored an invalid value' }
+  return found && { ...found, isSelfEvident: true, reason: 'It has stored an invalid value' }
+}
+
+/** The handler has failed to recognize a message, so the place is where it begins, and not its assignment. */
+function repeatedMessage({ own, focus }: Writes): WrongChange | undefined {
+  const withIds = assertedWrites(own, focus).filter(({ handled }) => handled.payload.values().some(isId))
+  for (const writes of byField(withIds)) {
+    const repeats = [...Map.groupBy(writes, ({ handled }) => messageKey(handled)).values()]
+      .flatMap((equal) => equal.slice(1))
+      .toSorted((a, b) => a.handled.order - b.handled.order)
+    const [first] = repeats
+    if (first === undefined || sumOf(repeats) !== focus.excess) continue
+    const without = repeats.length === 1 ? 'this repetition' : `${repeats.length} such repetitions`
+    const reason = `The handler has applied the same message before. Without ${without}, the check would have found its number`
+    return { ...first, place: first.handled.place, isSelfEvident: true, reason }
+  }
+  return undefined
 }
 
 /** A number passes through many values, so it is left to the other rules unless one change has made it. */
-function assertedValue({ own, focus }: Writes): WrongChange | undefined {
+function assertedValue({ own, handled: messages, focus }: Writes): WrongChange | undefined {
   const { actual, expected } = focus
   for (const writes of byField(own)) {
     const last = writes.at(-1)
@@ -106,7 +124,9 @@ function assertedValue({ own, focus }: Writes): WrongChange | undefined {
       earlier && `, which ${changeCauseText(earlier.handled)}${placeText(earlier.place)} had stored`
     if (isText(after) && expected.has(before))
       return { ...last, reason: `The check expects ${before}${origin ?? ''}` }
-    if (!isText(after) && writes.length === 1)
+    // If the handler has run again without this effect, or has used a number as it came, another change may be missing.
+    const runs = messages.filter(({ to, name }) => to === last.handled.to && name === last.handled.name)
+    if (!isText(after) && writes.length === 1 && runs.length === 1 && effectsOf(last).length === 0)
       return { ...last, reason: `The check has found ${after}, and no other message has changed that field` }
   }
   for (const value of expected.difference(actual).values().filter(isText)) {
@@ -121,7 +141,7 @@ function assertedValue({ own, focus }: Writes): WrongChange | undefined {
     const last = adding.at(-1)
     // A common value, such as a status, is right in most entities.
     if (last !== undefined && new Set(adding.map(({ handled }) => handled.to)).size === 1)
-      return { ...last, isAddition: true, reason: `It has stored ${value}, which the check does not expect` }
+      return { ...last, reason: `It has stored ${value}, which the check does not expect` }
   }
   return undefined
 }
@@ -150,7 +170,7 @@ function unusualStep({ all, own, focus }: Writes): WrongChange | undefined {
         )
   }
   const first = assertedWrites(own, focus).find((one) => found.has(one))
-  return first && { ...first, reason: found.get(first) ?? '' }
+  return first && { ...first, isSelfEvident: true, reason: found.get(first) ?? '' }
 }
 
 function effectsOf({ handled, change, step }: Write): string[] {
@@ -169,7 +189,7 @@ function accountingLine({ own, focus }: Writes): WrongChange | undefined {
   const numeric = assertedWrites(own, focus).filter(({ step }) => !Number.isNaN(step))
   const lines = Map.groupBy(numeric, (one) => `${one.place} ${shapeOf(one.change.field)}`)
   const [found, other] = [...lines.values()].flatMap((writes) => {
-    const sum = writes.reduce((total, { step }) => total + step, 0)
+    const sum = sumOf(writes)
     const changes = writes.length === 1 ? 'this change' : `the ${writes.length} changes of this line`
     const reason =
       (sum === excess && `Without ${changes}, the check would have found its number`) ||
@@ -273,6 +293,10 @@ function assertedWrites(writes: readonly Write[], focus: Focus): readonly Write[
 function isAsserted({ change }: Write, { actual, fields }: Focus): boolean {
   const isNamed = fields.size === 0 || change.field.split(/\W+/).some((part) => fields.has(part))
   return isNamed && actual.has(change.after ?? '')
+}
+
+function sumOf(writes: readonly Write[]): number {
+  return writes.reduce((total, { step }) => total + step, 0)
 }
 
 function isNegative({ change }: Write): boolean {
