@@ -69,7 +69,7 @@ export const check: CliCommand = defineCliCommand({
       signal,
       cleanup,
       allowEmpty,
-      passphraseFile: settings.passphraseFile,
+      passphraseFile: flags.passphraseFile ?? settings.backupPassphraseFile ?? settings.passphraseFile,
     })
     const progress = (paths: number): void =>
       void (status = `Checked ${paths.toLocaleString('en-US')} entities`)

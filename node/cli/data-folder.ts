@@ -75,12 +75,20 @@ async function commandsIn(
     .filter(({ name }) => name !== 'help' && name !== 'exit')
 }
 
-/** These only read. Their risk is high because they show stored data, which is audited. */
-const auditedReads = new Set(['export', 'sql', 'stuck ls'])
+/** Their risk is high, but they only show or rework stored data, and would report success for a new folder. */
+const needingData = new Set([
+  'export',
+  'sql',
+  'stuck ls',
+  'migrate',
+  'erase',
+  'dead discard',
+  'journal compact',
+])
 
 /** An app may declare a lower risk for a change that needs no audit. */
 function mayChange(command: Command): boolean {
-  if (auditedReads.has(command.name) && consoleCommands.includes(command)) return false
+  if (needingData.has(command.name) && consoleCommands.includes(command)) return false
   if (command.risk === 'high') return true
   return !consoleCommands.includes(command) && !isReadOnly({ ...command, risk: 'low' })
 }

@@ -1,4 +1,5 @@
 // The two forms in which an app's user gets a fault: its own text, or a reference with which an operator finds that text.
+import { faultRowOf } from './fault-table.ts'
 import type { FaultRecord } from './fault-class.ts'
 
 /** These decide the HTTP status, and whether a client retries. */
@@ -20,7 +21,10 @@ export function withReference(
   return {
     code,
     message: hiddenText(reference),
-    hint: "Give this reference to the service's operator.",
+    hint:
+      faultRowOf(code)?.[1] === 503
+        ? "Try again later. If it keeps failing, give this reference to the service's operator."
+        : "Give this reference to the service's operator.",
     details: { ...Object.fromEntries(kept), reference },
     ...(outcome && { outcome }),
     ...(kind && { kind }),

@@ -38,3 +38,11 @@ export function checkDepth(value: unknown, depth: number = 0): void {
   if (depth >= requestDepthMax) throw requestInvalid(`it is nested more than ${requestDepthMax} levels deep`)
   for (const member of Object.values(value)) checkDepth(member, depth + 1)
 }
+
+/** JSON can spell half a character, which no actor can receive. Check the depth first. @throws {Fault} `request-invalid` */
+export function checkCharacters(value: unknown): void {
+  if (typeof value === 'string' && !value.isWellFormed())
+    throw requestInvalid('its text has half a character, as when an emoji is cut in two')
+  if (typeof value === 'object' && value !== null)
+    for (const member of Object.values(value)) checkCharacters(member)
+}

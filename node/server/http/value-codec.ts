@@ -2,7 +2,7 @@
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../../transports/codec/exact-json.ts'
 import { requestInvalid } from './fault-status.ts'
-import { checkDepth } from './json.ts'
+import { checkCharacters, checkDepth } from './json.ts'
 import { toReplyJson } from '../../platform/reply-json.ts'
 import type { Codec } from '../../client/protocol.ts'
 
@@ -14,10 +14,13 @@ export function readCodec(codec: unknown): Codec | undefined {
 
 /** @throws {Fault} `request-invalid` */
 export function decodePayload(json: unknown, codec: Codec | undefined): unknown {
-  if (codec === undefined) {
-    checkDepth(json, 1)
-    return json
-  }
+  if (codec === undefined) checkDepth(json, 1)
+  const payload = codec === undefined ? json : decodeExact(json)
+  checkCharacters(json)
+  return payload
+}
+
+function decodeExact(json: unknown): unknown {
   try {
     return fromExactJson(json, refuseRef)
   } catch (error) {

@@ -9,6 +9,7 @@ import { nextCut, timeOfCut } from '../../stores/backup/continuous/timeline.ts'
 import { withCut } from '../../stores/backup/cut.ts'
 import { watchPlacement } from '../../stores/backup/placement.ts'
 import { settleAll } from '../../stores/backup/write-backup.ts'
+import { includesKey } from '../../stores/backup/identity-key.ts'
 import { missingText } from '../../stores/backup/missing-data.ts'
 import { keptVersionsWarning } from '../../stores/backup/continuous/stores/contract.ts'
 import type { AppContext } from '../../apps/app-context.ts'
@@ -22,6 +23,13 @@ import type { Node } from '../../node.ts'
 import type { MissingData } from '../../stores/backup/missing-data.ts'
 import type { BackupHealth, BackupProblem } from './backup-health.ts'
 
+const keyCheckMs = 2_000
+const keptKeyProblem: BackupProblem = {
+  kind: 'failing',
+  message:
+    "The backup keeps its earlier identity key, because this node's key does not open the logins and secrets",
+  hint: 'Run "troupe doctor". "troupe restore --identity-key FILE" writes the key that the backup has.',
+}
 const checkEveryMs = 3_600_000
 /** A busy service checks sooner: after this many cuts, plus one cut for every `objectsPerCut` objects to list. */
 const cutsPerCheck = 6
@@ -42,6 +50,7 @@ interface Parts {
 }
 
 export class BackupCoordinator {
+  readonly #node: Node
   readonly #app: AppContext
   readonly #parts: Parts
   readonly #cutDeps: CutDeps
@@ -49,7 +58,7 @@ export class BackupCoordinator {
   readonly #checking = new Mutex()
   readonly #check = new ArchiveCheck()
   /** The last cut of this process, and a description of its files. */
-  #last: { readonly cut: number; readonly contents: string } | undefined
+  #last: (Pick<Cut, 'identityKey'> & { readonly cut: number; readonly contents: string }) | undefined
   readonly #uncheckedCuts: Cut[] = []
   #checkedMs: number | undefined
   #prunedUpTo = 0
@@ -60,6 +69,7 @@ export class BackupCoordinator {
 
   constructor(node: Node, app: AppContext, parts: Parts) {
     const { name, cluster } = node
+    this.#node = node
     this.#app = app
     this.#parts = parts
     const alone = { version: 0, trusted: [{ name, peer: '', addresses: [] }], others: [] }
@@ -92,7 +102,7 @@ export class BackupCoordinator {
       const councilChanges = this.#councilChanges
       await withCut(this.#cutDeps, async (parts, { missing = [] }) => {
         const [takenMs, wallMs] = [this.#app.clock.now(), this.#app.clock.wall()]
-        const identityKey = await this.#identityKey()
+        const identityKey = await this.#identityKey(before)
         const contents = JSON.stringify([councilChanges, before.erasures, identityKey, describeFiles(parts)])
         if (repairs !== undefined || this.#last?.cut !== before.atMs || this.#last.contents !== contents) {
           const previous = await writer.confirm()
@@ -107,7 +117,7 @@ export class BackupCoordinator {
             ...(missing.length > 0 && { missing }),
           }
           await writer.commit(cut, offsets)
-          this.#last = { cut: atMs, contents }
+          this.#last = { cut: atMs, contents, identityKey }
           this.#uncheckedCuts.push(cut)
           await this.#noteLogDamage(parts)
         }
@@ -214,10 +224,30 @@ export class BackupCoordinator {
     return (await settleAll(uploads)).flat()
   }
 
-  /** Undefined if the key comes from the configuration. */
-  async #identityKey(): Promise<string | undefined> {
+  /**
+   * Undefined if the key comes from the configuration. A lost or stray key must not push the right one out of the
+   * backup, so an unrelated key replaces that of the previous cut only once it has opened the users' records.
+   */
+  async #identityKey({ atMs }: Head): Promise<string | undefined> {
+    const { access, health } = this.#parts
     const file = join(this.#app.dataDir, '../identity/cluster.key')
-    return existsSync(file) ? `${(await readFile(file, 'utf8')).trim()}\n` : undefined
+    const own = existsSync(file)
+      ? `${(await readFile(file, 'utf8')).trim()}
+`
+      : undefined
+    const previous = this.#last?.cut === atMs ? this.#last : await (await access.current()).findCut(atMs)
+    const kept = previous?.identityKey
+    const isRight = kept === undefined || includesKey(own ?? '', kept) || (await this.#opensIdentities())
+    health.set('key', isRight ? undefined : keptKeyProblem)
+    return isRight ? own : kept
+  }
+
+  async #opensIdentities(): Promise<boolean> {
+    const read = async (): Promise<unknown> => await this.#node.apps.access.provider?.nextTokenExpiry?.()
+    return await this.#app.clock.withTimeout(keyCheckMs, read).then(
+      () => true,
+      () => false,
+    )
   }
 }
 

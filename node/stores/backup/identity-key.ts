@@ -51,3 +51,8 @@ export function isSealedKey(value: unknown): value is SealedKey {
   const isCost = Number.isInteger(power) && (power as number) >= lowest && (power as number) <= highest
   return format === 1 && isCost && typeof salt === 'string' && typeof sealed === 'string'
 }
+
+/** Whether a key is the other one, or has replaced it. The text of a successor is `NEW replaces OLD`. */
+export function includesKey(key: string, other: string): boolean {
+  return ` replaces ${key.trim()}`.endsWith(` replaces ${other.trim()}`)
+}

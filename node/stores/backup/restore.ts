@@ -1,6 +1,7 @@
 // Verifies a backup and restores one node's folders from it.
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { codeOf, systemDiskFault } from '../../platform/disk-errors.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
@@ -20,7 +21,7 @@ import {
   summarize,
 } from './manifest.ts'
 import { byteCounter, requireEmpty, writeDurably } from './durable-copy.ts'
-import { unsealKey } from './identity-key.ts'
+import { includesKey, unsealKey } from './identity-key.ts'
 import { BackupLink } from './continuous/backup-link.ts'
 import { checkLogs, gapsInLogs } from './check-log.ts'
 import { restoredMarkerBytes } from './restored-marker.ts'
@@ -141,9 +142,18 @@ async function restoreIdentityKey(
       hint: 'Leave out --identity-key, and put your own copy of apps/identity/cluster.key in place.',
     })
   }
-  await writeDurably(file, [
-    typeof identityKey === 'string' ? Buffer.from(identityKey) : await unsealKey(identityKey, passphrase),
-  ])
+  const key = Buffer.from(
+    typeof identityKey === 'string' ? identityKey : await unsealKey(identityKey, passphrase),
+  )
+  if (!existsSync(file)) return void (await writeDurably(file, [key]))
+  if (includesKey(await readFile(file, 'utf8'), String(key))) return
+  throw new Fault(
+    'folder-occupied',
+    `Cannot restore the identity key: "${escapeText(file, 300)}" has another key`,
+    {
+      hint: 'A service that starts on an empty folder makes a new key. Stop it, and move its whole data folder away.',
+    },
+  )
 }
 
 /** An outdated council log would let a node vote for a leader that lacks committed entries. */

@@ -18,6 +18,8 @@ test.each([
   ['events --data typo', 1, /^data-missing.*typo does not exist/],
   ['stuck ls --data typo', 1, /^data-missing.*typo does not exist/],
   ['export user --data typo', 1, /^data-missing.*typo does not exist/],
+  ['migrate user --data typo', 1, /^data-missing.*typo does not exist/],
+  ['erase user/ada --data typo', 1, /^data-missing.*typo does not exist/],
   ['cluster spread', 2, /"cluster spread" needs a running service/],
   ['ls --help --data typo', 0, /^$/],
   ['--journal typo ls', 1, /^data-missing.*journal folder typo does not exist/],

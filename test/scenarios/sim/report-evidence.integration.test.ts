@@ -4,13 +4,15 @@ import { expect, test } from 'vitest'
 import { defineApp, defineEntity } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
+type TopUp = { id: string; amount: number }
+
 const wallet = defineEntity('wallet', {
   state: () => ({ credit: 0, orders: [] as string[] }),
   on: {
     add: ({ state }, amount: number) => (state.credit += amount),
     fee: ({ state }, amount: number) => void (state.credit -= amount),
     order: ({ state }, id: string) => void state.orders.push(id),
-    topUp({ state }, { id, amount }) {
+    topUp({ state }, { id, amount }: TopUp) {
       if (state.orders.at(-1) === id) return
       state.orders.push(id)
       state.credit += amount
@@ -99,7 +101,9 @@ test('names the handler that has applied a message twice, and the field that dif
   const [first, second] = [1, 2].map((n) => ['topUp', { id: `event${n}`, amount: 500 * n }])
   const report = await reportOf([first, second, first], creditIs(1_500))
   expect(report).toMatch(/first wrong change.*topUp.*event1.*\n.*applied the same message before/)
-  expect(report).toContain('> topUp({ state }, { id, amount }) { if (state.orders.at(-1) === id) return')
+  expect(report).toContain(
+    '> topUp({ state }, { id, amount }: TopUp) { if (state.orders.at(-1) === id) return',
+  )
   expect(report).toMatch(/credit 1500 → 2000/)
 })
 

@@ -302,11 +302,10 @@ export async function downloadCut(
   return await download(archive, { atMs, clock, node, wholeCluster, signal, progress })
 }
 
-/** Where a service with these folders looks for the key, unless it has one. */
+/** Where a service with these folders looks for the key. */
 function keyFileBeside(input: RestoreInput): string | undefined {
   const data = dataFolderOf(input)
-  const keyFile = data === undefined ? undefined : join(data, 'apps/identity/cluster.key')
-  return keyFile === undefined || existsSync(keyFile) ? undefined : keyFile
+  return data === undefined ? undefined : join(data, 'apps/identity/cluster.key')
 }
 
 function dataFolderOf({ journal, cluster, wholeCluster }: RestoreInput): string | undefined {

@@ -109,6 +109,12 @@ describe('HTTP', () => {
       400,
       'payload-refused',
     ],
+    [
+      'POST /api/v1/actors/ask',
+      { path: 'cart/a', message: 'add', payload: [{ a: 'Hi \ud83d' }] },
+      400,
+      'request-invalid',
+    ],
     ['POST /api/v1/actors/tell', { path: 'cart/a', message: 'add', payload: 1 }, 400, 'payload-refused'],
   ])('refuses a bad request: %# %s', async (route, body, status, code) => {
     expect(await send(route, body)).toEqual([status, code])
