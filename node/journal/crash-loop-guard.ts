@@ -1,5 +1,5 @@
 // Counts consecutive crashes soon after opening a journal, to detect an index that crashes the process.
-import { ignoreMissing } from './damage-tracker.ts'
+import { ignoreMissing } from '../../runtime/contracts/disk-reads.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 

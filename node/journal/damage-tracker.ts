@@ -2,7 +2,7 @@
 import { replaceDurably } from '../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { checksumBytes, writeChecksum, verifyChecksum } from './index/checksum.ts'
-import { troubleOf } from './log/log-faults.ts'
+import { ignoreMissing, readBytes } from '../../runtime/contracts/disk-reads.ts'
 import type { Head } from './index/head.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 
@@ -107,23 +107,8 @@ export function damaged(id: string, seq: number, how: string, cause?: unknown): 
   })
 }
 
-export function ignoreMissing(error: unknown): void {
-  if (troubleOf(error) !== 'missing') throw error
-}
-
 /** A missing or corrupt file reads as 0. */
 async function readPosition(disk: DurableDisk, path: string): Promise<number> {
-  try {
-    const file = await disk.open(path, 'read')
-    try {
-      const value = Buffer.alloc(acceptedBytes)
-      const bytes = await file.read(value, 0)
-      return bytes === acceptedBytes ? (verifyChecksum(value)?.readDoubleBE(checksumBytes) ?? 0) : 0
-    } finally {
-      await file.close()
-    }
-  } catch (error) {
-    ignoreMissing(error)
-    return 0
-  }
+  const value = await readBytes(disk, path, acceptedBytes).catch(ignoreMissing)
+  return value?.length === acceptedBytes ? (verifyChecksum(value)?.readDoubleBE(checksumBytes) ?? 0) : 0
 }

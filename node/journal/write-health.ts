@@ -1,5 +1,5 @@
 // Tells whether a journal's disk accepts writes. After a failed append, it tests the disk until a write succeeds.
-import { writeAll } from '../../runtime/contracts/disk-writes.ts'
+import { createFile } from '../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { SyncTimer } from './sync-timer.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -88,13 +88,7 @@ export class WriteHealth {
     const remove = (): Promise<void> => disk.remove(path).catch(() => undefined)
     try {
       await remove()
-      const file = await disk.open(path, 'create')
-      try {
-        await writeAll(file, Buffer.alloc(probeBytes, 0xa5), 0)
-        await file.sync()
-      } finally {
-        await file.close()
-      }
+      await createFile(disk, path, Buffer.alloc(probeBytes, 0xa5))
       this.#isSuspect = false
       this.#probeFailure = undefined
     } catch (error) {

@@ -15,7 +15,8 @@ import {
   scryptPowerDefault,
 } from './file-cipher.ts'
 import { checkPassphrase } from './passphrase.ts'
-import type { DiskFile, DiskLock, DurableDisk } from '../../../runtime/contracts/disk.ts'
+import { ignoreMissing, readBytes } from '../../../runtime/contracts/disk-reads.ts'
+import type { DiskLock, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { PathGuard } from './path-guard.ts'
 import type { KeyDerivationParams } from './file-cipher.ts'
 
@@ -131,13 +132,8 @@ export class TrustFolder {
 
   /** Lists a subfolder's files, sorted, without temporary files. */
   async names(folder: string): Promise<string[]> {
-    try {
-      const names = await this.#disk.names(`${this.path}/${folder}`)
-      return names.filter((name) => name.endsWith(ending)).map((name) => name.slice(0, -ending.length))
-    } catch (error) {
-      if (diskErrorKindOf(error) === 'missing') return []
-      throw error
-    }
+    const names = (await this.#disk.names(`${this.path}/${folder}`).catch(ignoreMissing)) ?? []
+    return names.filter((name) => name.endsWith(ending)).map((name) => name.slice(0, -ending.length))
   }
 
   /**
@@ -190,21 +186,10 @@ function put(disk: DurableDisk, folder: string, name: string, bytes: Uint8Array)
 }
 
 async function get(disk: DurableDisk, path: string): Promise<Uint8Array | undefined> {
-  let file: DiskFile
-  try {
-    file = await disk.open(path, 'read')
-  } catch (error) {
-    if (diskErrorKindOf(error) === 'missing') return undefined
-    throw error
-  }
-  try {
-    const bytes = new Uint8Array(trustFileBytesMax + 1)
-    const read = await file.read(bytes, 0)
-    if (read > trustFileBytesMax) throw damaged(path, `it has more than ${trustFileBytesMax} bytes`)
-    return bytes.slice(0, read)
-  } finally {
-    await file.close()
-  }
+  const bytes = await readBytes(disk, path, trustFileBytesMax + 1).catch(ignoreMissing)
+  if (bytes === undefined) return undefined
+  if (bytes.length > trustFileBytesMax) throw damaged(path, `it has more than ${trustFileBytesMax} bytes`)
+  return new Uint8Array(bytes)
 }
 
 function taken(path: string): Fault {

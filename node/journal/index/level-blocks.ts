@@ -4,8 +4,8 @@
 // may itself be damaged or compressed, so each end is found where the running CRC matches the next four bytes. A chance
 // match costs only a needless rebuild.
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
-import { ignoreMissing } from '../damage-tracker.ts'
 import { addToCrc, crcStart, storedCrc } from './level-crc.ts'
+import { ignoreMissing, readBytes } from '../../../runtime/contracts/disk-reads.ts'
 
 const footerBytes = 48
 const magic = Buffer.from('57fb808b247547db', 'hex')
@@ -22,21 +22,10 @@ export interface CheckedFile {
 export async function* checkLevelFiles(disk: DurableDisk, folder: string): AsyncGenerator<CheckedFile> {
   const names = (await disk.names(folder).catch(ignoreMissing)) ?? []
   for (const path of names.filter((name) => name.endsWith('.ldb')).map((name) => `${folder}/${name}`)) {
-    const bytes = await contentOf(disk, path)
+    const bytes = await readBytes(disk, path).catch(ignoreMissing)
     // A file without a footer is unfinished. If it is in use, LevelDB reports that safely.
     if (bytes?.subarray(-magic.length).equals(magic) === true)
       yield { path, bytes: bytes.length, isDamaged: !hasIntactBlocks(bytes) }
-  }
-}
-
-async function contentOf(disk: DurableDisk, path: string): Promise<Buffer | undefined> {
-  const file = await disk.open(path, 'read').catch(ignoreMissing)
-  if (file === undefined) return undefined
-  try {
-    const bytes = Buffer.allocUnsafe(await file.size())
-    return bytes.subarray(0, await file.read(bytes, 0))
-  } finally {
-    await file.close()
   }
 }
 

@@ -1,7 +1,7 @@
 // Reads the checkpoint of an index without opening LevelDB, which would lock the folder and change its files.
 import { decodeCheckpoint, encodeCheckpoint, nothingIndexed } from './checkpoint.ts'
 import { levelLogNames } from './level-log.ts'
-import { ignoreMissing } from '../damage-tracker.ts'
+import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Checkpoint } from './checkpoint.ts'
 

@@ -1,7 +1,7 @@
 // Replaces a segment that a reader has open, on Windows. Windows refuses to rename over such a file, but lets it be
 // renamed and deleted. So the old segment moves to `NAME.N.old` first, and opening the log undoes a half-finished swap.
-import { troubleOf } from './log-faults.ts'
 import { segmentNumber } from './layout.ts'
+import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 
 /** Renames `from` to the segment `name`. Returns the path of the old segment if the caller still has to delete it. */
@@ -16,7 +16,7 @@ export async function replaceSegment(
     await disk.rename(from, path)
     return undefined
   } catch (error) {
-    if (troubleOf(error) !== 'forbidden') throw error
+    if (diskErrorKindOf(error) !== 'forbidden') throw error
   }
   // A deleted file can keep its name until its last reader closes it.
   const [latest] = displacedAmong(await disk.names(folder))

@@ -1,7 +1,9 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
 import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
+import { damaged, foreign, newer } from './log-faults.ts'
+import { readBytes } from '../../../runtime/contracts/disk-reads.ts'
+import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
@@ -87,15 +89,9 @@ export async function readIdentity(disk: DurableDisk, folder: string): Promise<L
 
 async function readText(disk: DurableDisk, path: string): Promise<string | undefined> {
   try {
-    const file = await disk.open(path, 'read')
-    try {
-      const bytes = Buffer.alloc(identityBytesMax)
-      return bytes.toString('utf8', 0, await file.read(bytes, 0))
-    } finally {
-      await file.close()
-    }
+    return (await readBytes(disk, path, identityBytesMax)).toString()
   } catch (error) {
-    const trouble = troubleOf(error)
+    const trouble = diskErrorKindOf(error)
     if (trouble === 'missing') return undefined
     if (trouble === 'not-a-file') throw damaged(path, 'is not a file')
     throw error

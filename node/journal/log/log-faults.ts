@@ -2,7 +2,6 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { journalWaitingBytesMax } from './layout.ts'
 import { descriptorShortage, lacksDescriptors } from '../../../runtime/contracts/disk-fault.ts'
-import type { DiskErrorKind } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
 export function newer(file: string, version: number, known: number): Fault {
@@ -87,10 +86,4 @@ export function failedBefore(file: string, cause: unknown): Fault {
     `Cannot append: the journal failed at "${file}" and could not create a new segment`,
     { hint: 'Check the disk, then restart the node.', details: { file }, cause },
   )
-}
-
-/** Classifies a disk error. */
-export function troubleOf(error: unknown): DiskErrorKind {
-  const trouble = Fault.is(error) ? error.details?.['trouble'] : undefined
-  return typeof trouble === 'string' ? (trouble as DiskErrorKind) : 'other'
 }

@@ -2,8 +2,9 @@
 import { writeAll } from '../../../runtime/contracts/disk-writes.ts'
 import { beginningHeader, encodeSegmentHeader } from './segment-header.ts'
 import { segmentHeaderBytes, segmentName } from './layout.ts'
-import { failed, failedBefore, full, troubleOf, writeDiscarded } from './log-faults.ts'
+import { failed, failedBefore, full, writeDiscarded } from './log-faults.ts'
 import { Segment } from './segment.ts'
+import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Group } from './group.ts'
@@ -99,14 +100,14 @@ export class LogTail {
     try {
       return await this.#begin()
     } catch (error) {
-      if (troubleOf(error) === 'full') throw full(this.#nextName(), error)
+      if (diskErrorKindOf(error) === 'full') throw full(this.#nextName(), error)
       throw this.#fail(error)
     }
   }
 
   /** On a full disk, truncates the partial write and keeps using the segment. */
   async #handleWriteError(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
-    if (troubleOf(error) !== 'full') return this.#abandonSegment(file, segment, error)
+    if (diskErrorKindOf(error) !== 'full') return this.#abandonSegment(file, segment, error)
     try {
       await file.truncate(segment.bytes)
       return full(segment.file, error)

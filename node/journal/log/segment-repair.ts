@@ -3,8 +3,8 @@ import { checkSegment } from './check-segment.ts'
 import { CompactedSegment } from './compacted-segment.ts'
 import { readRecords } from './frame.ts'
 import { groupBytesMax, isCopied, recordHeaderBytes } from './layout.ts'
-import { troubleOf } from './log-faults.ts'
 import { Segment } from './segment.ts'
+import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 import type { ReaderDeps } from './log-reader.ts'
 import type { TailDeps } from './log-tail.ts'
 import type { Frame } from './frame.ts'
@@ -30,7 +30,7 @@ export async function inspect(
       segments.includes(segment) ? disk.open(`${folder}/${segment.file}`, 'read') : undefined,
     )
     .catch((error: unknown) => {
-      if (troubleOf(error) !== 'missing') throw error
+      ignoreMissing(error)
       segment.isDamaged = true
     })
   if (file === undefined) return remains

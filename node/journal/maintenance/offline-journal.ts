@@ -7,6 +7,7 @@ import { readIdentity } from '../log/identity-file.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { SupervisionTree } from '../../../supervisors/tree.ts'
+import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 import type { JournalAdminContext } from './admin-context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DiskJournal } from '../disk-journal.ts'
@@ -63,20 +64,11 @@ export async function openOfflineJournal(
 
 /** Returns a placeholder for segments without an identity file, which `openJournal` then rejects. */
 async function identityOf(disk: DurableDisk, folder: string): Promise<LogIdentity | undefined> {
-  const names = await namesIn(disk, folder)
+  const names = (await disk.names(folder).catch(ignoreMissing)) ?? []
   if (names.length === 0) return undefined
   const identity = await readIdentity(disk, folder)
   const hasSegments = names.some((name) => name.endsWith('.log') || name === 'log/')
   return identity ?? (hasSegments ? { cluster: '', node: '' } : undefined)
-}
-
-async function namesIn(disk: DurableDisk, folder: string): Promise<readonly string[]> {
-  try {
-    return await disk.names(folder)
-  } catch (error) {
-    if (Fault.is(error) && error.details?.['trouble'] === 'missing') return []
-    throw error
-  }
 }
 
 function journalMissing(folder: string): Fault {

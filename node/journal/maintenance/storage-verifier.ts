@@ -3,9 +3,9 @@ import { crc32 } from 'node:zlib'
 import { Findings } from './findings.ts'
 import { checkCancelled } from './compactor.ts'
 import { advance, isSuperseded, newHead } from '../index/head.ts'
-import { troubleOf } from '../log/log-faults.ts'
 import { scanIndex } from './scrub.ts'
 import { isIndexDamage } from '../index/record-index.ts'
+import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Checkpointer } from '../index/checkpointer.ts'
 import type { IndexLock } from '../index/index-lock.ts'
@@ -126,7 +126,7 @@ export class StorageVerifier {
     try {
       return await log.read(from, countMax)
     } catch (error) {
-      if (troubleOf(error) !== 'missing') throw error
+      ignoreMissing(error)
       // The page may have begun in an earlier file.
       if (countMax > 1) return await this.#pageAt(from, countMax >> 1)
       const missing = log.segments.find(({ isDamaged, endPosition }) => isDamaged && endPosition > from)

@@ -1,11 +1,11 @@
 // File operations that backup and restore share.
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
-import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import { writeAll } from '../../../runtime/contracts/disk-writes.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
+import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 
 const disk = new SystemDurableDisk()
 
@@ -44,10 +44,7 @@ export async function writeDurably(
 
 /** Accepts a missing folder and a freshly formatted volume. @throws {Fault} `folder-occupied` `disk-failed` */
 export async function requireEmpty(folder: string): Promise<void> {
-  const names = await disk.names(folder).catch((error: unknown) => {
-    if (diskErrorKindOf(error) === 'missing') return []
-    throw error
-  })
+  const names = (await disk.names(folder).catch(ignoreMissing)) ?? []
   if (names.every((name) => name === 'lost+found/')) return
   throw new Fault(
     'folder-occupied',

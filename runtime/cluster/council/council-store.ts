@@ -19,6 +19,7 @@ import type { DiskFile } from '../../contracts/disk.ts'
 import type { Stored } from './log-frame.ts'
 import type { Write } from '../raft/outbox.ts'
 import { createEndMark, readEndMark, writeEndMark } from './end-mark.ts'
+import { ignoreMissing } from '../../contracts/disk-reads.ts'
 
 const temporaryName = 'council.new'
 const namePattern = /^council-(\d{1,15})\.log$/
@@ -168,10 +169,7 @@ export async function readCouncil(
   storage: CouncilStorage,
   self: number | undefined,
 ): Promise<Stored | undefined> {
-  const names = await storage.disk.names(storage.folder).catch((error: unknown) => {
-    if (diskErrorKindOf(error) === 'missing') return []
-    throw error
-  })
+  const names = (await storage.disk.names(storage.folder).catch(ignoreMissing)) ?? []
   const last = Math.max(0, ...names.flatMap((name) => generationOf(name)))
   return last === 0 ? undefined : await readGeneration(storage, last, self)
 }
