@@ -11,15 +11,11 @@ const pollMs = 500
 /** Resolves with the cause, or with undefined once `until` resolves. */
 export async function serviceFailure({ node }: Service, until: Promise<unknown>): Promise<Fault | undefined> {
   const failed = Promise.withResolvers<Fault | undefined>()
-  const timer = setInterval(() => {
+  using _ = setInterval(() => {
     const { status, fault } = healthReport(node)
     if (status === 'failed') failed.resolve(fault)
   }, pollMs)
-  try {
-    return await Promise.race([failed.promise, until.then(() => undefined)])
-  } finally {
-    clearInterval(timer)
-  }
+  return await Promise.race([failed.promise, until.then(() => undefined)])
 }
 
 /** @returns whether it stopped cleanly and in time */

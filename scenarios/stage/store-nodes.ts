@@ -86,12 +86,8 @@ export class StoreNodes {
   /** Kills the nodes and drops the schema. */
   async stop(): Promise<void> {
     await Promise.all([...this.#processes.values()].map((child) => child.kill()))
-    const database = new Database(parseStoreUrl(this.store.url))
-    try {
-      await database.query(`drop schema if exists ${database.schema} cascade`)
-    } finally {
-      await database.close()
-    }
+    await using database = new Database(parseStoreUrl(this.store.url))
+    await database.query(`drop schema if exists ${database.schema} cascade`)
   }
 
   #kindOf(name: string): JoinKind {
@@ -111,25 +107,21 @@ export class StoreNodes {
   async #untrusted(name: string, kind: JoinKind): Promise<Launch> {
     const { folder, clock } = this.#options
     const trust = await (this.#trust ??= LocalTrust.open(folder, clock))
-    const database = new Database(parseStoreUrl(this.store.url))
-    try {
-      const facts = await readFacts(database)
-      const seeds = trustedAddresses(facts)
-      if (!(await trust.has(name))) {
-        const keys = await openClusterKeys(database, this.store.secret)
-        const { token } = await storeJoinTokens({ database, keys, clock }, () => seeds).create({ kind })
-        await trust.joinWith(name, token)
-      }
-      const relays = [...facts.members()].filter((one) => kind === 'local' && one.kind === 'proxy')
-      const args = [
-        `--cluster=${join(folder, name)}`,
-        `--passphrase-file=${passphraseFileIn(folder)}`,
-        ...seeds.map((address) => `--seed=${address}`),
-        ...relays.flatMap(({ addresses }) => addresses.map((address) => `--relay=${address}`)),
-      ]
-      return { args, env: { TROUPE_STORE: undefined, TROUPE_CLUSTER_SECRET: undefined } }
-    } finally {
-      await database.close()
+    await using database = new Database(parseStoreUrl(this.store.url))
+    const facts = await readFacts(database)
+    const seeds = trustedAddresses(facts)
+    if (!(await trust.has(name))) {
+      const keys = await openClusterKeys(database, this.store.secret)
+      const { token } = await storeJoinTokens({ database, keys, clock }, () => seeds).create({ kind })
+      await trust.joinWith(name, token)
     }
+    const relays = [...facts.members()].filter((one) => kind === 'local' && one.kind === 'proxy')
+    const args = [
+      `--cluster=${join(folder, name)}`,
+      `--passphrase-file=${passphraseFileIn(folder)}`,
+      ...seeds.map((address) => `--seed=${address}`),
+      ...relays.flatMap(({ addresses }) => addresses.map((address) => `--relay=${address}`)),
+    ]
+    return { args, env: { TROUPE_STORE: undefined, TROUPE_CLUSTER_SECRET: undefined } }
   }
 }

@@ -78,18 +78,14 @@ export class Version {
 
   async #request(request: Request, timeoutMs: number): Promise<Started | undefined> {
     const pending = (this.#pending = Promise.withResolvers())
-    const timer = setTimeout(
+    using _ = setTimeout(
       () => pending.reject(processFault(`did not ${request.type} within ${timeoutMs} ms`)),
       timeoutMs,
     )
     void this.exited.then(pending.reject)
     // A failure to send means that the process has exited.
     this.#child.send(request, () => {})
-    try {
-      return await pending.promise
-    } finally {
-      clearTimeout(timer)
-    }
+    return await pending.promise
   }
 }
 

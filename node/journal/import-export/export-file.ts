@@ -158,7 +158,7 @@ export class ExportReader {
     if (restBytes > 0) yield Buffer.concat(rest)
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.#file.close()
   }
 

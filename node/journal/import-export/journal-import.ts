@@ -39,34 +39,26 @@ export async function importJournal(
   file: string,
   options: ProgressOptions,
 ): Promise<Imported> {
-  const reader = await ExportReader.open(disk, file)
+  await using reader = await ExportReader.open(disk, file)
+  await check(reader, options)
+  const importer = new Importer(journalAdmin)
   try {
-    await check(reader, options)
-    const importer = new Importer(journalAdmin)
-    try {
-      await restore(reader, importer, options)
-    } finally {
-      importer.release()
-    }
-    return { file, ...importer.counts }
+    await restore(reader, importer, options)
   } finally {
-    await reader.close()
+    importer.release()
   }
+  return { file, ...importer.counts }
 }
 
 /** The first line of an export. @throws {Fault} `file-unreadable` `export-malformed` `export-cut` `export-newer` */
 export async function exportHead(disk: DurableDisk, file: string): Promise<ExportHead> {
-  const reader = await ExportReader.open(disk, file)
-  try {
-    for await (const { text, number } of reader.lines()) {
-      const line = parseLine(text, number)
-      if (line.is === 'head') return line.head
-      break
-    }
-    throw truncated('its first line is missing')
-  } finally {
-    await reader.close()
+  await using reader = await ExportReader.open(disk, file)
+  for await (const { text, number } of reader.lines()) {
+    const line = parseLine(text, number)
+    if (line.is === 'head') return line.head
+    break
   }
+  throw truncated('its first line is missing')
 }
 
 /**

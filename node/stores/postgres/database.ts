@@ -105,6 +105,10 @@ export class Database {
     await this.#closing
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
   /** Whether a pooler is between this node and the server. It gives its clients process ids of its own. */
   isPooled(): Promise<boolean> {
     return this.#withClient('read', async (query, client) => {

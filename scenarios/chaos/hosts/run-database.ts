@@ -60,11 +60,8 @@ export class RunDatabase implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    try {
-      await this.#database.query(`drop schema if exists ${this.#schema}, ${this.#copy} cascade`)
-    } finally {
-      await this.#database.close()
-    }
+    await using database = this.#database
+    await database.query(`drop schema if exists ${this.#schema}, ${this.#copy} cascade`)
   }
 }
 

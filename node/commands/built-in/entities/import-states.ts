@@ -77,7 +77,7 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
       'import entities',
     )
     const definition = importedType(context, input.type)
-    const reader = await ExportReader.open(disk, input.file)
+    await using reader = await ExportReader.open(disk, input.file)
     try {
       return await importFile(reader, definition, input, context)
     } catch (error) {
@@ -86,8 +86,6 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
         hint: 'Save the file as UTF-8, with one entity on each line.',
         details: error.details,
       })
-    } finally {
-      await reader.close()
     }
   },
 })

@@ -112,21 +112,17 @@ const rotateSecret = defineCommand<RotateInput, { readonly store: string }>({
   async run(input) {
     const secret = await readClusterSecret(undefined)
     const next = await readClusterSecret(undefined, { TROUPE_CLUSTER_SECRET_FILE: input.file })
-    const database = await openDatabase(urlOf(input))
-    try {
-      if (input.identityKey) {
-        const { formatLevel } = await readFacts(database)
-        requireFormatLevel({ formatLevel }, oldestFormatLevel, 'replace the identity key')
-      }
-      await database.transaction((query) =>
-        rotateClusterSecret({ query, schema: database.schema }, secret, next, {
-          replacesAppKey: input.identityKey,
-        }),
-      )
-      return { store: database.address.label }
-    } finally {
-      await database.close()
+    await using database = await openDatabase(urlOf(input))
+    if (input.identityKey) {
+      const { formatLevel } = await readFacts(database)
+      requireFormatLevel({ formatLevel }, oldestFormatLevel, 'replace the identity key')
     }
+    await database.transaction((query) =>
+      rotateClusterSecret({ query, schema: database.schema }, secret, next, {
+        replacesAppKey: input.identityKey,
+      }),
+    )
+    return { store: database.address.label }
   },
   view: {
     print: (result, style) =>
@@ -200,16 +196,12 @@ async function withCluster<T>(
   run: (deps: AdmissionDeps) => Promise<T>,
 ): Promise<T> {
   const secret = await readClusterSecret(undefined)
-  const database = await openDatabase(urlOf(input))
-  try {
-    const keys = await readClusterKeys(database, secret)
-    if (keys !== undefined) return await run({ database, keys, clock })
-    throw new Fault('store-invalid', `Cannot use ${database.address.label}: the store has no cluster`, {
-      hint: 'Check the database and the schema in the URL, or start the first node.',
-    })
-  } finally {
-    await database.close()
-  }
+  await using database = await openDatabase(urlOf(input))
+  const keys = await readClusterKeys(database, secret)
+  if (keys !== undefined) return await run({ database, keys, clock })
+  throw new Fault('store-invalid', `Cannot use ${database.address.label}: the store has no cluster`, {
+    hint: 'Check the database and the schema in the URL, or start the first node.',
+  })
 }
 
 function urlOf(input: StoreInput): string {
