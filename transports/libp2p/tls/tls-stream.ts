@@ -1,33 +1,24 @@
 // Exposes a TLS socket that runs over a libp2p stream as a libp2p stream again.
 import { AbstractMessageStream } from '@libp2p/utils'
-import { registerSecureConnection } from '../secure-connection.ts'
+import { SecureConnection } from '../secure-connection.ts'
 import { thrownError } from '../thrown-error.ts'
-import { WindowUpdates } from '../window-updates.ts'
 import type { TLSSocket } from 'node:tls'
 import type { MessageStream } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { SecureConnection } from '../secure-connection.ts'
+import type { SecureConnectionInit } from '../secure-connection.ts'
 import type { VerifiedPeer } from '../identity/verify-peer.ts'
 
-export interface TlsStreamInit {
+export interface TlsStreamInit extends SecureConnectionInit {
   /** The stream underneath TLS. */
   readonly stream: MessageStream
-  readonly socket: TLSSocket
-  readonly proven: VerifiedPeer
-  readonly clock: Clock
 }
 
-/** libp2p requires the base class. The constraints documented in tls-connection.ts apply here too. */
-export class TlsStream extends AbstractMessageStream implements SecureConnection {
+/** libp2p requires the base class. */
+export class TlsStream extends AbstractMessageStream {
   readonly proven: VerifiedPeer
-  readonly drainListeners: Set<() => void> = new Set()
   readonly #stream: MessageStream
   readonly #socket: TLSSocket
-  readonly #clock: Clock
-  readonly #updates = new WindowUpdates()
-  readonly #uncork = (): void => this.#socket.uncork()
-  readonly #written = (): void => this.#notifyDrained()
+  readonly #secure: SecureConnection
 
   constructor({ stream, socket, proven, clock }: TlsStreamInit) {
     super({
@@ -39,7 +30,7 @@ export class TlsStream extends AbstractMessageStream implements SecureConnection
     this.#stream = stream
     this.#socket = socket
     this.proven = proven
-    this.#clock = clock
+    this.#secure = new SecureConnection(this, { socket, proven, clock })
     socket.on('data', (bytes: Uint8Array) => this.onData(bytes))
     socket.on('error', (error: Error) => stream.abort(error))
     socket.on('close', () => void this.#closeBelow())
@@ -50,16 +41,6 @@ export class TlsStream extends AbstractMessageStream implements SecureConnection
       else if (local === true) this.abort(error)
       else this.onRemoteReset()
     })
-    registerSecureConnection(this)
-  }
-
-  get unsentBytes(): number {
-    return this.#socket.destroyed ? 0 : this.writeBufferLength + this.#socket.writableLength
-  }
-
-  setPaused(isPaused: boolean): void {
-    if (isPaused) this.#socket.pause()
-    else this.#socket.resume()
   }
 
   async close(): Promise<void> {
@@ -72,17 +53,7 @@ export class TlsStream extends AbstractMessageStream implements SecureConnection
   }
 
   sendData(list: Iterable<Uint8Array>): SendResult {
-    const pieces = [...list]
-    const sentBytes = pieces.reduce((sum, { byteLength }) => sum + byteLength, 0)
-    if (this.#updates.keep(pieces)) return { sentBytes, canSendMore: true }
-    const socket = this.#socket
-    if (socket.writableCorked === 0) {
-      socket.cork()
-      this.#clock.soon(this.#uncork)
-    }
-    let canSendMore = true
-    for (const bytes of [...this.#updates.take(), ...pieces]) canSendMore = socket.write(bytes, this.#written)
-    return { sentBytes, canSendMore }
+    return this.#secure.send(list)
   }
 
   sendReset(error: Error): void {
@@ -104,10 +75,5 @@ export class TlsStream extends AbstractMessageStream implements SecureConnection
     } catch (error) {
       this.#stream.abort(thrownError(error))
     }
-  }
-
-  #notifyDrained(): void {
-    if (this.#socket.writableLength > 0 || this.drainListeners.size === 0) return
-    for (const listener of this.drainListeners) listener()
   }
 }
