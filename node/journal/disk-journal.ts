@@ -29,8 +29,7 @@ import type {
   PastStatePolicy,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
-import type { Checkpointer } from './index/checkpointer.ts'
-import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Checkpointer, CheckpointerDeps } from './index/checkpointer.ts'
 import type {
   CompactReport,
   JournalFinding,
@@ -41,36 +40,24 @@ import type {
   Scrubbing,
   VerifyReport,
 } from './maintenance/maintenance.ts'
-import type { DamageTracker } from './damage-tracker.ts'
 import type { DiskLock, DurableDisk } from '../../runtime/contracts/disk.ts'
 import type { Findings } from './maintenance/findings.ts'
-import type { IndexLock } from './index/index-lock.ts'
 import type { Log } from './log/log.ts'
 import type { Owner, Owners } from './owners.ts'
-import type { RecordIndex } from './index/record-index.ts'
-import type { IndexRepair } from './maintenance/index-repair.ts'
 import type { CrashLoopGuard } from './crash-loop-guard.ts'
 import type { Tail, TailRecord } from './tail.ts'
 import type { TipMark } from './maintenance/tip-mark.ts'
 
 type Done = (fault: Fault | undefined) => void
 
-export interface DiskJournalDeps {
-  readonly clock: Clock
+export interface DiskJournalDeps extends CheckpointerDeps {
   readonly disk: DurableDisk
   readonly folder: string
   readonly lock: DiskLock
   readonly crashLoopGuard: CrashLoopGuard
   readonly tipMark?: TipMark | undefined
   readonly log: Log
-  readonly index: RecordIndex
-  readonly owners: Owners
-  readonly tail: Tail
-  readonly gate: IndexLock
-  readonly damage: DamageTracker
-  readonly repair: IndexRepair
   readonly checkpointing: Checkpointer
-  readonly checkpointBytes: number
   readonly findings: Findings
   /** Deletes the closed index, so that the next open rebuilds it. */
   readonly discardIndex: () => Promise<void>

@@ -3,7 +3,7 @@ import { types } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
-import { ownProperty } from '../../runtime/own-property.ts'
+import { ownProperty, setOwn } from '../../runtime/own-property.ts'
 
 export interface PlainBounds {
   /** Maximum nesting depth. */
@@ -122,12 +122,7 @@ class Copy {
       const member = ownValue(value, key)
       if (member === undefined) continue
       // Assigning to `__proto__` would change the copy's prototype.
-      Object.defineProperty(record, key.toWellFormed(), {
-        value: this.of(member),
-        enumerable: true,
-        writable: true,
-        configurable: true,
-      })
+      setOwn(record, key.toWellFormed(), this.of(member))
     }
     return record
   }

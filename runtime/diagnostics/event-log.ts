@@ -13,6 +13,19 @@ export const followersMax = 64
  */
 export type EventKind = (typeof eventKinds)[number]
 
+/** The kinds of events that are about nodes. */
+export const nodeEventKinds = [
+  'node-joined',
+  'node-lost',
+  'node-frozen',
+  'node-thawed',
+  'node-expelled',
+  'council-stopped',
+  'node-impaired',
+  'node-recovered',
+  'node-failed',
+] as const
+
 export const eventKinds = [
   'spawned',
   'started',
@@ -35,15 +48,7 @@ export const eventKinds = [
   'passivated',
   'quarantined',
   'hook-failed',
-  'node-joined',
-  'node-lost',
-  'node-frozen',
-  'node-thawed',
-  'node-expelled',
-  'council-stopped',
-  'node-impaired',
-  'node-recovered',
-  'node-failed',
+  ...nodeEventKinds,
   'certificate-ending',
   'file-unkept',
   'log',

@@ -3,6 +3,7 @@ import { Cell } from '../../runtime/cell.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { JournalRecorder } from '../testing/history/journal-recorder.ts'
 import { LifecycleRecorder } from '../testing/history/lifecycle-recorder.ts'
+import { nodeEventKinds } from '../../runtime/diagnostics/event-log.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { Home } from '../../runtime/cluster/state/home.ts'
@@ -23,14 +24,7 @@ export type RunEvent = RunLine extends infer Line
 export const seen = 'seen'
 
 const recordedKinds: ReadonlySet<string> = new Set([
-  'node-joined',
-  'node-lost',
-  'node-frozen',
-  'node-thawed',
-  'node-expelled',
-  'council-stopped',
-  'node-impaired',
-  'node-failed',
+  ...nodeEventKinds.filter((kind) => kind !== 'node-recovered'),
   'thread-lost',
 ])
 

@@ -1,6 +1,7 @@
 // Rate-limited notifications of failures and recoveries, shown at the prompt.
 import { Fault } from '../../../runtime/fault.ts'
 import { clusterEvents } from '../../commands/built-in/actors/inspect/event-streams.ts'
+import { nodeEventKinds } from '../../../runtime/diagnostics/event-log.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
 import type { Node } from '../../node.ts'
 import type { EventView } from '../../commands/framework/format/event-view.ts'
@@ -18,14 +19,7 @@ const notifiedKinds: readonly EventKind[] = [
   'quarantined',
   'hook-failed',
   'thread-lost',
-  'node-joined',
-  'node-lost',
-  'node-frozen',
-  'node-thawed',
-  'node-expelled',
-  'council-stopped',
-  'node-impaired',
-  'node-failed',
+  ...nodeEventKinds.filter((kind) => kind !== 'node-recovered'),
 ]
 
 const good: ReadonlySet<EventKind> = new Set(['restarted', 'node-joined', 'node-thawed'])

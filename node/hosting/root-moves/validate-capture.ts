@@ -1,6 +1,7 @@
 // Validates a captured subtree received from another node.
 import { Fault } from '../../../runtime/fault.ts'
 import { isPath } from '../../../runtime/path.ts'
+import { isCount } from '../../../runtime/predicates.ts'
 import type { CarriedAsk } from './carried-asks.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 
@@ -8,9 +9,9 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** Validators for a captured actor's fields. States, arguments and payloads are unconstrained. */
 const cellFields: Readonly<Record<string, (value: unknown) => boolean>> = {
-  key: (value) => typeof value === 'string' || isWhole(value),
+  key: (value) => typeof value === 'string' || isCount(value),
   definition: isText,
-  version: isWhole,
+  version: isCount,
   args: Array.isArray,
   spec: isRecord,
   behaviour: isText,
@@ -44,7 +45,7 @@ export function validateCapture(value: unknown, path: string): Captured {
     if (problem !== undefined) throw malformed(path, `"${problem}" of actor ${index} is invalid`)
   }
   if (fieldsOf(cells[0])['key'] !== path) throw malformed(path, 'its first actor has another name')
-  if (shared !== undefined && !isListOf(shared, (pair) => isListOf(pair, isWhole)))
+  if (shared !== undefined && !isListOf(shared, (pair) => isListOf(pair, isCount)))
     throw malformed(path, 'its list of shared objects is invalid')
   return value as Captured
 }
@@ -52,16 +53,19 @@ export function validateCapture(value: unknown, path: string): Captured {
 function invalidField(cell: Fields, index: number): string | undefined {
   const { parent } = cell
   // Parents precede their children, and the root has no parent.
-  const isBelow = index === 0 ? parent === -1 : isWhole(parent) && parent < index
+  const isBelow = index === 0 ? parent === -1 : isCount(parent) && parent < index
   if (!isBelow) return 'parent'
   return Object.keys(cellFields).find((field) => cellFields[field]?.(cell[field]) !== true)
 }
 
+function isTally(pair: unknown): boolean {
+  return Array.isArray(pair) && isText(pair[0]) && isCount(pair[1])
+}
+
 function isCounts(value: unknown): boolean {
   const { accepted, handled, restarts, faults, goodBelow, failedBelow, dead, refused } = fieldsOf(value)
-  const isTally = (pair: unknown): boolean => Array.isArray(pair) && isText(pair[0]) && isWhole(pair[1])
   return (
-    [accepted, handled, restarts, faults, goodBelow, failedBelow].every(isWhole) &&
+    [accepted, handled, restarts, faults, goodBelow, failedBelow].every(isCount) &&
     [dead, refused].every((one) => isListOf(one, isTally))
   )
 }
@@ -81,12 +85,12 @@ function isOrigin(value: unknown): boolean {
 
 export function isCarriedAsk(value: unknown): value is CarriedAsk {
   const { replyTo, id, remainingMs, chain } = fieldsOf(value)
-  return Number.isSafeInteger(replyTo) && isWhole(id) && isNumber(remainingMs) && isListOf(chain, isNumber)
+  return Number.isSafeInteger(replyTo) && isCount(id) && isNumber(remainingMs) && isListOf(chain, isNumber)
 }
 
 function isFailing(value: unknown): boolean {
   const { isStashed, index, tries } = fieldsOf(value)
-  return isFlag(isStashed) && isWhole(index) && isWhole(tries)
+  return isFlag(isStashed) && isCount(index) && isCount(tries)
 }
 
 function isTimer(value: unknown): boolean {
@@ -131,10 +135,6 @@ function isFlag(value: unknown): value is boolean {
 
 function isNumber(value: unknown): value is number {
   return typeof value === 'number' && !Number.isNaN(value)
-}
-
-function isWhole(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }
 
 function fieldsOf(value: unknown): Fields {

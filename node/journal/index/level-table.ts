@@ -108,22 +108,8 @@ export class LevelTable implements Table {
 }
 
 /** Omits undefined options, which LevelDB would treat as bounds. */
-function given({ gt, gte, lt, lte, reverse, limit }: TableRange): {
-  gt?: Uint8Array
-  gte?: Uint8Array
-  lt?: Uint8Array
-  lte?: Uint8Array
-  reverse?: boolean
-  limit?: number
-} {
-  return {
-    ...(gt === undefined ? {} : { gt }),
-    ...(gte === undefined ? {} : { gte }),
-    ...(lt === undefined ? {} : { lt }),
-    ...(lte === undefined ? {} : { lte }),
-    ...(reverse === undefined ? {} : { reverse }),
-    ...(limit === undefined ? {} : { limit }),
-  }
+function given(range: TableRange): { [K in keyof TableRange]?: NonNullable<TableRange[K]> } {
+  return Object.fromEntries(Object.entries(range).filter(([, value]) => value !== undefined))
 }
 
 async function orFault<T>(folder: string, task: () => Promise<T>): Promise<T> {

@@ -19,14 +19,7 @@ const bytesAtOnce = 8_388_608
 
 /** Reads the log, from a position on. */
 export interface LogReader {
-  read(
-    from: number,
-    countMax: number,
-  ): Promise<{
-    readonly records: readonly StoredRecord[]
-    readonly next: number
-    readonly holes: readonly LogHole[]
-  }>
+  read(from: number, countMax: number): Promise<LogPage>
 }
 
 export interface IndexRepairDeps {

@@ -7,30 +7,23 @@ import { scanIndex } from './scrub.ts'
 import { isIndexDamage } from '../index/record-index.ts'
 import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
-import type { Checkpointer } from '../index/checkpointer.ts'
-import type { IndexLock } from '../index/index-lock.ts'
 import type { Head } from '../index/head.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { Log } from '../log/log.ts'
-import type { RecordIndex } from '../index/record-index.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 import type { MaintenanceOptions, VerifyReport } from './maintenance.ts'
 import type { IndexRepair } from './index-repair.ts'
+import type { CompactorDeps } from './compactor.ts'
 
 /** Records that are read at once. */
 const recordsAtOnce = 5_000
 /** Heads that are read at once. */
 const headsAtOnce = 1_000
 
-export interface StorageVerifierDeps {
-  readonly log: Log
-  readonly index: RecordIndex
-  readonly gate: IndexLock
-  readonly checkpointing: Checkpointer
+export interface StorageVerifierDeps extends CompactorDeps {
   /** Findings since the journal was opened. */
   readonly findings: Findings
   readonly repair: IndexRepair
-  readonly tip: () => number
 }
 
 interface LogSummary {

@@ -73,6 +73,6 @@ export class Spread {
 }
 
 /** Treats unknown load as full. */
-function clampLoad(load: number): number {
+export function clampLoad(load: number): number {
   return Number.isNaN(load) ? 1 : Math.min(1, Math.max(0, load))
 }

@@ -2,6 +2,7 @@
 import { broken, kept } from './verdict.ts'
 import type { MessageId } from '../history/delivery-history.ts'
 import type { Verdict } from './verdict.ts'
+import type { QuarantinedLine } from '../history/run-log.ts'
 
 /** A handler failed on a reliable message. */
 export interface FailedAttempt {
@@ -20,14 +21,8 @@ export interface WriteFailed {
   readonly node: string
 }
 
-export interface Quarantined {
-  readonly type: 'quarantined'
-  readonly id: MessageId
-  readonly place: number
-}
-
 /** Chronological, with the final quarantine contents last. */
-export type PoisonHistory = readonly (FailedAttempt | WriteFailed | Quarantined)[]
+export type PoisonHistory = readonly (FailedAttempt | WriteFailed | QuarantinedLine)[]
 
 /** Guarantee D3 for poison messages. */
 export function checkPoison(history: PoisonHistory, triesMax: number): Verdict {

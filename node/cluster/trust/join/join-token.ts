@@ -73,3 +73,13 @@ function invalid(reason: string): Fault {
     hint: 'Copy the whole token, or make a new one with "cluster token".',
   })
 }
+
+export function tokenExpired(endsMs: number): Fault {
+  return new Fault(
+    'token-expired',
+    `Cannot join: the token has expired at ${new Date(endsMs).toISOString()}`,
+    {
+      hint: 'Make a new token with "cluster token", and compare the clocks of both machines.',
+    },
+  )
+}

@@ -5,6 +5,7 @@ import { fingerprintOf } from '../../../../transports/libp2p/identity/verify-pee
 import { readJoinResponse, refusal } from './join-response.ts'
 import { writeJoinRequest } from './join-request.ts'
 import { makeLeaf } from '../leaf.ts'
+import { tokenExpired } from './join-token.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { IdentityKey } from '../../../../transports/libp2p/identity/identity-key.ts'
 import type { JoinToken } from './join-token.ts'
@@ -91,16 +92,6 @@ async function exchange(
     nowMs: clock.wall(),
   })
   return { leaf, roots, ...(answer.isStore === true && { isStore: true }) }
-}
-
-function tokenExpired(endsMs: number): Fault {
-  return new Fault(
-    'token-expired',
-    `Cannot join: the token has expired at ${new Date(endsMs).toISOString()}`,
-    {
-      hint: 'Make a new token with "cluster token", and compare the clocks of both machines.',
-    },
-  )
 }
 
 function foreignAuthority(): Fault {

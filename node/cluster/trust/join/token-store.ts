@@ -13,7 +13,13 @@ import {
   timeField,
   writeFields,
 } from '../tlv.ts'
-import { tokenAddressCharactersMax, tokenAddressesMax, tokenIdBytes, tokenSecretBytes } from './join-token.ts'
+import {
+  tokenAddressCharactersMax,
+  tokenAddressesMax,
+  tokenExpired,
+  tokenIdBytes,
+  tokenSecretBytes,
+} from './join-token.ts'
 import type { NodeKind, PeerId } from '../../../../runtime/contracts/transport.ts'
 import type { JoinToken } from './join-token.ts'
 import type { TrustFolder } from '../trust-folder.ts'
@@ -101,7 +107,7 @@ export class TokenStore {
     const { hash, endsMs, kind } = readRecord(record)
     // A wrong secret must be indistinguishable from an unknown token.
     if (!token.isProvenBy(hash)) throw unknown()
-    if (nowMs >= endsMs) throw expired(endsMs)
+    if (nowMs >= endsMs) throw tokenExpired(endsMs)
     const spent = await this.spentBy(token.id)
     if (spent !== undefined) {
       if (spent !== peer) throw taken()
@@ -193,16 +199,6 @@ function unknown(): Fault {
   return new Fault('token-unknown', 'Cannot join: the cluster does not know the token', {
     hint: 'Copy the whole token, or make a new one with "cluster token".',
   })
-}
-
-function expired(endsMs: number): Fault {
-  return new Fault(
-    'token-expired',
-    `Cannot join: the token has expired at ${new Date(endsMs).toISOString()}`,
-    {
-      hint: 'Make a new token with "cluster token", and compare the clocks of both machines.',
-    },
-  )
 }
 
 function taken(): Fault {

@@ -21,20 +21,14 @@ import type { RestartType } from '../../../../runtime/supervision.ts'
 import type { Placed } from '../../framework/dispatch/location.ts'
 import type { NodeKind } from '../../../../runtime/contracts/transport.ts'
 import type { Command } from '../../framework/define.ts'
+import type { PlaceInput } from './spawn-place.ts'
 
-export interface SpawnInput {
+export interface SpawnInput extends PlaceInput {
   readonly definition: string
   readonly path: string | undefined
   readonly arg: readonly unknown[]
   readonly restart: RestartType | undefined
   readonly shutdown: number | undefined
-  readonly place: string | undefined
-  readonly node: string | undefined
-  readonly anywhere: boolean
-  readonly label: string | undefined
-  readonly kind: NodeKind | undefined
-  readonly near: string | undefined
-  readonly onNodeLoss: LossPolicy | undefined
 }
 
 export interface Spawned extends Placed {

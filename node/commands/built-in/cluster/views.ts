@@ -5,8 +5,8 @@ import { decisionsMax } from '../../../../runtime/cluster/state/decision.ts'
 import { departureView } from './departure-view.ts'
 import { eventView } from '../../framework/format/event-view.ts'
 import { defineCommand } from '../../framework/define.ts'
+import { nodeEventKinds } from '../../../../runtime/diagnostics/event-log.ts'
 import type { DepartureView } from './departure-view.ts'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
 import type { EventView } from '../../framework/format/event-view.ts'
 import type { Command } from '../../framework/define.ts'
 
@@ -22,19 +22,6 @@ export interface Views {
   /** Recent membership events seen by this node, oldest first. */
   readonly events: readonly EventView[]
 }
-
-/** The kinds of events that are about nodes. */
-export const nodeKinds: readonly EventKind[] = [
-  'node-joined',
-  'node-lost',
-  'node-frozen',
-  'node-thawed',
-  'node-expelled',
-  'council-stopped',
-  'node-impaired',
-  'node-recovered',
-  'node-failed',
-]
 
 const viewsDefault = 20
 
@@ -54,7 +41,9 @@ export const views: Command<ViewsInput, Views> = defineCommand({
   view: async () => (await import('./views.view.ts')).views,
   run({ limit }, { node }) {
     const { facts, id } = requireCluster(node, 'views')
-    const events = node.runtime.host.events.recent().filter(({ kind }) => nodeKinds.includes(kind))
+    const events = node.runtime.host.events
+      .recent()
+      .filter(({ kind }) => nodeEventKinds.some((each) => each === kind))
     return {
       cluster: id,
       view: facts.view,

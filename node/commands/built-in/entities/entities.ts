@@ -7,7 +7,7 @@ import { acrossNodes } from '../../framework/parameters.ts'
 import { locatedAt } from '../../framework/dispatch/location.ts'
 import { defineCommand } from '../../framework/define.ts'
 import type { CommandNode } from '../../framework/context.ts'
-import type { EntityType } from '../../../hosting/entities/entity-types.ts'
+import type { EntityCounters, EntityType } from '../../../hosting/entities/entity-types.ts'
 import type { ActivationStats } from '../../../hosting/entities/entity-view.ts'
 import type { Located, NodeResult } from '../../framework/dispatch/location.ts'
 import type { Command } from '../../framework/define.ts'
@@ -17,20 +17,12 @@ export interface EntitiesInput {
 }
 
 /** One entity definition. */
-export interface EntityLine extends Located {
+export interface EntityLine extends Located, Readonly<EntityCounters> {
   readonly definition: string
   /** Active or activating, across all threads. */
   readonly resident: number
   readonly residentMax: number
   readonly idleMs: number
-  readonly activated: number
-  readonly passivated: number
-  /** Passivations caused by the capacity limit. */
-  readonly evicted: number
-  /** Activations that failed permanently. */
-  readonly failed: number
-  readonly refusedFull: number
-  readonly refusedCooling: number
   /** Skipped passivations by reason. */
   readonly keptAwake: Readonly<Record<string, number>>
 }

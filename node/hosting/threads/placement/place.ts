@@ -1,6 +1,7 @@
 // Pure policy that chooses the thread for a new root.
 import { Fault } from '../../../../runtime/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
+import { clampLoad } from '../../../../runtime/cluster/placement/spread.ts'
 import type { Ref } from '../../../../runtime/actor.ts'
 
 /** Maximum characters of an invalid value quoted in a fault. */
@@ -150,18 +151,13 @@ function leastLoaded(facts: PlaceFacts): Placement {
     thread,
     score:
       (thread.roots * candidates.length) / (roots + candidates.length) +
-      busyWeight * loadOf(thread.loadShare),
+      busyWeight * clampLoad(thread.loadShare),
   }))
   const [best] = scored.toSorted((a, b) => a.score - b.score || a.thread.slot - b.thread.slot)
   // There is a candidate, so there is a best one.
   const { slot, roots: count, loadShare } = (best as (typeof scored)[number]).thread
-  const percent = Math.round(loadOf(loadShare) * 100)
+  const percent = Math.round(clampLoad(loadShare) * 100)
   return { slot, why: `${threadText(slot)} has most room: ${rootsText(count)}, ${percent} % busy` }
-}
-
-/** Treats unknown utilization as full. */
-function loadOf(share: number): number {
-  return Number.isNaN(share) ? 1 : Math.min(1, Math.max(0, share))
 }
 
 function colocateWith(kin: ColocatedRoot): Placement {
