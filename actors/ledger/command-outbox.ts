@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault, Mutex } from 'troupe'
 import { EventFile } from './event-file.ts'
 import { tileSize } from './tile.ts'
+import { tryParseJson } from '../shared/values.ts'
 import type { AppContext } from 'troupe'
 import type { Tree } from './tree.ts'
 import type { Writer } from './writer.ts'
@@ -151,10 +152,5 @@ export class CommandOutbox {
 
 /** A full disk or a power failure can leave a part of a line. */
 function isWhole(line: string): boolean {
-  try {
-    JSON.parse(line)
-    return true
-  } catch {
-    return false
-  }
+  return tryParseJson(line) !== undefined
 }

@@ -15,3 +15,12 @@ export function errorText(error: unknown): string {
   const reason = error instanceof TypeError && error.cause instanceof Error ? error.cause : error
   return (reason instanceof Error && reason.message !== '' ? reason.message : String(error)).slice(0, 500)
 }
+
+/** Undefined if the text is not JSON. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

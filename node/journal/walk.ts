@@ -18,13 +18,8 @@ export interface HeadPage {
 const pageHeads = 256
 
 /** @param prefix `TYPE/`, or empty for all paths */
-export async function headPage(
-  journal: Journal,
-  prefix: string,
-  after: string = prefix,
-  countMax: number = pageHeads,
-): Promise<HeadPage> {
-  const listed = await journal.heads(after === '' ? undefined : after, countMax)
+export async function headPage(journal: Journal, prefix: string, after: string = prefix): Promise<HeadPage> {
+  const listed = await journal.heads(after === '' ? undefined : after, pageHeads)
   const heads = listed.filter(({ id }) => id.startsWith(prefix))
   const next = heads.length < listed.length ? null : (heads.at(-1)?.id ?? null)
   return { heads: heads.filter(({ isEnded }) => !isEnded), next }

@@ -9,6 +9,7 @@ import { meshRelayBytesPerSecondDefault } from './tunnels/relay-throttle.ts'
 import { proxyOf } from './tunnels/staggered-dial.ts'
 import { RouteTable, routeTickMs } from './routes/route-table.ts'
 import { Tunnels } from './tunnels/tunnels.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type {
   DialTarget,
@@ -144,7 +145,7 @@ export class Mesh implements Transport {
     const before = route.current?.stream
     route.pin(path.via, path.via.length === 0 ? 0 : pinMs)
     route.switchTo(path)
-    while (route.isSwitching && !this.#isClosed) await this.#sleep()
+    while (route.isSwitching && !this.#isClosed) await pause(this.#deps.clock, routeTickMs)
     const { current } = route
     if (current !== undefined && current.stream !== before && isSamePath(current.via, path.via)) return
     route.pin(path.via, 0)
@@ -154,17 +155,12 @@ export class Mesh implements Transport {
   async #otherPath(route: PeerRoute): Promise<Path | undefined> {
     for (let waitedMs = 0; waitedMs < offerWaitMs && !this.#isClosed; waitedMs += routeTickMs) {
       this.#table.query([route.peer])
-      await this.#sleep()
+      await pause(this.#deps.clock, routeTickMs)
       const via = route.current?.via ?? []
       const path = cheapest(route.alternatives.filter((other) => !isSamePath(other.via, via)))
       if (path !== undefined) return path
     }
     return undefined
-  }
-
-  #sleep(): Promise<void> {
-    const { clock } = this.#deps
-    return new Promise((resolve) => void clock.alarm(clock.now() + routeTickMs, resolve))
   }
 }
 

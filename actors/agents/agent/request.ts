@@ -3,6 +3,7 @@ import { bytesOf } from './input.ts'
 import { oncePerTurn } from './state.ts'
 import { unknownEffect } from './toolbox.ts'
 import { approvalId } from './view.ts'
+import { isRecord, tryParseJson } from '../../shared/values.ts'
 import type { ChatMessage, ChatPart, ChatRequest, ToolCall } from 'troupe/gateway'
 import type { Digest, Entry } from './state.ts'
 import type { Toolbox } from './toolbox.ts'
@@ -134,11 +135,7 @@ function abandonedMessages({ abandonedCalls = [] }: Entry['task']): ChatMessage[
 /** Servers that parse the arguments of earlier calls refuse the whole request if one is not a JSON object. */
 function withValidArguments(call: ToolCall): ToolCall {
   const { name, arguments: json } = call.function
-  try {
-    if (JSON.parse(json) !== null && json.trimStart().startsWith('{')) return call
-  } catch {
-    // Replaced below.
-  }
+  if (isRecord(tryParseJson(json))) return call
   return { ...call, function: { name, arguments: JSON.stringify(json ? { invalid_arguments: json } : {}) } }
 }
 

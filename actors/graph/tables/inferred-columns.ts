@@ -5,6 +5,7 @@ import { DecimalSpellings } from './decimal-spellings.ts'
 import { RowKinds } from './row-kinds.ts'
 import { columnsOption, declaredTypeOf } from './declarations.ts'
 import { declaredValueOf } from './declared-columns.ts'
+import { tryParseJson } from '../../shared/values.ts'
 import type { TableDeclarations } from './declarations.ts'
 import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
@@ -125,13 +126,8 @@ class Column {
 
   #valueOf(cell: string): unknown {
     if (cell.startsWith("'") && formula.test(cell)) return cell.slice(1)
-    if (/^[[{]/.test(cell) && jsonColumns.some((name) => name === this.name)) {
-      try {
-        return JSON.parse(cell)
-      } catch {
-        return cell
-      }
-    }
+    if (/^[[{]/.test(cell) && jsonColumns.some((name) => name === this.name))
+      return tryParseJson(cell) ?? cell
     if (this.name === 'tags') return tagsIn(cell)
     if (knownColumns.has(this.name)) return cell
     if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'

@@ -2,6 +2,8 @@
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { versions } from '../../../transports/session/packet.ts'
+import { ReceiveBuffer } from './receive-buffer.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
 import type { FaultCode } from '../../../runtime/fault.ts'
@@ -40,7 +42,7 @@ export function isHelloPrefix(bytes: Uint8Array): boolean {
  */
 export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clock): Promise<PeerHello> {
   return new Promise((resolve, reject) => {
-    let bytes = new Uint8Array(0)
+    const buffer = new ReceiveBuffer()
     const fail = (code: FaultCode, how: string): void => {
       late.cancel()
       const fault = new Fault(
@@ -59,8 +61,7 @@ export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clo
     )
     stream.listen({
       data: (chunk) => {
-        bytes = joined(bytes, chunk)
-        const hello = bytes.byteLength > peerHelloBytesMax ? 'long' : decodeHello(bytes)
+        const hello = decodeHello(buffer.add(chunk))
         if (hello === undefined) return
         if (typeof hello === 'string') return fail('peer-refused', 'its hello is malformed')
         late.cancel()
@@ -110,20 +111,11 @@ function decodeHello(bytes: Uint8Array): ReceivedHello | 'malformed' | undefined
   if (end < 0) return undefined
   const text = new TextDecoder().decode(bytes.subarray(0, end))
   if (!text.startsWith(`${magic} `)) return 'malformed'
-  try {
-    const {
-      uid,
-      name,
-      cluster,
-      wire = 1,
-    } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
-    if (typeof uid !== 'string' || !uidPattern.test(uid)) return 'malformed'
-    if (typeof name !== 'string' || typeof cluster !== 'string' || typeof wire !== 'number')
-      return 'malformed'
-    return { uid, name, cluster, wire }
-  } catch {
-    return 'malformed'
-  }
+  const fields = Object(tryParseJson(text.slice(magic.length + 1))) as Record<string, unknown>
+  const { uid, name, cluster, wire = 1 } = fields
+  if (typeof uid !== 'string' || !uidPattern.test(uid)) return 'malformed'
+  if (typeof name !== 'string' || typeof cluster !== 'string' || typeof wire !== 'number') return 'malformed'
+  return { uid, name, cluster, wire }
 }
 
 /** The newer node reports the mismatch. The sessions of both refuse each other. */
@@ -133,11 +125,4 @@ function wireIncompatible({ name, wire }: ReceivedHello): Fault {
     `Cannot connect to node "${escapeText(name, 80)}": it speaks wire version ${wire}, and this node needs ${versions.min}`,
     { hint: 'Stop all nodes, then start them with the same release; see docs/operations/upgrade-troupe.md.' },
   )
-}
-
-function joined(one: Uint8Array, other: Uint8Array): Uint8Array<ArrayBuffer> {
-  const all = new Uint8Array(one.byteLength + other.byteLength)
-  all.set(one)
-  all.set(other, one.byteLength)
-  return all
 }

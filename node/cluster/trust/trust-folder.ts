@@ -1,7 +1,6 @@
 // The trust folder: a node's encrypted identity files, written atomically and durably.
 import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import { isClusterId } from './cluster-id.ts'
@@ -123,11 +122,7 @@ export class TrustFolder {
 
   /** Does nothing if it is not there. */
   async remove(name: string): Promise<void> {
-    try {
-      await this.#disk.remove(`${this.path}/${name}${ending}`)
-    } catch (error) {
-      if (diskErrorKindOf(error) !== 'missing') throw error
-    }
+    await this.#disk.remove(`${this.path}/${name}${ending}`).catch(ignoreMissing)
   }
 
   /** Lists a subfolder's files, sorted, without temporary files. */

@@ -11,14 +11,10 @@ import type { StoredRecord } from './stored-record.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Frame } from './frame.ts'
 import type { LogIdentity, SegmentHeader } from './segment-header.ts'
+import type { Mark } from './segment.ts'
 
 /** Sync in small steps, because one large sync would delay concurrent appends. */
 const syncBytes = 1_048_576
-
-interface Mark {
-  readonly position: number
-  readonly offset: number
-}
 
 export class CompactedSegment {
   readonly #disk: DurableDisk

@@ -7,7 +7,7 @@ import type { SegmentHeader } from './segment-header.ts'
 /** Minimum distance between sparse index entries. */
 const markBytesMin = 262_144
 
-interface Mark {
+export interface Mark {
   readonly position: number
   readonly offset: number
 }

@@ -19,7 +19,7 @@ import type { DiskFile } from '../../contracts/disk.ts'
 import type { Stored } from './log-frame.ts'
 import type { Write } from '../raft/outbox.ts'
 import { createEndMark, readEndMark, writeEndMark } from './end-mark.ts'
-import { ignoreMissing } from '../../contracts/disk-reads.ts'
+import { ignoreMissing, readBytes } from '../../contracts/disk-reads.ts'
 
 const temporaryName = 'council.new'
 const namePattern = /^council-(\d{1,15})\.log$/
@@ -192,14 +192,8 @@ async function readGeneration(
 ): Promise<Stored> {
   const name = fileName(generation)
   const syncedBytes = storage.marksEnd === true ? await readEndMark(storage, generation) : 0
-  const file = await storage.disk.open(`${storage.folder}/${name}`, 'read')
-  try {
-    const bytes = new Uint8Array(await file.size())
-    await file.read(bytes, 0)
-    return readStored(bytes, generation, self, syncedBytes)
-  } finally {
-    await file.close()
-  }
+  const { buffer, byteOffset, length } = await readBytes(storage.disk, `${storage.folder}/${name}`)
+  return readStored(new Uint8Array(buffer, byteOffset, length), generation, self, syncedBytes)
 }
 
 function readStored(

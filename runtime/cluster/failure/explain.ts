@@ -6,12 +6,7 @@ import type {
   RemovalReason,
   ObserverSuspicion,
 } from './decision.ts'
-
-/** One input of a decision, as the council stores it. */
-export interface ExplainedFact {
-  readonly name: string
-  readonly value: number | string
-}
+import type { DecisionFact } from '../state/decision.ts'
 
 /** A decision as the council keeps it. */
 export interface Explained {
@@ -21,7 +16,7 @@ export interface Explained {
   readonly atMs: number
   /** The leader's number. */
   readonly by: number
-  readonly facts: readonly ExplainedFact[]
+  readonly facts: readonly DecisionFact[]
 }
 
 /** Suspicions listed individually; the rest are counted. */
@@ -72,7 +67,7 @@ function verdictOf(verdict: RemovalVerdict): string {
   }
 }
 
-function quorumFacts(decision: FailureDecision): ExplainedFact[] {
+function quorumFacts(decision: FailureDecision): DecisionFact[] {
   const { leader, term, view, listened: observers, against, votersHeard, quorum, confirmedAgoMs } = decision
   const confirmed =
     confirmedAgoMs === undefined ? 'by no quorum yet' : `by a quorum ${ms(confirmedAgoMs)} ago`
@@ -85,7 +80,7 @@ function quorumFacts(decision: FailureDecision): ExplainedFact[] {
   ]
 }
 
-function suspicionFacts({ against }: FailureDecision): ExplainedFact[] {
+function suspicionFacts({ against }: FailureDecision): DecisionFact[] {
   const told = against
     .slice(0, suspicionsListedMax)
     .map((suspicion) => ({ name: `${suspicion.observer} says`, value: formatSuspicion(suspicion) }))
@@ -105,7 +100,7 @@ function formatSuspicion(suspicion: ObserverSuspicion): string {
   return words.join('; ')
 }
 
-function leaseFacts({ atMs, grantedMs, leaseOverMs, timing }: FailureDecision): ExplainedFact[] {
+function leaseFacts({ atMs, grantedMs, leaseOverMs, timing }: FailureDecision): DecisionFact[] {
   const granted =
     grantedMs === undefined ? 'none by this leader' : `received ${ms(atMs - grantedMs)} before the decision`
   const overMs = atMs - leaseOverMs

@@ -63,10 +63,6 @@ export class Outbox {
     return this.#durable >= sequence
   }
 
-  get isEmpty(): boolean {
-    return this.#messages.length === 0 && this.#writes.length === 0 && this.#install === undefined
-  }
-
   send(to: number, message: Message): void {
     this.#messages.push({ to, message })
   }

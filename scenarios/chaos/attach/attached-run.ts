@@ -8,6 +8,7 @@ import { guest, hasOptedIn, optInHint } from './guest.ts'
 import { inOrder } from '../../testing/history/run-log.ts'
 import { judgeRun } from '../../testing/judge-run.ts'
 import { machineMs } from '../members/machine-clock.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DoneStep } from '../chaos-run.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
@@ -119,17 +120,17 @@ class AttachedRun {
     const ref = this.#guests.get(victim)
     if (fault === 'die') ref?.tell('die')
     else ref?.tell(fault, lastsMs)
-    await this.#sleep(lastsMs)
+    await pause(this.#options.clock, lastsMs)
     this.#note({ ...line, phase: 'end' })
     const endedMs = machineMs()
     let lacks = this.#healthProblems(names, endedMs)
     while (lacks.length > 0 && machineMs() - endedMs < healMs) {
-      await this.#sleep(pingIntervalMs)
+      await pause(this.#options.clock, pingIntervalMs)
       lacks = this.#healthProblems(names, endedMs)
     }
     const trouble = lacks.length === 0 ? undefined : `after "${fault}" on ${victim}: ${lacks.join('; ')}`
     // An operation must get the chance to succeed between two faults.
-    await this.#sleep(calmMs)
+    await pause(this.#options.clock, calmMs)
     failures.add(await this.#readCounters())
     this.#done.push({
       atMs: beganMs,
@@ -178,17 +179,12 @@ class AttachedRun {
         const isExpired = Fault.is(error) && error.code === 'ask-expired'
         this.#note({ type: 'answered', id, atMs: machineMs(), how: isExpired ? 'expired' : 'fault' })
       }
-      await this.#sleep(pingIntervalMs)
+      await pause(this.#options.clock, pingIntervalMs)
     }
   }
 
   #note(event: RunEvent): void {
     this.#lines.push({ atMs: machineMs(), node: 'run', ...event })
-  }
-
-  #sleep(ms: number): Promise<void> {
-    const { clock } = this.#options
-    return new Promise((resolve) => clock.alarm(clock.now() + ms, resolve))
   }
 
   #healed(trouble: string | undefined): Judgement {

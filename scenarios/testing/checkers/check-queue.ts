@@ -8,12 +8,10 @@ import type { Verdict } from './verdict.ts'
 export function checkQueue(history: DeliveryHistory): Verdict {
   const accepted = messagesById(history)
   const givenUp = new Set(history.givenUp)
-  const queues = new Map<string, AcceptedMessage[]>()
-  for (const message of history.accepted) {
-    if (givenUp.has(message.id)) continue
-    const pair = pairOf(message)
-    queues.set(pair, [...(queues.get(pair) ?? []), message])
-  }
+  const queues = Map.groupBy(
+    history.accepted.filter(({ id }) => !givenUp.has(id)),
+    pairOf,
+  )
   for (const { id, by } of history.effects) {
     const letter = accepted.get(id)
     if (letter === undefined || letter.to !== by)

@@ -2,22 +2,10 @@
 import { actorAt } from '../../framework/dispatch/actor-lookup.ts'
 import { path } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
 import type { Command } from '../../framework/define.ts'
+import type { Suspended, SuspendInput } from './suspend.ts'
 
-export interface ResumeInput {
-  readonly actor: string
-}
-
-export interface Resumed {
-  readonly path: string
-  readonly status: ActorStatus
-  readonly waiting: number
-  /** False if the actor was not suspended. */
-  readonly isNew: boolean
-}
-
-export const resume: Command<ResumeInput, Resumed> = defineCommand({
+export const resume: Command<SuspendInput, Suspended> = defineCommand({
   name: 'resume',
   summary: 'Resume message processing for a suspended actor.',
   risk: 'high',

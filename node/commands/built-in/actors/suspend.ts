@@ -13,7 +13,7 @@ export interface Suspended {
   readonly path: string
   readonly status: ActorStatus
   readonly waiting: number
-  /** False if the actor was already suspended. */
+  /** False if the actor was already suspended, or already running for `resume`. */
   readonly isNew: boolean
 }
 

@@ -2,6 +2,7 @@
 import { commandBytesMax } from '../../../../runtime/cluster/raft/entry.ts'
 import { isCount } from '../../../../runtime/predicates.ts'
 import { storeLeaseMsMax, storeLeaseMsMin } from '../../../store-options.ts'
+import { tryParseJson } from '../../../platform/parse-json.ts'
 import type { LogEntry, LogPage } from '../council/council-backend.ts'
 
 /** Differs from the first byte of every Raft message. */
@@ -49,13 +50,9 @@ export function decodeMessage(bytes: Uint8Array): ProxyMessage | undefined {
   if (buffer.length < prefixBytes || buffer[0] !== version) return undefined
   const end = prefixBytes + buffer.readUInt32LE(1)
   if (end > Math.min(buffer.length, headerBytesMax)) return undefined
-  try {
-    const header = Object(JSON.parse(buffer.toString('utf8', prefixBytes, end))) as Record<string, unknown>
-    const { number } = header
-    return isCount(number) ? { number, header, body: Buffer.from(buffer.subarray(end)) } : undefined
-  } catch {
-    return undefined
-  }
+  const header = Object(tryParseJson(buffer.toString('utf8', prefixBytes, end))) as Record<string, unknown>
+  const { number } = header
+  return isCount(number) ? { number, header, body: Buffer.from(buffer.subarray(end)) } : undefined
 }
 
 /** @returns undefined unless every field is valid for the statement that it is passed to */
