@@ -20,7 +20,7 @@ import { AssignmentTracer } from './assignment-tracer.ts'
 import { CallSite } from './call-site.ts'
 import { CommandRecorder } from './command-recorder.ts'
 import { ConversionRecorder } from './conversion-recorder.ts'
-import { FunctionLines } from './source-lines.ts'
+import { FunctionLines } from './function-lines.ts'
 import { changesOf, digestOf, fieldsOf, valuesOf } from './fields.ts'
 import {
   emptyRecording,
