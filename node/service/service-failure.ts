@@ -11,11 +11,15 @@ const pollMs = 500
 /** Resolves with the cause, or with undefined once `until` resolves. */
 export async function serviceFailure({ node }: Service, until: Promise<unknown>): Promise<Fault | undefined> {
   const failed = Promise.withResolvers<Fault | undefined>()
-  using _ = setInterval(() => {
+  const timer = setInterval(() => {
     const { status, fault } = healthReport(node)
     if (status === 'failed') failed.resolve(fault)
   }, pollMs)
-  return await Promise.race([failed.promise, until.then(() => undefined)])
+  try {
+    return await Promise.race([failed.promise, until.then(() => undefined)])
+  } finally {
+    clearInterval(timer)
+  }
 }
 
 /** @returns whether it stopped cleanly and in time */

@@ -126,7 +126,7 @@ export class Sync {
     await this.#connect()
     for (const relay of newRelays) await this.addRelay(formatCode(relay))
     const request = pairing.request(code)
-    using _ = setInterval(
+    const timer = setInterval(
       () => connections.sessions.forEach((session) => session.send(request)),
       requestIntervalMs,
     )
@@ -139,6 +139,8 @@ export class Sync {
     } catch (error) {
       for (const { id } of newRelays) this.remove(id)
       throw error
+    } finally {
+      clearInterval(timer)
     }
   }
 

@@ -78,14 +78,18 @@ export class Version {
 
   async #request(request: Request, timeoutMs: number): Promise<Started | undefined> {
     const pending = (this.#pending = Promise.withResolvers())
-    using _ = setTimeout(
+    const timer = setTimeout(
       () => pending.reject(processFault(`did not ${request.type} within ${timeoutMs} ms`)),
       timeoutMs,
     )
     void this.exited.then(pending.reject)
     // A failure to send means that the process has exited.
     this.#child.send(request, () => {})
-    return await pending.promise
+    try {
+      return await pending.promise
+    } finally {
+      clearTimeout(timer)
+    }
   }
 }
 

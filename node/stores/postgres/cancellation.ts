@@ -13,9 +13,13 @@ export async function cancellingAt<T>(atMs: number, client: PoolClient, statemen
   const { promise: cancelled, reject } = Promise.withResolvers<never>()
   let request: Promise<void> | undefined
   const cancel = (): void => void (request = requestCancel(client).then(() => reject(abandoned())))
-  using _ = setTimeout(cancel, Math.min(delayMsMost, Math.max(1, atMs - performance.now())))
-  const result = await Promise.race([statement, cancelled])
-  return request === undefined ? result : await cancelled
+  const timer = setTimeout(cancel, Math.min(delayMsMost, Math.max(1, atMs - performance.now())))
+  try {
+    const result = await Promise.race([statement, cancelled])
+    return request === undefined ? result : await cancelled
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 export function abandoned(): Error {
