@@ -1,10 +1,12 @@
 // Changes to the voters, contracts and message policy, made by a vote or an administrator.
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { list, object, whole } from '../shared/schemas.ts'
 import { parseMessagePolicy } from './message-policy.ts'
-import { Input } from './voting/input.ts'
+import { filledText, invalid, plainName, plainNames, read } from './voting/input.ts'
 import { isPublicKey } from './voting/keys.ts'
 import { isSameAccount } from './voting/names.ts'
-import { readScript } from './voting/scripts.ts'
+import { checkScript, scriptSource } from './voting/scripts.ts'
 import { governanceContractsMax, governanceVotersMax } from './voting/verify.ts'
 import type { GovernanceConfig } from './config.ts'
 import type { MessagePolicy } from './message-policy.ts'
@@ -22,11 +24,24 @@ export type Change =
   | { readonly kind: 'voter.remove' | 'contract.remove'; readonly data: { readonly name: string } }
   | { readonly kind: 'message-policy.set'; readonly data: MessagePolicy }
 
+const named = object({ name: plainName })
+const newContract = object({
+  name: plainName,
+  source: scriptSource,
+  kinds: v.optional(plainNames(32), ['*']),
+})
+const newVoter = object({
+  name: plainName,
+  generation: v.nullish(whole(0), 0),
+  publicKey: v.optional(filledText(4_096)),
+  policy: v.optional(scriptSource),
+})
+
 const parsers: Record<Change['kind'], (data: unknown) => unknown> = {
   'voter.add': parseVoter,
-  'voter.remove': (data) => ({ name: new Input('voter', data, ['name']).name('name') }),
+  'voter.remove': (data) => read('voter', named, data),
   'contract.set': parseContract,
-  'contract.remove': (data) => ({ name: new Input('contract', data, ['name']).name('name') }),
+  'contract.remove': (data) => read('contract', named, data),
   'message-policy.set': parseMessagePolicy,
 }
 
@@ -76,11 +91,11 @@ export function applyChange(
 
 /** The configured settings, which apply until they are first changed. */
 export async function initialSettings(config: GovernanceConfig): Promise<GovernanceSettings> {
-  const input = new Input('config', { voters: config.voters ?? [{ name: 'admin' }] }, ['voters'])
+  const schema = object({ voters: v.nullish(list(v.unknown(), governanceVotersMax), [{ name: 'admin' }]) })
   let voters: Voter[] = []
-  for (const voter of input.list('voters', governanceVotersMax))
+  for (const voter of read('config', schema, { voters: config.voters }).voters)
     voters = withVoter(voters, await parseVoter(voter))
-  if (voters.length === 0) throw input.invalid('"voters" is empty')
+  if (voters.length === 0) throw invalid('config', '"voters" is empty')
   const messagePolicy = parseMessagePolicy(config.messagePolicy ?? { default: 'allow', rules: [] })
   return { voters, contracts: [], messagePolicy }
 }
@@ -120,20 +135,20 @@ function withVoter(voters: readonly Voter[], added: Voter): Voter[] {
 }
 
 async function parseVoter(data: unknown): Promise<Voter> {
-  const input = new Input('voter', data, ['name', 'generation', 'publicKey', 'policy'])
-  const name = input.name('name')
-  if (input.has('policy') && input.has('publicKey'))
-    throw input.invalid('give a policy or a public key, not both')
-  if (input.has('policy')) return { name, policy: await readScript(input, 'policy', 'vote') }
-  const generation = input.integer('generation', { min: 0, max: Number.MAX_SAFE_INTEGER }, 0)
-  if (!input.has('publicKey')) return generation === 0 ? { name } : { name, generation }
-  const publicKey = input.text('publicKey', 4_096).replaceAll(/\s/g, '')
+  const { name, generation, publicKey: key, policy } = read('voter', newVoter, data)
+  if (policy !== undefined && key !== undefined)
+    throw invalid('voter', 'give a policy or a public key, not both')
+  if (policy !== undefined) return { name, policy: await checkScript('voter', 'policy', policy, 'vote') }
+  if (key === undefined) return generation === 0 ? { name } : { name, generation }
+  const publicKey = key.replaceAll(/\s/g, '')
   if (isPublicKey(publicKey)) return { name, publicKey }
-  throw input.invalid('"publicKey" must be an ML-DSA-65 key in base64, as in the .pub file of "voter keygen"')
+  throw invalid(
+    'voter',
+    '"publicKey" must be an ML-DSA-65 key in base64, as in the .pub file of "voter keygen"',
+  )
 }
 
 async function parseContract(data: unknown): Promise<Contract> {
-  const input = new Input('contract', data, ['name', 'source', 'kinds'])
-  const kinds = input.has('kinds') ? input.names('kinds', 32) : ['*']
-  return { name: input.name('name'), source: await readScript(input, 'source', 'check'), kinds }
+  const { name, source, kinds } = read('contract', newContract, data)
+  return { name, source: await checkScript('contract', 'source', source, 'check'), kinds }
 }

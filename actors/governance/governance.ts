@@ -2,13 +2,14 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
+import { object } from '../shared/schemas.ts'
 import { clusterKey } from 'troupe/identity'
 import { registryPath } from './message-policy.ts'
 import { proposal } from './proposal.ts'
 import { registry } from './registry.ts'
 import { asJson } from './requests.ts'
 import { parseBallot, signBallot } from './voting/ballot.ts'
-import { Input, shorten } from './voting/input.ts'
+import { plainName, read, shorten } from './voting/input.ts'
 import { fingerprint, hostedKey } from './voting/keys.ts'
 import type { RefOf, Self } from 'troupe'
 import type { GovernanceSettings } from './changes.ts'
@@ -137,7 +138,7 @@ export class Governance {
   #proposal(id: string): RefOf<typeof proposal> {
     return (this.#host as Pick<Self, 'entity'>).entity(
       proposal,
-      new Input('proposal', { id }, ['id']).name('id'),
+      read('proposal', object({ id: plainName }), { id }).id,
     )
   }
 }

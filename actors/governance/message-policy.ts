@@ -1,6 +1,9 @@
 // Rules that allow or deny messages between nodes.
-import { Input } from './voting/input.ts'
+import * as v from 'valibot'
+import { choice, list, object } from '../shared/schemas.ts'
+import { plainNames, read } from './voting/input.ts'
 import { wildcardMatcher } from './wildcard.ts'
+import type { Schema } from '../shared/schemas.ts'
 
 /** The most rules in a message policy. */
 const messageRulesMax = 200
@@ -41,12 +44,18 @@ const isSystemPath = wildcardMatcher([
   'ledger-tile/*',
 ])
 
+// A deny rule with a misspelt pattern would allow everything without notice.
+const ruleSchema = object({
+  effect: choice(effects),
+  identity: patterns((identity) => /^(spiffe:\/\/|\*)/.test(identity), 'must begin with spiffe:// or *'),
+  kind: patterns((kind) => nodeKinds.some(wildcardMatcher([kind])), `must be one of ${nodeKinds.join(', ')}`),
+  path: patterns((path) => !path.startsWith('/'), 'must not begin with /'),
+  message: v.optional(plainNames(messagePatternsMax)),
+})
+const policySchema = object({ default: choice(effects), rules: list(ruleSchema, messageRulesMax) })
+
 export function parseMessagePolicy(value: unknown): MessagePolicy {
-  const input = new Input('message-policy', value, ['default', 'rules'])
-  return {
-    default: input.choice('default', effects),
-    rules: input.list('rules', messageRulesMax).map(parseRule),
-  }
+  return read('message-policy', policySchema, value) as MessagePolicy
 }
 
 export function compileMessagePolicy(policy: MessagePolicy): (facts: MessageFacts) => MessageDecision {
@@ -69,16 +78,9 @@ function isEssential({ kind, path, message }: MessageFacts): boolean {
   return path === registryPath && message === 'poll'
 }
 
-function parseRule(value: unknown): MessageRule {
-  const input = new Input('message-policy', value, ['effect', ...fields])
-  const rule: MessageRule = { effect: input.choice('effect', effects) }
-  for (const field of fields) if (input.has(field)) rule[field] = input.names(field, messagePatternsMax)
-  // A deny rule with a misspelt pattern would allow everything without notice.
-  if (rule.kind?.some((kind) => !nodeKinds.some(wildcardMatcher([kind]))) === true)
-    throw input.invalid(`"kind" must be one of ${nodeKinds.join(', ')}`)
-  if (rule.identity?.some((identity) => !/^(spiffe:\/\/|\*)/.test(identity)) === true)
-    throw input.invalid('"identity" must begin with spiffe:// or *')
-  if (rule.path?.some((path) => path.startsWith('/')) === true)
-    throw input.invalid('"path" must not begin with /')
-  return rule
+function patterns(
+  isValid: (pattern: string) => boolean,
+  problem: string,
+): v.OptionalSchema<Schema<string[]>, undefined> {
+  return v.optional(v.pipe(plainNames(messagePatternsMax), v.everyItem(isValid, problem)))
 }

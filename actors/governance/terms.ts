@@ -1,7 +1,9 @@
 // Validates a new proposal and freezes its electorate, rule and contracts.
+import * as v from 'valibot'
+import { choice, object, record, unicode, whole } from '../shared/schemas.ts'
 import { applyChange, findNamed, isChangeKind, isExecuted, parseChange } from './changes.ts'
 import { percentBounds, periodBounds } from './config.ts'
-import { Input } from './voting/input.ts'
+import { filledText, invalid, plainName, plainNames, read } from './voting/input.ts'
 import { hostedKey } from './voting/keys.ts'
 import { rules } from './voting/types.ts'
 import { governanceVotersMax } from './voting/verify.ts'
@@ -19,18 +21,19 @@ const proposalTextLengthMax = 20_000
 const proposalDataBytesMax = 65_536
 /** The deepest nesting of a proposal's data. */
 const proposalDataDepthMax = 24
-const keys = [
-  'id',
-  'kind',
-  'title',
-  'text',
-  'data',
-  'proposer',
-  'rule',
-  'quorumPercent',
-  'durationMs',
-  'electorate',
-]
+const newProposal = object({
+  id: plainName,
+  kind: v.nullish(plainName, 'decision'),
+  title: filledText(proposalTitleLengthMax),
+  text: v.nullish(unicode(proposalTextLengthMax), ''),
+  data: v.optional(v.unknown(), null),
+  proposer: v.nullish(plainName, 'system'),
+  rule: v.nullish(choice(rules)),
+  quorumPercent: v.nullish(whole(percentBounds.min, percentBounds.max)),
+  durationMs: v.nullish(whole(periodBounds.min, periodBounds.max)),
+  electorate: v.optional(plainNames(governanceVotersMax)),
+})
+const commandData = object({ name: filledText(200), input: v.nullish(record, () => ({})) })
 
 interface Context {
   readonly settings: GovernanceSettings
@@ -48,34 +51,29 @@ export async function createTerms(
   proposal: unknown,
   { settings, config, key, nowMs }: Context,
 ): Promise<Terms> {
-  const input = new Input('proposal', proposal, keys)
-  const kind = input.name('kind', 'decision')
+  const given = read('proposal', newProposal, proposal)
+  const { id, kind, title, text, proposer, electorate: names } = given
   const subject: Subject = {
-    id: input.name('id'),
+    id,
     kind,
-    title: input.text('title', proposalTitleLengthMax),
-    text: input.text('text', proposalTextLengthMax, ''),
-    data: await readData(input, kind, settings),
-    proposer: input.name('proposer', 'system'),
-    rule: input.choice('rule', rules, config.rule),
-    quorumPercent: input.integer('quorumPercent', percentBounds, config.quorumPercent),
+    title,
+    text,
+    data: await readData(given.data, kind, settings),
+    proposer,
+    rule: given.rule ?? config.rule,
+    quorumPercent: given.quorumPercent ?? config.quorumPercent,
     createdMs: nowMs,
-    deadlineMs: nowMs + input.integer('durationMs', periodBounds, config.durationMs),
+    deadlineMs: nowMs + (given.durationMs ?? config.durationMs),
   }
-  if (isExecuted(kind)) checkNotWeakened(input, subject, config)
-  const voters = input.has('electorate')
-    ? input.names('electorate', governanceVotersMax).map((name) => findNamed('voter', settings.voters, name))
-    : settings.voters
+  if (isExecuted(kind)) checkNotWeakened(subject, names, config)
+  const voters = names?.map((name) => findNamed('voter', settings.voters, name)) ?? settings.voters
   const electorate = voters.map((voter) => withKey(voter, key))
   const contracts = settings.contracts.filter(({ kinds }) => wildcardMatcher(kinds)(kind))
   return { version: 1, cluster: key.id, subject, electorate, contracts }
 }
 
 export function parseCommandData(data: unknown): CommandData {
-  const fields = new Input('proposal', data, ['name', 'input'])
-  const input = fields.values['input'] ?? {}
-  if (typeof input !== 'object' || Array.isArray(input)) throw fields.invalid('"input" must be an object')
-  return { name: fields.text('name', 200), input }
+  return read('proposal', commandData, data)
 }
 
 function withKey(voter: Voter, key: ClusterKey): EligibleVoter {
@@ -85,23 +83,22 @@ function withKey(voter: Voter, key: ClusterKey): EligibleVoter {
 
 /** Otherwise one voter could gain an administrator's rights by proposing a vote that only they take part in. */
 function checkNotWeakened(
-  input: Input,
   { kind, rule, quorumPercent }: Subject,
+  electorate: readonly string[] | undefined,
   config: GovernanceConfig,
 ): void {
-  if (input.has('electorate'))
-    throw input.invalid(`all voters decide on "${kind}", so it takes no electorate`)
+  if (electorate !== undefined)
+    throw invalid('proposal', `all voters decide on "${kind}", so it takes no electorate`)
   if (rule !== config.rule && rule !== 'two-thirds')
-    throw input.invalid(`"${kind}" needs at least the ${config.rule} rule`)
+    throw invalid('proposal', `"${kind}" needs at least the ${config.rule} rule`)
   if (quorumPercent < config.quorumPercent)
-    throw input.invalid(`"${kind}" needs a quorum of at least ${config.quorumPercent}%`)
+    throw invalid('proposal', `"${kind}" needs a quorum of at least ${config.quorumPercent}%`)
 }
 
-async function readData(input: Input, kind: string, settings: GovernanceSettings): Promise<unknown> {
-  const data = input.values['data'] ?? null
-  checkStorable(input, data, 0)
+async function readData(data: unknown, kind: string, settings: GovernanceSettings): Promise<unknown> {
+  checkStorable(data, 0)
   if (Buffer.byteLength(JSON.stringify(data)) > proposalDataBytesMax)
-    throw input.invalid(`"data" has more than ${proposalDataBytesMax} bytes`)
+    throw invalid('proposal', `"data" has more than ${proposalDataBytesMax} bytes`)
   if (kind === 'command') return parseCommandData(data)
   if (!isChangeKind(kind)) return data
   const change = await parseChange(kind, data)
@@ -110,11 +107,12 @@ async function readData(input: Input, kind: string, settings: GovernanceSettings
 }
 
 /** The data must come back from the journal unchanged, or its digest would differ. */
-function checkStorable(input: Input, value: unknown, depth: number): void {
-  if (typeof value === 'string' && !value.isWellFormed()) throw input.invalid('"data" has malformed Unicode')
+function checkStorable(value: unknown, depth: number): void {
+  if (typeof value === 'string' && !value.isWellFormed())
+    throw invalid('proposal', '"data" has malformed Unicode')
   if (typeof value !== 'object' || value === null) return
   if (depth >= proposalDataDepthMax)
-    throw input.invalid(`"data" is nested more than ${proposalDataDepthMax} levels deep`)
-  if (Object.hasOwn(value, '__proto__')) throw input.invalid('"data" has the key __proto__')
-  for (const item of Object.entries(value).flat()) checkStorable(input, item, depth + 1)
+    throw invalid('proposal', `"data" is nested more than ${proposalDataDepthMax} levels deep`)
+  if (Object.hasOwn(value, '__proto__')) throw invalid('proposal', '"data" has the key __proto__')
+  for (const item of Object.entries(value).flat()) checkStorable(item, depth + 1)
 }

@@ -1,19 +1,14 @@
 // Checks untrusted JSON and names the field that is wrong.
 import { Fault } from 'troupe'
 import * as v from 'valibot'
-import { list, parse, pathText } from '../shared/schemas.ts'
+import { list, parse, pathText, unicode } from '../shared/schemas.ts'
 import type { Reject, Schema } from '../shared/schemas.ts'
 
 /** The longest ID, title, type, tag or property name in the graph, in characters. */
 const graphNameLengthMax = 1_024
 
 export function text(max: number = graphNameLengthMax): Schema<string> {
-  const message = `must be Unicode text of at most ${max} characters`
-  return v.pipe(
-    v.string(message),
-    v.maxLength(max, message),
-    v.check((given) => given.isWellFormed(), message),
-  )
+  return unicode(max)
 }
 
 export const name: Schema<string> = v.pipe(

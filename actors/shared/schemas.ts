@@ -65,6 +65,15 @@ export function whole(min: number, max: number = Number.MAX_SAFE_INTEGER): Schem
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
 
+export function unicode(max: number): Schema<string> {
+  const message = `must be Unicode text of at most ${max} characters`
+  return v.pipe(
+    v.string(message),
+    v.maxLength(max, message),
+    v.check((given) => given.isWellFormed(), message),
+  )
+}
+
 export function choice<const T extends string>(choices: readonly T[]): Schema<T> {
   return v.picklist(choices, `must be one of ${choices.join(', ')}`)
 }

@@ -1,7 +1,9 @@
 // Signs ballots and checks them against a proposal's terms.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
-import { Input, voteReasonLengthMax } from './input.ts'
+import * as v from 'valibot'
+import { choice as oneOf, object, unicode, whole } from '../../shared/schemas.ts'
+import { filledText, plainName, read, voteReasonLengthMax } from './input.ts'
 import { signText, verifyText } from './keys.ts'
 import { choices } from './types.ts'
 import type { VoterKey } from './keys.ts'
@@ -9,8 +11,14 @@ import type { Ballot, EligibleVoter, NewVote, Proposal, Terms, Vote } from './ty
 
 /** The most votes on one quadratic ballot. */
 export const ballotVotesMax = 10_000
-const voteKeys = ['voter', 'choice', 'votes', 'reason']
 const signatureLength = 4_412
+const voteFields = {
+  voter: plainName,
+  choice: oneOf(choices),
+  votes: v.nullish(whole(1, ballotVotesMax), 1),
+  reason: v.nullish(unicode(voteReasonLengthMax), ''),
+}
+const ballotSchema = object({ proposal: plainName, ...voteFields, signature: filledText(signatureLength) })
 
 export function digestOf(terms: Terms): string {
   return hash('sha256', JSON.stringify(terms))
@@ -22,17 +30,12 @@ export function signBallot(
   given: NewVote,
   key: VoterKey,
 ): Ballot {
-  const vote = readVote(new Input('ballot', given, voteKeys))
+  const vote = read('ballot', object(voteFields), given)
   return { proposal: id, ...vote, signature: signText(key, signedText(digest, vote)) }
 }
 
 export function parseBallot(value: unknown): Ballot {
-  const input = new Input('ballot', value, ['proposal', ...voteKeys, 'signature'])
-  return {
-    proposal: input.name('proposal'),
-    ...readVote(input),
-    signature: input.text('signature', signatureLength),
-  }
+  return read('ballot', ballotSchema, value)
 }
 
 export function eligibleVoter({ electorate }: Terms, name: string): EligibleVoter {
@@ -74,15 +77,6 @@ export function checkBallot(terms: Terms, digest: string, earlier: readonly Vote
 
 export function refusal(voter: string): string {
   return `Cannot accept the ballot of "${voter}"`
-}
-
-function readVote(input: Input): Vote {
-  return {
-    voter: input.name('voter'),
-    choice: input.choice('choice', choices),
-    votes: input.integer('votes', { min: 1, max: ballotVotesMax }, 1),
-    reason: input.text('reason', voteReasonLengthMax, ''),
-  }
 }
 
 function signedText(digest: string, { voter, choice, votes, reason }: Vote): string {

@@ -1,27 +1,30 @@
 // Runs contracts and voter policies in the deterministic sandbox.
 import { Fault } from 'troupe'
 import { loadScript } from 'troupe/sandbox'
-import { shorten } from './input.ts'
-import type { Input } from './input.ts'
+import * as v from 'valibot'
+import { filledText, invalid, shorten } from './input.ts'
 import type { Sandbox, Usage } from 'troupe/sandbox'
+import type { Schema } from '../../shared/schemas.ts'
 import type { Contract, ContractResult } from './types.ts'
 
 /** The longest contract or voter policy, in bytes. */
 const governanceScriptBytesMax = 16_384
 
+export const scriptSource: Schema<string> = v.pipe(
+  filledText(governanceScriptBytesMax),
+  v.maxBytes(governanceScriptBytesMax, `has more than ${governanceScriptBytesMax} bytes`),
+)
+
 export function loadDeterministic(name: string, source: string): Promise<Sandbox> {
   return loadScript(source, { filename: name, deterministic: true })
 }
 
-/** Reads source code from a field, and checks that it compiles and defines a function. */
-export async function readScript(input: Input, key: string, entry: string): Promise<string> {
-  const source = input.text(key, governanceScriptBytesMax)
-  if (Buffer.byteLength(source) > governanceScriptBytesMax)
-    throw input.invalid(`"${key}" has more than ${governanceScriptBytesMax} bytes`)
+/** Returns a field's source code if it compiles and defines the function `entry`. */
+export async function checkScript(noun: string, key: string, source: string, entry: string): Promise<string> {
   const script = await loadDeterministic(key, source).catch((error: unknown) => {
-    throw input.invalid((error as Error).message)
+    throw invalid(noun, (error as Error).message)
   })
-  if (!script.has(entry)) throw input.invalid(`"${key}" must define the function ${entry}()`)
+  if (!script.has(entry)) throw invalid(noun, `"${key}" must define the function ${entry}()`)
   return source
 }
 

@@ -1,8 +1,10 @@
 // Reads an exported proposal, checks its signatures and recomputes its outcome.
 import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { choice, list, object } from '../../shared/schemas.ts'
 import { checkBallot, digestOf, parseBallot } from './ballot.ts'
-import { Input } from './input.ts'
+import { filledText, read } from './input.ts'
 import { decide } from './outcome.ts'
 import { rules, statuses } from './types.ts'
 import type { Outcome, ProposalRecord } from './types.ts'
@@ -12,6 +14,26 @@ export const governanceVotersMax = 500
 /** The most contracts of a cluster. */
 export const governanceContractsMax = 32
 
+const any = v.optional(v.unknown())
+const voter = object({
+  name: any,
+  generation: any,
+  policy: any,
+  publicKey: filledText(4_096),
+  hasOwnKey: any,
+})
+const recordSchema = object({
+  terms: object({
+    version: v.literal(1, 'is not 1'),
+    cluster: any,
+    subject: v.looseObject({ rule: choice(rules) }, 'must be an object'),
+    electorate: list(voter, governanceVotersMax),
+    contracts: list(object({ name: any, source: filledText(65_536), kinds: any }), governanceContractsMax),
+  }),
+  ballots: list(v.unknown(), governanceVotersMax),
+  outcome: object({ status: choice(statuses), reason: any, contracts: any }),
+})
+
 export interface Verification extends Outcome {
   readonly digest: string
   readonly ballots: number
@@ -19,19 +41,9 @@ export interface Verification extends Outcome {
 
 /** Checks the shape only. The terms are returned unchanged, because their digest is signed. */
 export function parseRecord(value: unknown): ProposalRecord {
-  const record = read(value, ['terms', 'ballots', 'outcome'])
-  const terms = read(record.values['terms'], ['version', 'cluster', 'subject', 'electorate', 'contracts'])
-  if (terms.values['version'] !== 1) throw terms.invalid('its version is not 1')
-  const { subject } = terms.values
-  read(subject, Object.keys(Object(subject) as object)).choice('rule', rules)
-  for (const voter of terms.list('electorate', governanceVotersMax))
-    read(voter, ['name', 'generation', 'policy', 'publicKey', 'hasOwnKey']).text('publicKey', 4_096)
-  for (const contract of terms.list('contracts', governanceContractsMax))
-    read(contract, ['name', 'source', 'kinds']).text('source', 65_536)
-  read(record.values['outcome'], ['status', 'reason', 'contracts']).choice('status', statuses)
   return {
     ...(value as ProposalRecord),
-    ballots: record.list('ballots', governanceVotersMax).map(parseBallot),
+    ballots: read('export', recordSchema, value).ballots.map(parseBallot),
   }
 }
 
@@ -53,8 +65,4 @@ export async function verifyProposal(record: unknown): Promise<Verification> {
       hint: "Compare the record with the proposal's ledger entries, using the version of Troupe that closed it.",
     },
   )
-}
-
-function read(part: unknown, keys: string[]): Input {
-  return new Input('export', part, keys)
 }
