@@ -150,6 +150,8 @@ export class TestCluster implements AsyncDisposable {
   readonly #starting: Promise<unknown>[] = []
   /** Uncaught exceptions from all nodes. */
   readonly thrown: unknown[] = []
+  /** @internal */
+  onStarted: ((node: ClusterNode) => void) | undefined = undefined
 
   readonly #options: TestClusterOptions
 
@@ -423,6 +425,7 @@ export class TestCluster implements AsyncDisposable {
     }
     const started = { name, label, node, clock, cluster, threads }
     this.#running.set(name, started)
+    this.onStarted?.(started)
     return started
   }
 
