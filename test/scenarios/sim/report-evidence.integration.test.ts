@@ -20,6 +20,8 @@ const wallet = defineEntity('wallet', {
     earn({ state }, amount: number) {
       if (state.orders.length === 0) state.credit += 3 * amount
     },
+    ship: ({ state }, id: string) => void state.orders.splice(state.orders.indexOf(id)),
+    list: ({ state }) => state.orders,
     get: ({ state }) => ({ credit: state.credit }),
   },
 })
@@ -100,6 +102,7 @@ const creditIs =
 test('names the handler that has applied a message twice, and the field that differs', async () => {
   const [first, second] = [1, 2].map((n) => ['topUp', { id: `event${n}`, amount: 500 * n }])
   const report = await reportOf([first, second, first], creditIs(1_500))
+  expect(report).not.toContain('possible cause')
   expect(report).toMatch(/first wrong change.*topUp.*event1.*\n.*applied the same message before/)
   expect(report).toContain(
     '> topUp({ state }, { id, amount }: TopUp) { if (state.orders.at(-1) === id) return',
@@ -121,4 +124,13 @@ test.each([
   const report = await reportOf(messages, creditIs(47))
   expect(report).toContain('last change')
   expect(report).not.toContain('first wrong change')
+})
+
+test('names the line that has removed the id of another message', async () => {
+  const shipped = [1, 2, 3].flatMap((n) => ['order', 'ship'].map((name) => [name, `order${n}`]))
+  const messages = [...shipped, ['order', 'order4'], ['order', 'order5'], ['ship', 'order4']]
+  const report = await reportOf(messages, async ({ node }) =>
+    expect(await node.entity(wallet, 'ada').ask('list')).toHaveLength(1),
+  )
+  expect(report).toMatch(/first wrong change.*ship\('order4'\).*'order5' → none\n.*not in its message/)
 })

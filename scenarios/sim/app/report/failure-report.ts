@@ -18,7 +18,7 @@ import type { Recording } from './recording.ts'
 const screenLines = 40
 /** The failure and the causes leave at least this many to the timeline. */
 const timelineLinesLeast = 8
-const [suspicionsShown, hintsShown] = [3, 3]
+const hintsShown = 3
 /** How many lines of code the files quote before and after a line that they name. */
 const codeAround = { cause: 5, event: 2 }
 
@@ -41,7 +41,7 @@ export function failureReport(
   const isTroupesOwn = flaws.every((flaw) => brokenGuarantees.includes(flaw))
   const focus = focusOf(flaws, recording)
   const findings = isTroupesOwn ? noFindings : findingsOf(recording, focus, time)
-  const { suspicions, wrongChange, lastChanges } = findings
+  const { suspicions, shown: shownSuspicions, wrongChange, lastChanges } = findings
   const pointers = indented(findings.pointers)
   const history = historyOf(outcome, recording, { startMs, suspicions, wrongChange })
   const failure = String(
@@ -71,9 +71,10 @@ export function failureReport(
   ])
   writeFileSync(page, historyPage({ summary, source, nodes: drawn.nodes, history, evidence }))
 
-  const shownSuspicions = suspicions.slice(0, suspicionsShown)
   const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
-  const notes = [`  page: ${page}`, ...pointers, ...doubt]
+  const hidden = suspicions.length - shownSuspicions.length
+  const others = hidden === 0 ? [] : [`  less likely causes in the history: ${hidden}`]
+  const notes = [`  page: ${page}`, ...others, ...pointers, ...doubt]
   const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
   const head = [...causes, ...shortened(failure, failureLines), ...notes]
   const count = Math.max(timelineLinesLeast, screenLines - head.length - 1)

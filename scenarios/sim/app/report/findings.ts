@@ -18,18 +18,27 @@ const weights = {
   /** The report blames no change that may be its result. */
   plausible: 1.5,
 }
+const suspicionsShown = 3
 /** Of a call that goes through helpers. */
 const linesQuoted = 2
 
 export interface Findings {
   readonly suspicions: readonly Suspicion[]
+  /** Those for the first screen. Beside a cause that concerns the failure, the others would mostly accuse correct lines. */
+  readonly shown: readonly Suspicion[]
   readonly wrongChange: Handled | undefined
   readonly lastChanges: readonly Handled[]
   /** The lines that follow the failure. */
   readonly pointers: readonly string[]
 }
 
-export const noFindings: Findings = { suspicions: [], wrongChange: undefined, lastChanges: [], pointers: [] }
+export const noFindings: Findings = {
+  suspicions: [],
+  shown: [],
+  wrongChange: undefined,
+  lastChanges: [],
+  pointers: [],
+}
 
 export function findingsOf(recording: Recording, focus: Focus, time: TimeText): Findings {
   const suspicions = suspicionsOf(recording, focus, time)
@@ -43,7 +52,13 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
     explanation === undefined && weight >= weights.plausible && change?.isSelfEvident !== true
   const wrong = mayBeResult ? undefined : change
   const compared = comparedLines(recording, focus).map((line) => cut(line, 300))
-  const found = { suspicions, wrongChange: wrong?.handled, lastChanges: lastChangesOf(recording, focus) }
+  const shown = suspicions.slice(0, weight >= weights.plausible ? 1 : suspicionsShown)
+  const found = {
+    suspicions,
+    shown,
+    wrongChange: wrong?.handled,
+    lastChanges: lastChangesOf(recording, focus),
+  }
   if (explanation !== undefined) return { ...found, pointers: compared }
   const computed = computedValueText(focus, time)
   const pointers = [
@@ -64,7 +79,7 @@ function comparedLines({ failure }: Recording, { actual, expected }: Focus): str
   const items = Object.entries(only).flatMap(([side, values]) =>
     values.size === 0 ? [] : `${side}: ${[...values].join(', ')}`,
   )
-  const isOfList = differences.some(({ field }) => field.includes('['))
+  const isOfList = differences.every(({ field }) => field.endsWith(']'))
   return isOfList && items.length > 0 ? items : [`expected → found: ${changesText(differences, 3)}`]
 }
 

@@ -23,10 +23,10 @@ export function lastChangesOf({ handled }: Recording, focus: Focus): Handled[] {
   const fitOf = (one: Handled): number =>
     4 * Number(carries(focus, one)) + 2 * Number(focus.subjects.has(one.to)) + Number(isOfField(one))
   // If the failed field is known, a change of another field would look like a suspect.
-  const isFieldKnown = changes.some((one) => focus.subjects.has(one.to) && isOfField(one))
-  const near = changes.filter((one) =>
-    isFieldKnown ? carries(focus, one) || (focus.subjects.has(one.to) && isOfField(one)) : fitOf(one) > 0,
+  const ofField = changes.filter(
+    (one) => (focus.subjects.has(one.to) || one.to === focus.source?.to) && isOfField(one),
   )
+  const near = ofField.length > 0 ? ofField : changes.filter((one) => fitOf(one) > 0)
   const ranked = (near.length > 0 ? near : changes.filter(({ to }) => focus.actors.has(to)))
     .toReversed()
     .toSorted((a, b) => fitOf(b) - fitOf(a))

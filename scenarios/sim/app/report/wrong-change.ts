@@ -3,7 +3,7 @@
 // Only the test knows what is right, and only at the end. So each rule needs evidence, which the report states.
 import { typeOf } from './causes/suspicion.ts'
 import { changesText } from './fields.ts'
-import { isId } from './focus.ts'
+import { isId, mentions } from './focus.ts'
 import { changeCauseText, messageKey, placeText, senderText, tookEffect } from './recording.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Change } from './fields.ts'
@@ -47,6 +47,7 @@ type Rule = (writes: Writes) => WrongChange | undefined
 const rules: readonly Rule[] = [
   invalidValue,
   repeatedMessage,
+  foreignRemoval,
   assertedValue,
   unusualStep,
   missingAmount,
@@ -108,6 +109,25 @@ function repeatedMessage({ own, focus }: Writes): WrongChange | undefined {
     const without = repeats.length === 1 ? 'this repetition' : `${repeats.length} such repetitions`
     const reason = `The handler has applied the same message before. Without ${without}, the check would have found its number`
     return { ...first, place: first.handled.place, isSelfEvident: true, reason }
+  }
+  return undefined
+}
+
+/** A line that usually removes the id in its message, and once removes another. */
+function foreignRemoval({ all, actors, focus }: Writes): WrongChange | undefined {
+  const removals = all.filter(
+    (one) => isId(one.change.before ?? '') && gain(one, one.change.before ?? '') < 0,
+  )
+  const isOwn = ({ handled, change }: Write): boolean =>
+    handled.payload.values().some((id) => id === change.before)
+  for (const writes of Map.groupBy(removals, (one) => `${one.place} ${shapeOf(one.change.field)}`).values()) {
+    const own = writes.filter(isOwn)
+    if (own.length < Math.max(usual.count, writes.length / 2)) continue
+    const found = writes.find(
+      (one) => !isOwn(one) && (actors.has(one.handled.to) || mentions(focus, one.change.before ?? '')),
+    )
+    const reason = `It has removed an id that is not in its message. In ${own.length} of ${writes.length} cases, this line removes the message's own id`
+    if (found !== undefined) return { ...found, isSelfEvident: true, reason }
   }
   return undefined
 }

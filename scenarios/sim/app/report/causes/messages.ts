@@ -1,6 +1,7 @@
 // Finds messages and outside calls that were lost, repeated, refused, or based on an outdated read.
 import { faultRowOf } from '../../../../../runtime/faults/fault-table.ts'
 import { changesText } from '../fields.ts'
+import { isId } from '../focus.ts'
 import { isSwallowed } from './steps.ts'
 import {
   callText,
@@ -97,10 +98,14 @@ function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generat
           : again.key === first.sent.key
             ? 'with the same key'
             : 'with another key'
+      // A test that repeats a message with an id plays an outside sender, such as a webhook, which the app cannot change.
+      const isHandlers = again.isFromTest && again.key === undefined && second.payload.values().some(isId)
       yield {
-        place: again.place,
+        place: isHandlers ? second.place : again.place,
         text: `${messageText(second)} from ${again.from} took effect twice in ${second.to}, at ${time(first.atMs)} and ${time(second.atMs)}${earlier}. It was repeated ${key}`,
-        advice: 'Give every attempt the same idempotencyKey. Call a command with a key or with retry.',
+        advice: isHandlers
+          ? 'Let the handler recognize each id that it has applied, or give every attempt the same idempotencyKey.'
+          : 'Give every attempt the same idempotencyKey. Call a command with a key or with retry.',
         actors: [second.to],
         evidence: [first.sent, first, again, second],
         wrongChange: second,
