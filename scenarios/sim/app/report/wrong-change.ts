@@ -118,13 +118,11 @@ function foreignRemoval({ all, actors, focus }: Writes): WrongChange | undefined
   const removals = all.filter(
     (one) => isId(one.change.before ?? '') && gain(one, one.change.before ?? '') < 0,
   )
-  const isOwn = ({ handled, change }: Write): boolean =>
-    handled.payload.values().some((id) => id === change.before)
   for (const writes of Map.groupBy(removals, (one) => `${one.place} ${shapeOf(one.change.field)}`).values()) {
-    const own = writes.filter(isOwn)
+    const own = writes.filter(removesOwnId)
     if (own.length < Math.max(usual.count, writes.length / 2)) continue
     const found = writes.find(
-      (one) => !isOwn(one) && (actors.has(one.handled.to) || mentions(focus, one.change.before ?? '')),
+      (one) => !removesOwnId(one) && (actors.has(one.handled.to) || mentions(focus, one.change.before ?? '')),
     )
     const reason = `It has removed an id that is not in its message. In ${own.length} of ${writes.length} cases, this line removes the message's own id`
     if (found !== undefined) return { ...found, isSelfEvident: true, reason }
@@ -313,6 +311,10 @@ function assertedWrites(writes: readonly Write[], focus: Focus): readonly Write[
 function isAsserted({ change }: Write, { actual, fields }: Focus): boolean {
   const isNamed = fields.size === 0 || change.field.split(/\W+/).some((part) => fields.has(part))
   return isNamed && actual.has(change.after ?? '')
+}
+
+function removesOwnId({ handled, change }: Write): boolean {
+  return handled.payload.values().some((id) => id === change.before)
 }
 
 function sumOf(writes: readonly Write[]): number {
