@@ -65,9 +65,13 @@ export class Session {
   /** Resolves to undefined if the connection ends first. */
   async ask(request: ChunkRequest): Promise<ChunkResponse | undefined> {
     if (this.#isClosed) return undefined
-    using _ = setTimeout(() => this.close(), responseMs).unref()
-    this.send({ kind: 'chunk-request', ...request })
-    return await new Promise((resolve) => this.#waiting.push(resolve))
+    const timer = setTimeout(() => this.close(), responseMs).unref()
+    try {
+      this.send({ kind: 'chunk-request', ...request })
+      return await new Promise((resolve) => this.#waiting.push(resolve))
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   /** Requests feeds with all of their continuations. */

@@ -48,11 +48,15 @@ export async function inspecting<T>(
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const timeout = new AbortController()
-  using _ = setTimeout(() => {
+  const timer = setTimeout(() => {
     const hint = 'Simplify the query, or check that the sources respond.'
     timeout.abort(new Fault('inspection-expired', `The request timed out after ${timeoutMs} ms`, { hint }))
   }, timeoutMs)
-  return await action(signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]))
+  try {
+    return await action(signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]))
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 export function inWorkspace<T>(
