@@ -277,6 +277,7 @@ test('keeps the text and the cost of a cancelled answer', async () => {
 test("sends the hook's summary in place of old turns", async () => {
   const spec = { model: 'anthropic', instructions: 'Help.', contextLengthMax: 1_000 }
   const type = defineAgent('hooked', { ...spec, compact: ({ messages }) => `${messages.length} messages` })
+  node.entities(type)
   script = () => ({ text: 'Fine' })
   for (const text of ['Old'.repeat(400), 'New']) await say(node.entity(type, 'a'), text, 'completed')
   expect(JSON.stringify(seen[1].messages)).toMatch(/^(?!.*Old).*2 messages.*New/)
