@@ -107,9 +107,11 @@ async function startTroupe(
       open,
       account: async (connection, key, message) =>
         (
-          (await connection.post('/api/v1/actors/ask', { path: `account/${key}`, message, payload: 1 })) as {
-            reply: unknown
-          }
+          (await connection.post('/api/v1/actors/ask', {
+            path: `account/${key}`,
+            message,
+            payload: payloadOf(message),
+          })) as { reply: unknown }
         ).reply,
     }
   const clients = Array.from({ length: 64 * count }, (_, index) =>
@@ -117,6 +119,8 @@ async function startTroupe(
   )
   return { nodes: count, ...throughClients(clients, use) }
 }
+
+const payloadOf = (message: string): number | undefined => (message === 'deposit' ? 1 : undefined)
 
 const clientOf = (connection: Connection): Client => (connection as Connection & { client: Client }).client
 
@@ -139,7 +143,7 @@ function throughClients(clients: readonly Client[], use: TroupeVariant['use']): 
     account: (connection, key, message) =>
       clientOf(connection)
         .entity(use === 'index' ? 'indexed' : 'account', key)
-        .ask(message, 1, use === 'keys' ? { idempotencyKey: randomUUID() } : {}),
+        .ask(message, payloadOf(message), use === 'keys' ? { idempotencyKey: randomUUID() } : {}),
     ...(use === undefined && {
       order: (connection, id, input) => clientOf(connection).call('order run', { id, input }),
     }),
