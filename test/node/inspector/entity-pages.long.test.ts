@@ -37,10 +37,8 @@ test.skipIf(!hasChromium)('finds an old change and a run, and says what a page l
   await see('no other node or thread to move to')
 
   await ui.goto('runs?key=A10')
-  await page
-    .locator('section', { hasText: 'Keys that start with' })
-    .getByRole('link', { name: 'order/A1044' })
-    .click()
+  await see('1 workflow run matches')
+  await page.getByRole('link', { name: 'order/A1044' }).click()
   await click('Delete')
   await see('deletes the input, steps and result of this run')
   await expect(service.call('info', { actor: 'order/A10' })).rejects.toMatchObject({ code: 'actor-unknown' })
