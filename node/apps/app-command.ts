@@ -17,7 +17,7 @@ export interface AppCommandContext<C = unknown, S = unknown> {
   /** Aborts when the caller cancels or disconnects. */
   readonly signal: AbortSignal
   readonly progress: (done: number, all: number) => void
-  /** The request's idempotency key, scoped by caller and command. Pass it to an ask to make the command safe to retry. */
+  /** The same in every attempt of a call, and scoped by caller and command. Use it for new ids and outside services. */
   readonly idempotencyKey?: string | undefined
 }
 

@@ -39,9 +39,9 @@ interface AttemptOptions extends RequestOptions {
 export interface CommandOptions extends RequestOptions {
   /** Wraps each result as `{ data, text, exitCode }`, with the output of the command's own `render`. */
   readonly render?: boolean
-  /** Makes a call safe to retry, if the command forwards the key. */
+  /** Makes a call safe to retry: each ask and transaction of the command changes an entity once. */
   readonly idempotencyKey?: string
-  /** Repeats a call like an ask, with a key of its own if it has none. The command must forward the key, or be idempotent. */
+  /** Repeats a call like an ask, with a key of its own if it has none. The command may run more than once. */
   readonly retry?: MessageOptions['retry']
 }
 

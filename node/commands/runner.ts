@@ -18,7 +18,7 @@ export interface CallOptions {
   readonly caller?: Caller | undefined
   readonly signal?: AbortSignal | undefined
   readonly progress?: ((done: number, all: number) => void) | undefined
-  /** For a command that forwards it to an ask. */
+  /** Makes the call safe to retry: each ask and transaction of the command changes an entity once. */
   readonly idempotencyKey?: string | undefined
 }
 

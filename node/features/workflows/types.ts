@@ -295,7 +295,7 @@ export interface RunDetails<R = unknown, I = unknown> extends WorkflowStatus<R> 
 }
 
 export interface WorkflowHandlers<I, R, S = unknown> {
-  /** Starts the run; later calls change nothing. */
+  /** Starts the run. A repeat changes nothing, and fails with `key-reused` if its input or its user differs. */
   start(self: never, ...input: undefined extends I ? [input?: I] : [input: I]): WorkflowStatus<R>
   /** Stores a signal until the workflow waits for it. @throws {Fault} `workflow-ended` `workflow-full` */
   signal(self: never, signal: SignalOf<S>): WorkflowStatus<R>
