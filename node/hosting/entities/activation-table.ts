@@ -9,7 +9,7 @@ import { activeEntities } from './active-entities.ts'
 import { passivatingMax, Passivator } from './passivation.ts'
 import { Newcomers } from './newcomers.ts'
 import type { Cell, Host } from '../../../runtime/cell.ts'
-import type { ActiveEntities, PassivationStatus } from './active-entities.ts'
+import type { ActiveEntities, EntityPresence, PassivationStatus } from './active-entities.ts'
 import type { PassivationHooks } from './passivation-hooks.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
 
@@ -66,6 +66,12 @@ export class ActivationTable implements ActiveEntities {
 
   get count(): number {
     return this.#byCell.size
+  }
+
+  get presence(): EntityPresence {
+    if (this.count > 0) return 'active'
+    // A type keeps its list after its last entity has left.
+    return this.#lrus.size > 0 ? 'earlier' : 'never'
   }
 
   lrus(): IterableIterator<ActivationLru> {

@@ -7,8 +7,11 @@ export interface PassivationStatus {
   readonly reason: PassivationBlocker | undefined
 }
 
+/** Whether a thread has active entities, has had some `earlier`, or has `never` had any. */
+export type EntityPresence = 'active' | 'earlier' | 'never'
+
 export interface ActiveEntities {
-  readonly count: number
+  readonly presence: EntityPresence
   cells(): Iterable<Cell>
   inspect(cell: Cell): PassivationStatus | undefined
   passivateShare(share: number, pause: () => Promise<unknown>): Promise<void>

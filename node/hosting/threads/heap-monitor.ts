@@ -1,6 +1,7 @@
 // Keeps a node's heaps within its memory budget: passivates entities first, then refuses activations, and ends a worker last.
 import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
+import type { EntityPresence } from '../entities/active-entities.ts'
 
 /** Margin between our limit and V8's, at which one large failed allocation aborts the process. */
 export const headroomMiB = 2_048
@@ -44,7 +45,7 @@ interface HeapCheck {
   usedMiB: number
   /** The least usage since the last collection; 0 before the first. */
   liveMiB: number
-  hasEntities: boolean
+  entities: EntityPresence
   /** The share of the collection in progress, if there is one. */
   share: number | undefined
   askedMs: number
@@ -86,7 +87,7 @@ export class HeapMonitor {
     this.#heaps.set(heap, {
       usedMiB: 0,
       liveMiB: 0,
-      hasEntities: false,
+      entities: 'never',
       share: undefined,
       askedMs: 0,
       repeatMs: 0,
@@ -115,18 +116,19 @@ export class HeapMonitor {
   }
 
   /** The thread has collected its garbage. */
-  collected(heap: MonitoredHeap, leftMiB: number, hasEntities: boolean = false): void {
+  collected(heap: MonitoredHeap, leftMiB: number, entities: EntityPresence = 'never'): void {
     const check = this.#heaps.get(heap)
     if (check === undefined) return
     const nowMs = this.#clock.now()
     const { share } = check
     check.usedMiB = check.liveMiB = leftMiB
-    check.hasEntities = hasEntities
+    check.entities = entities
     check.share = check.overMs = undefined
     // Collections that free nothing take at most a tenth of the time.
     check.repeatMs = nowMs + Math.max(collectMsMax, 10 * (nowMs - check.askedMs))
     this.#alertUntilMs = nowMs + alertMs
     const pressure = this.#pressure(heap, check, 'liveMiB')
+    const hasEntities = entities === 'active'
     if (hasEntities && share === 0 && pressure > levels.passivateHalf) heap.collect((check.share = 0.5))
     else if (hasEntities && share === 0.5 && pressure > levels.passivateAll) heap.collect((check.share = 1))
     else {
@@ -159,12 +161,17 @@ export class HeapMonitor {
     return Math.min(heap.mibMax, leftMiB)
   }
 
-  /** A heap that is being collected can prolong a refusal but not start one. */
+  /**
+   * A heap that is being collected can prolong a refusal but not start one. A thread that has passivated all its entities
+   * still counts: it would get the next activation, and a handler that leaks would then fill it until it is ended.
+   */
   #updateFull(): void {
     const heaps = [...this.#heaps].filter(([, { share }]) => this.#isFull || share === undefined)
     const isFull =
       heaps.reduce((sum, [, { liveMiB }]) => sum + liveMiB, 0) > levels.refuse * this.#budgetMiB ||
-      heaps.some(([{ mibMax }, { liveMiB, hasEntities }]) => hasEntities && liveMiB > levels.refuse * mibMax)
+      heaps.some(
+        ([{ mibMax }, { liveMiB, entities }]) => entities !== 'never' && liveMiB > levels.refuse * mibMax,
+      )
     if (isFull !== this.#isFull) this.onFull((this.#isFull = isFull))
   }
 
@@ -186,12 +193,19 @@ export class HeapMonitor {
     this.#leastMiB = Math.min(this.#leastMiB, processMiB)
     const hasGrown = processMiB - this.#leastMiB >= growthMiBMin
     if (hasGrown) this.#leastMiB = processMiB
-    const isAlert = this.#isFull || this.#clock.now() < this.#alertUntilMs
+    const isAlert = this.#isFull || this.#clock.now() < this.#alertUntilMs || this.#isNearlyFull()
     this.#isCalm = !hasGrown && !isAlert && this.#heaps.values().every(({ share }) => share === undefined)
     for (const [heap, check] of this.#heaps) {
       const isMain = heap.full === undefined
       if (!check.isUnderWay && (isMain || !this.#isCalm)) void this.#check(heap, check)
     }
+  }
+
+  /** A small heap could otherwise pass from below the level of refusal to its limit between two checks. */
+  #isNearlyFull(): boolean {
+    return this.#heaps
+      .entries()
+      .some(([heap, check]) => this.#pressure(heap, check, 'liveMiB') > levels.collect)
   }
 
   /** Reading the RSS fails when file descriptors run out; all heaps are then checked. */

@@ -28,8 +28,8 @@ export function monitorMainHeap(monitor: HeapMonitor, host: Host): () => void {
     },
     usedMiB: () => Promise.resolve(usedMiB(getHeapStatistics())),
     collect: (share) =>
-      void shrinkHeap(host, share).then(({ leftMiB, hasEntities }) =>
-        monitor.collected(heap, leftMiB, hasEntities),
+      void shrinkHeap(host, share).then(({ leftMiB, entities }) =>
+        monitor.collected(heap, leftMiB, entities),
       ),
   }
   monitor.add(heap)
@@ -43,5 +43,5 @@ export async function shrinkHeap(host: Host | undefined, share: number): Promise
   collectGarbage('major')
   // Dead buffers are freed in the background, and count as used until the next collection begins.
   collectGarbage('minor')
-  return { leftMiB: usedMiB(getHeapStatistics()), hasEntities: (table?.count ?? 0) > 0 }
+  return { leftMiB: usedMiB(getHeapStatistics()), entities: table?.presence ?? 'never' }
 }

@@ -140,7 +140,7 @@ class SystemThread implements Thread, MonitoredHeap {
       (posted: ThreadCollection | ThreadCulprit | ThreadProgram) => {
         if ('culprit' in posted) this.#culprit = posted.culprit
         else if ('pid' in posted) this.#noteProgram(posted)
-        else watch.collected(this, posted.leftMiB, posted.hasEntities)
+        else watch.collected(this, posted.leftMiB, posted.entities)
       },
     )
     this.#worker = channel.worker

@@ -1,4 +1,5 @@
 // A worker's startup data and its `postMessage` protocol.
+import type { EntityPresence } from '../entities/active-entities.ts'
 import type { Culprit, ThreadRequest } from '../../../runtime/contracts/threads.ts'
 import type { ThreadWireEnd } from '../../../transports/thread/thread-wire-ends.ts'
 
@@ -27,7 +28,7 @@ export interface ThreadCollectionRequest {
 /** What a thread holds after a collection. */
 export interface ThreadCollection {
   readonly leftMiB: number
-  readonly hasEntities: boolean
+  readonly entities: EntityPresence
 }
 
 /** Posted by an exiting worker: the actor whose code ended it. */

@@ -10,6 +10,8 @@ import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 /** How long activations are refused before a leak is looked for. It doubles with each replacement. */
 export const leakPatienceMs = 15_000
 const patienceMsMost = 240_000
+/** A shorter break in the refusals only suspends the wait, because memory near the threshold crosses it again and again. */
+export const breakMsMost = 60_000
 /** The patience is reset after this long without a replacement. */
 const calmMs = 600_000
 /** What Troupe and its libraries take in a thread without actors. */
@@ -47,12 +49,24 @@ export function leakingThread(threads: readonly ThreadMemory[]): ThreadMemory | 
   return suspects.toSorted((a, b) => leakedMiB(b) - leakedMiB(a))[0]
 }
 
+/**
+ * - `waiting`: memory is full, and the next check is due at `dueMs`. `refusals` is the count when the wait began.
+ * - `suspended`: memory became available at `sinceMs`, with `leftMs` of the wait remaining.
+ * - `acting`: it measures, or replaces a worker.
+ */
+type RecoveryState =
+  | { readonly phase: 'idle' | 'acting' }
+  | { readonly phase: 'waiting'; readonly refusals: number; readonly dueMs: number; readonly alarm: Alarm }
+  | {
+      readonly phase: 'suspended'
+      readonly refusals: number
+      readonly sinceMs: number
+      readonly leftMs: number
+    }
+
 export class LeakRecovery {
   readonly #deps: LeakRecoveryDeps
-  /** `waiting`: memory is full, and the next check is due later. `acting`: it measures, or replaces a worker. */
-  #state: { readonly phase: 'idle' | 'acting' } | { readonly phase: 'waiting'; readonly alarm: Alarm } = {
-    phase: 'idle',
-  }
+  #state: RecoveryState = { phase: 'idle' }
   #isFull = false
   #patienceMs = leakPatienceMs
   #replacedMs: number | undefined
@@ -66,20 +80,32 @@ export class LeakRecovery {
   setFull(isFull: boolean): void {
     this.#isFull = isFull
     const state = this.#state
-    if (isFull && state.phase === 'idle') this.#wait()
-    if (isFull) return
-    this.fault = undefined
-    if (state.phase !== 'waiting') return
-    state.alarm.cancel()
-    this.#state = { phase: 'idle' }
+    const nowMs = this.#deps.clock.now()
+    if (!isFull) {
+      this.fault = undefined
+      if (state.phase !== 'waiting') return
+      state.alarm.cancel()
+      this.#state = {
+        phase: 'suspended',
+        refusals: state.refusals,
+        sinceMs: nowMs,
+        leftMs: state.dueMs - nowMs,
+      }
+    } else if (state.phase === 'suspended' && nowMs - state.sinceMs <= breakMsMost)
+      this.#wait(state.leftMs, state.refusals)
+    else if (state.phase === 'suspended' || state.phase === 'idle') this.#beginWait()
   }
 
-  #wait(): void {
+  #beginWait(): void {
+    if (this.#deps.clock.now() - (this.#replacedMs ?? 0) > calmMs) this.#patienceMs = leakPatienceMs
+    this.#wait(this.#patienceMs, this.#deps.refusals())
+  }
+
+  #wait(ms: number, refusals: number): void {
     const { clock } = this.#deps
-    if (clock.now() - (this.#replacedMs ?? 0) > calmMs) this.#patienceMs = leakPatienceMs
-    const refusals = this.#deps.refusals()
-    const alarm = clock.alarm(clock.now() + this.#patienceMs, () => void this.#check(refusals))
-    this.#state = { phase: 'waiting', alarm }
+    const dueMs = clock.now() + ms
+    const alarm = clock.alarm(dueMs, () => void this.#check(refusals))
+    this.#state = { phase: 'waiting', refusals, dueMs, alarm }
   }
 
   async #check(earlierRefusals: number): Promise<void> {
@@ -92,7 +118,7 @@ export class LeakRecovery {
         Fault.wrap(error, 'thread-memory-full', 'Cannot replace a worker that leaks memory').message,
       )
     }
-    if (this.#isFull) this.#wait()
+    if (this.#isFull) this.#beginWait()
     else this.#state = { phase: 'idle' }
   }
 

@@ -108,7 +108,7 @@ test('a heap is left alone up to three quarters of its bound, and survives at it
 
 test('garbage alone passivates nothing', async () => {
   await grow(99)
-  watch.collected(heap, 50, true)
+  watch.collected(heap, 50, 'active')
   expect(heap.shares).toEqual([0])
 })
 
@@ -116,15 +116,37 @@ test('passivates before it refuses, and resumes when memory is free', async () =
   const changes: boolean[] = []
   watch.onFull = (isFull) => changes.push(isFull)
   await grow(120)
-  watch.collected(heap, 120, true)
-  watch.collected(heap, 105, true)
+  watch.collected(heap, 120, 'active')
+  watch.collected(heap, 105, 'active')
   expect([heap.shares, changes]).toEqual([[0, 0.5, 1], []])
-  watch.collected(heap, (heap.used = 90), true)
+  watch.collected(heap, (heap.used = 90), 'active')
   expect(changes).toEqual([true])
   await clock.advance(2 * collectMsMax)
   expect(heap.shares).toEqual([0, 0.5, 1, 0])
-  watch.collected(heap, 20, true)
+  watch.collected(heap, 20, 'active')
   expect([changes, heap.isFull]).toEqual([[true, false], false])
+})
+
+test.each([
+  ['earlier', [true]],
+  ['never', []],
+] as const)('a full heap without entities refuses only if it gets some: %s', async (entities, expected) => {
+  const changes: boolean[] = []
+  watch.onFull = (isFull) => changes.push(isFull)
+  await grow(90)
+  watch.collected(heap, 90, entities)
+  await clock.advance(2 * collectMsMax)
+  watch.collected(heap, 90, entities)
+  expect([heap.shares, changes]).toEqual([entities === 'never' ? [0] : [0, 0], expected])
+})
+
+test('a nearly full heap is checked although the process does not grow', async () => {
+  await grow(84)
+  watch.collected(heap, 84, 'earlier')
+  await clock.advance(60_000)
+  heap.used = 94
+  await clock.advance(pollMs)
+  expect(heap.collections).toBe(2)
 })
 
 test.each([
@@ -141,7 +163,7 @@ test.each([
     await grow(60)
     await clock.advance(pollMs)
     watch.collected(heap, 60)
-    watch.collected(other, 50, true)
+    watch.collected(other, 50, 'active')
     await clock.advance(pollMs)
     watch.collected(other, keptMiB)
     expect([heap.isFull, other.isFull]).toEqual([isEnded, false])

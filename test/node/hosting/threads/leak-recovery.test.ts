@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import {
+  breakMsMost,
   LeakRecovery,
   leakingThread,
   leakPatienceMs,
@@ -48,6 +49,20 @@ test('leaves a worker alone if the memory is free in time, or if no activation i
   brief.recovery.setFull(false)
   for (const { clock } of [brief, unused]) await clock.advance(100_000)
   expect([brief.replacedMs, unused.replacedMs]).toEqual([[], []])
+})
+
+test.each([
+  [1_000, [17_000]],
+  [breakMsMost + 1, []],
+])('adds up refusals of 6 s only across short breaks: %i ms', async (breakMs, expected) => {
+  const { clock, recovery, replacedMs } = setUp(threadsOf([50, 1], [160, 1]))
+  for (let round = 0; round < 5; round++) {
+    recovery.setFull(true)
+    await clock.advance(6_000)
+    recovery.setFull(false)
+    await clock.advance(breakMs)
+  }
+  expect(replacedMs).toEqual(expected)
 })
 
 test('asks for a restart only while the main thread is full', async () => {

@@ -22,7 +22,9 @@ export const counter = defineEntity('counter', {
 export const page = defineEntity('page', {
   state: () => ({}),
   on: {
-    render(_, mib: number) {
+    /** Leaks 8 MiB at a time up to `headStartMiB`, and then 1 MiB, so that even a busy node notices it before the limit. */
+    render(_, headStartMiB: number) {
+      const mib = leaked.length < headStartMiB ? 8 : 1
       for (let left = mib; left > 0; left--) leaked.push(Array.from({ length: 131_072 }, () => 0.5))
     },
   },

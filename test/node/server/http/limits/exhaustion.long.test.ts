@@ -6,9 +6,11 @@ import {
   canLimitDescriptors,
   codeOf,
   leakUntilRefused,
+  leakUntilWorkerEnds,
   openSockets,
   smallNodes,
   storeNotes,
+  workerEnds,
 } from './exhaustion.ts'
 
 test.skipIf(!canLimitDescriptors)(
@@ -43,21 +45,28 @@ test.skipIf(!canLimitDescriptors)(
     {
       using sockets = new DisposableStack()
       sockets.defer(() => trouble.abort())
-      const stalled = await Promise.all(nodes.map(async ({ url }) => sockets.use(await openSockets(url, 12))))
+      const openGroup = async () =>
+        (await Promise.all(nodes.map(async ({ url }) => sockets.use(await openSockets(url, 12))))).flat()
+      // One group stalls while the leak grows, and the other while activations are refused.
+      const [stalled, stalledLater] = [await openGroup(), await openGroup()]
       for (const { url } of nodes) expect(sockets.use(await openSockets(url, 450)).length).toBeLessThan(200)
       const load = Promise.all([
         ...counters.map((counter, index) => repeat(() => add(counter, index), 250)),
-        repeat((id) => askWithoutReading(stalled.flat(), id), 500),
+        repeat((id) => askWithoutReading(stalled, id), 500),
         repeat(
           async (round) => readCodes.add(await codeOf(busy[round % 3].call('lengths', { keys }))),
           15_000,
         ),
       ])
       const leak = async () => {
-        await leakUntilRefused(busy[0], 10)
-        await expect.poll(() => nodes.map((node) => node.output()).join()).toContain('so it is replaced')
+        await leakUntilRefused(busy[0])
+        const earlier = nodes.map((node) => node.output().length)
+        const laterOutputs = () => nodes.map((node, index) => node.output().slice(earlier[index]))
+        stalled.push(...stalledLater)
+        expect(await leakUntilWorkerEnds(busy[0], nodes)).toEqual(['thread-terminated'])
+        expect(laterOutputs().join()).toContain('so it is replaced')
         await expect
-          .poll(() => nodes.every((node) => node.output().includes('Dropped a slow client')))
+          .poll(() => laterOutputs().every((output) => output.includes('Dropped a slow client')))
           .toBe(true)
         trouble.abort()
       }
@@ -85,6 +94,19 @@ test.skipIf(!canLimitDescriptors)(
     }
     expect(Math.min(...counters.map(({ acknowledged }) => acknowledged))).toBeGreaterThan(3)
     expect(nodes.map((node) => [node.pid(), node.exit()])).toEqual(pids.map((pid) => [pid, undefined]))
+    expect(workerEnds(nodes)).toEqual(['thread-terminated'])
+    for (const node of nodes) expect(node.output()).not.toContain('blamed')
+  },
+)
+
+test.skipIf(!canLimitDescriptors)(
+  'a leaking worker whose entities have all passivated is replaced before it reaches its limit',
+  async () => {
+    await using service = await smallNodes(1, 1)
+    const client = service.nodes[0].client()
+    expect(await client.entity('counter', 'a').ask('add')).toBe(1)
+    expect(await leakUntilWorkerEnds(client, service.nodes)).toEqual(['thread-terminated'])
+    expect(await client.entity('counter', 'a').ask('add', undefined, { retry: true })).toBe(2)
   },
 )
 
@@ -107,8 +129,7 @@ test.skipIf(!canLimitDescriptors)('a leak in the main thread fails /livez', asyn
   await using service = await smallNodes(1, 0)
   const [node] = service.nodes
   const client = node.client()
-  await client.entity('ticker', 'a').ask('tick')
-  await leakUntilRefused(client)
+  await leakUntilRefused(client, 'main')
   expect((await node.fetch('/livez')).status).toBe(200)
   await expect
     .poll(

@@ -1,5 +1,6 @@
 // Nodes with a small heap and few descriptors, and the clients that use them up.
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 import { socketPath } from '../../../../../node/client/protocol.ts'
 import { findProgram, sourceNodeOptions } from '../../../../support/programs.ts'
@@ -56,12 +57,33 @@ export async function storeNotes(client, count: number, bytes: number) {
   return keys
 }
 
-/** Leaks until an activation is refused. */
-export async function leakUntilRefused(client, stepMiB = 4) {
+/** What a thread of `smallNodes` can leak while it stays clearly below the level of refusal. */
+const headStartMiB = { main: 40, worker: 120 }
+
+/** Activates a new entity that leaks, and returns the outcome. Only a refusal stops the leak. */
+const leakOnce = (client, thread: keyof typeof headStartMiB = 'worker') =>
+  codeOf(client.entity('page', crypto.randomUUID()).ask('render', headStartMiB[thread]))
+
+export async function leakUntilRefused(client, thread: keyof typeof headStartMiB = 'worker') {
   for (let number = 0; number < 400; number++) {
-    const code = await codeOf(client.entity('page', crypto.randomUUID()).ask('render', stepMiB))
-    if (code === 'entities-full') return
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    if ((await leakOnce(client, thread)) === 'entities-full') return
+    await sleep(50)
   }
   throw new Error('No activation was refused')
+}
+
+/** Goes on leaking after a refusal, as an app's users would, until a worker has ended. Returns the codes of those ends. */
+export async function leakUntilWorkerEnds(client, nodes: readonly { output(): string }[]) {
+  for (let number = 0; number < 2_000 && workerEnds(nodes).length === 0; number++) {
+    await leakOnce(client)
+    await sleep(50)
+  }
+  return workerEnds(nodes)
+}
+
+/** The fault codes with which the nodes have lost workers, without duplicates. */
+export function workerEnds(nodes: readonly { output(): string }[]): string[] {
+  const lines = nodes.flatMap((node) => node.output().split('\n'))
+  const losses = lines.filter((line) => line.includes('"event":"thread-lost"'))
+  return [...new Set(losses.map((line) => JSON.parse(line).details.code))]
 }
