@@ -91,7 +91,7 @@ export class ReadMemory {
     const totalBytes = this.#bytes + bytes
     if (this.#end === undefined) {
       if (totalBytes > memoryBudget.capacityBytes) this.#end = { refusal: this.#tooLarge() }
-      else if (memoryBudget.reserve(bytes, priorityOf(totalBytes))) this.#bytes = totalBytes
+      else if (memoryBudget.reserve(bytes, priorityOf(this.#bytes, totalBytes))) this.#bytes = totalBytes
       else this.#end = { refusal: memoryRefusal(`run "${this.#name}"`) }
     }
     this.throwIfRefused()
@@ -116,8 +116,12 @@ function rowBytes(value: unknown, levels: number): number {
   return bytes
 }
 
-function priorityOf(totalBytes: number): 'quiet' | 'normal' {
-  return totalBytes <= smallReadBytes ? 'quiet' : 'normal'
+/**
+ * A read that holds over half of the budget may use the reserve too; only one read can hold that much. Others always hold
+ * something, so a read that can never fit would otherwise be refused just before it is found too large, at every retry.
+ */
+function priorityOf(heldBytes: number, totalBytes: number): 'quiet' | 'normal' {
+  return totalBytes <= smallReadBytes || heldBytes > memoryBudget.capacityBytes / 2 ? 'quiet' : 'normal'
 }
 
 type Start = (endTurn: () => void) => void

@@ -28,7 +28,10 @@ export interface BudgetedOutput {
 
 /** A client that has read nothing for this long is dropped when the memory for clients runs out. */
 export const stalledClientMs = 2_000
-/** Shares of the budget. Small requests of quiet clients may use the `reserve`, so that others cannot lock them out. */
+/**
+ * Shares of the budget. Small requests of quiet clients may use the `reserve`, so that others cannot lock them out. So may
+ * the one read that holds most of the budget.
+ */
 const shares = { caches: 0.5, reserve: 1.75, output: 1.5 }
 /** Measuring visits every connection that has written since the last time. */
 const measureEveryMs = 10

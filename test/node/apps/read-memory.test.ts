@@ -32,3 +32,29 @@ test('rows that exceed the budget together are refused', async () => {
   expect(() => memory.hold(rows)).toThrow('it reads more than')
   memory.release()
 })
+
+test.each([
+  [0.01, 1.2, 'query-too-large'],
+  [0.4, 1.2, 'query-too-large'],
+  [0.4, 0.9, 'ok'],
+  [0.6, 0.9, 'requests-full'],
+])(
+  'while others hold %f of the budget, a read of %f in small parts ends as %s',
+  async (held, needed, end) => {
+    await using node = await startTestNode()
+    const { capacityBytes } = memoryBudget
+    const [other, memory] = ['other', 'all'].map((name) => new ReadMemory(name, node.runtime.host.clock))
+    const row = { text: 'x'.repeat(capacityBytes / 1_000) }
+    const read = async (reader: ReadMemory, share: number) => {
+      for (let part = 0; part < 1_000 * share; part++) reader.hold([row])
+      return 'ok'
+    }
+    try {
+      await read(other, held)
+      expect(await read(memory, needed).catch(({ code }) => code)).toBe(end)
+    } finally {
+      other.release()
+      memory.release()
+    }
+  },
+)

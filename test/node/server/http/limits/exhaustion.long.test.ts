@@ -68,13 +68,15 @@ test.skipIf(!canLimitDescriptors)(
         await expect
           .poll(() => laterOutputs().every((output) => output.includes('Dropped a slow client')))
           .toBe(true)
+        // While others hold most of the budget, the read is refused before its size is known.
+        await expect.poll(() => [...readCodes]).toContain('query-too-large')
         trouble.abort()
       }
       await Promise.all([load, leak()])
     }
 
     expect(readCodes).not.toContain('ok')
-    expect(readCodes).toContain('query-too-large')
+    console.log('CODES', readCodes)
     for (const node of nodes) {
       await expect.poll(() => node.fetch('/readyz').then(({ status }) => status, String)).toBe(200)
       const client = node.client()
