@@ -1,6 +1,6 @@
 // Real nodes with small heaps and few descriptors, under stalled clients, large reads, a crowd and a leak.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, test } from 'vitest'
+import { expect, onTestFailed, test } from 'vitest'
 import {
   askWithoutReading,
   canLimitDescriptors,
@@ -19,6 +19,7 @@ test.skipIf(!canLimitDescriptors)(
     // The nodes and their clients share one machine, which this load saturates.
     await using service = await smallNodes(3, 1, ['--lease=10s'])
     const { nodes } = service
+    onTestFailed(() => console.error(nodes.map((node) => node.output()).join('')))
     const pids = nodes.map((node) => node.pid())
     const [quiet, busy] = [nodes.map((node) => node.client()), nodes.map((node) => node.client())]
     const keys = await storeNotes(busy[0], 25, 3_000_024)
@@ -76,7 +77,6 @@ test.skipIf(!canLimitDescriptors)(
     }
 
     expect(readCodes).not.toContain('ok')
-    console.log('CODES', readCodes)
     for (const node of nodes) {
       await expect.poll(() => node.fetch('/readyz').then(({ status }) => status, String)).toBe(200)
       const client = node.client()
