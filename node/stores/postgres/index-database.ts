@@ -25,17 +25,27 @@ const currentMost = { records: 1_000, bytes: 131_072 }
 /** A query or the next round retries. */
 const options = { lane: 'index', retryMs: 0 } as const
 
+/**
+ * Null unless the value is a safe integer. A number's key is the byte 2 and the bits of its double: all of them inverted
+ * if it is negative, else only the sign.
+ */
+const integerOfSummand = `(
+  select case when bits = 0 then 0 when shift between 0 and 52 and digits & ((1::bigint << shift) - 1) = 0
+    then sign * (digits >> shift) end::float8
+  from (select ('x' || encode(substr(summand, 2), 'hex'))::bit(64)::bigint as stored
+    where substr(summand, 1, 1) = decode('02', 'hex') offset 0) a,
+  lateral (select case when stored < 0 then 1 else -1 end as sign,
+    case when stored < 0 then stored else ~stored end & 9223372036854775807 as bits) b,
+  lateral (select (1075 - (bits >> 52))::int as shift, bits & 4503599627370495 | 4503599627370496 as digits) c)`
+
 export class PostgresIndexDatabase implements IndexDatabase {
   readonly policy: IndexDatabase['policy'] = sharedTablesPolicy
-  /** A number's key is the byte 2 and the bits of its double: all of them inverted if it is negative, else only the sign. */
-  readonly integerOf = (key: string): string => `(
-    select case when bits = 0 then 0 when shift between 0 and 52 and digits & ((1::bigint << shift) - 1) = 0
-      then sign * (digits >> shift) end::float8
-    from (select ('x' || encode(substr(${key}, 2), 'hex'))::bit(64)::bigint as stored
-      where substr(${key}, 1, 1) = decode('02', 'hex') offset 0) a,
-    lateral (select case when stored < 0 then 1 else -1 end as sign,
-      case when stored < 0 then stored else ~stored end & 9223372036854775807 as bits) b,
-    lateral (select (1075 - (bits >> 52))::int as shift, bits & 4503599627370495 | 4503599627370496 as digits) c)`
+  // The inner limit keeps the database from computing the value once for each of its uses.
+  readonly integerTallies = (matches: string, group: string): string => `
+    select ${group}case when whole is null then summand end as summand, count(*) as count,
+      sum(whole) as integers, sum(abs(whole)) as magnitude
+    from (select *, ${integerOfSummand} as whole from (${matches}) found limit ${Number.MAX_SAFE_INTEGER}) matches
+    group by ${group}${group === '' ? 1 : 2}`
   readonly prefix: string
   readonly columnTypes: IndexDatabase['columnTypes'] = {
     path: 'text collate "C"',

@@ -88,7 +88,7 @@ export class MatchFinder {
 
   async #tallies(ofMembers: boolean, isSlow: boolean): Promise<Tally[]> {
     if (this.#plan.sum !== undefined) {
-      const write = (sql: QuerySql): Statement => sql.integerTallies(ofMembers, this.#database.integerOf)
+      const write = (sql: QuerySql): Statement => sql.integerTallies(ofMembers, this.#database.integerTallies)
       const rows = allTallies(await this.#all<IntegerTally>(write, isSlow))
       // Within this bound, every partial sum is exact in any order.
       if (rows.every(({ magnitude }) => (magnitude ?? 0) <= Number.MAX_SAFE_INTEGER))

@@ -67,8 +67,11 @@ export interface IndexDatabase {
   readonly prefix: string
   /** The definitions of a column of paths, which sorts by bytes, and of a column of sort keys. */
   readonly columnTypes: { readonly path: string; readonly key: string }
-  /** Writes the value of a sort key as a double if that is a safe integer, and otherwise null. */
-  readonly integerOf: (key: string) => string
+  /**
+   * Writes a statement with the `count` of the matches for each `group` (a column and a comma, or empty) and `summand`.
+   * The safe integers of a group share a row without a summand, with their sum in `integers` and `magnitude` (without signs).
+   */
+  readonly integerTallies: (matches: string, group: string) => string
   /** Parameters are `$1`, `$2` and so on. */
   all<Row>(sql: string, values?: readonly SqlValue[], options?: ReadOptions): Promise<Row[]>
   hasTable(name: string): Promise<boolean>

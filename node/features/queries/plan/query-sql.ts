@@ -86,22 +86,12 @@ export class QuerySql {
     ]
   }
 
-  /**
-   * Like `tallies`, but adds up the integers of each group, in a row whose `summand` is null.
-   * @param integerOf writes the value of a sort key if that is a safe integer, and null otherwise
-   */
-  integerTallies(ofMembers: boolean, integerOf: (key: string) => string): Statement {
+  /** Like `tallies`, but adds up the integers of each group. */
+  integerTallies(ofMembers: boolean, write: (matches: string, group: string) => string): Statement {
     const { columns, source } = this.#tallied(ofMembers)
     const group = this.#plan.groupBy === undefined ? '' : '"group", '
-    const value = integerOf(`t.${columnOf(this.#layout, this.#plan.sum ?? '')}`)
-    // The inner limit keeps the database from computing the value once for each of its uses.
-    return [
-      `select ${group}case when whole is null then summand end as summand, count(*) as count,
-        sum(whole) as integers, sum(abs(whole)) as magnitude
-      from (select ${columns.join()}, ${value} as whole from ${source} limit ${Number.MAX_SAFE_INTEGER}) matches
-      group by ${columns.map((_, index) => index + 1).join()} limit ${queryTalliesMax + 1}`,
-      this.#values,
-    ]
+    const tallies = write(`select ${columns.join()} from ${source}`, group)
+    return [`${tallies} limit ${queryTalliesMax + 1}`, this.#values]
   }
 
   /** Like `tallies`, with a tally and a path for each match. Selects one more than `listedMatchesMost`, if there is one. */

@@ -5,7 +5,7 @@ import { fromHex } from '../../../../runtime/bytes/text-encodings.ts'
 export const orderedCharactersMax = 256
 
 /** The first byte. A missing value has no bytes. `other` is for NaN and objects. */
-const tags = { boolean: 1, number: 2, bigint: 3, date: 4, string: 5, other: 6, list: 7 } as const
+export const tags = { boolean: 1, number: 2, bigint: 3, date: 4, string: 5, other: 6, list: 7 } as const
 const typeNames = new Map<number, string>(Object.entries(tags).map(([name, tag]) => [tag, name]))
 
 export const missingKey: Uint8Array = new Uint8Array(0)
@@ -68,18 +68,6 @@ export function valueOfKey(key: Uint8Array): string | number | bigint | boolean 
   for (const [index, byte] of bytes.entries())
     bytes[index] = first < 0x80 ? ~byte : index === 0 ? byte ^ 0x80 : byte
   return tag === tags.date ? new Date(bytes.readDoubleBE()) : bytes.readDoubleBE()
-}
-
-const numberBits = new DataView(new ArrayBuffer(8))
-
-/** Null unless the value is a safe integer. A sum calls this for each row, so it allocates nothing. */
-export function integerOfKey(key: Uint8Array): number | null {
-  if (key[0] !== tags.number) return null
-  const isNegative = (key[1] ?? 0) < 0x80
-  for (let index = 0; index < 8; index++)
-    numberBits.setUint8(index, (key[index + 1] ?? 0) ^ (isNegative ? 0xff : index === 0 ? 0x80 : 0))
-  const value = numberBits.getFloat64(0)
-  return Number.isSafeInteger(value) ? value : null
 }
 
 function numberKey(tag: number, value: number): Uint8Array {

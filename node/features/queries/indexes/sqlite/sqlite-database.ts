@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { closed } from '../../../../journal/append-faults.ts'
 import { Fault } from '../../../../../runtime/fault.ts'
 import { ownTablesPolicy } from '../index-policy.ts'
+import { integerTallies } from './sqlite-sums.ts'
 import { SqliteFile } from './sqlite-file.ts'
 import { SqliteThread } from './sqlite-thread.ts'
 import { Mutex } from '../../../../../runtime/scheduling/mutex.ts'
@@ -32,7 +33,7 @@ interface Scan {
 
 export class SqliteDatabase implements IndexDatabase {
   readonly policy: IndexDatabase['policy'] = ownTablesPolicy
-  readonly integerOf = (key: string): string => `integer_of(${key})`
+  readonly integerTallies: IndexDatabase['integerTallies'] = integerTallies
   readonly prefix = ''
   readonly columnTypes: IndexDatabase['columnTypes'] = { path: 'text', key: `blob not null default x''` }
   readonly #journal: Journal

@@ -1,7 +1,7 @@
 // Runs statements on the SQLite file of a node's indexes. A damaged file is deleted, because it can be rebuilt.
 import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
-import { integerOfKey } from '../../plan/sort-key.ts'
+import { withSums } from './sqlite-sums.ts'
 import type { StatementSync } from 'node:sqlite'
 import type { RowWrite } from '../index-database.ts'
 import type { SqlValue } from '../../plan/index-items.ts'
@@ -81,7 +81,9 @@ export class SqliteFile {
 
   #scan({ scan, values }: SqliteScan): unknown[] {
     using database = new DatabaseSync(this.#path, { readOnly: true, timeout: busyTimeoutMs })
-    return database.prepare(scan.replaceAll('$', '?')).all(...bindable(values))
+    return withSums(database)
+      .prepare(scan.replaceAll('$', '?'))
+      .all(...bindable(values))
   }
 
   #putRows(database: DatabaseSync, { name, columns, rows, onConflict }: RowWrite): string[] {
@@ -136,8 +138,7 @@ export class SqliteFile {
   }
 
   #connect(): DatabaseSync {
-    const database = (this.#database = new DatabaseSync(this.#path, { timeout: busyTimeoutMs }))
-    database.function('integer_of', { deterministic: true }, (key) => integerOfKey(key as Uint8Array))
+    const database = (this.#database = withSums(new DatabaseSync(this.#path, { timeout: busyTimeoutMs })))
     // A crash may lose the last transactions, which the journal restores. Erased values must not stay in free space.
     database.exec(`pragma journal_mode = wal; pragma synchronous = normal;
       pragma secure_delete = on; pragma cache_size = -4000; pragma wal_autocheckpoint = 8000`)
