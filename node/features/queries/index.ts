@@ -76,6 +76,7 @@ export class LazyQueries implements Indexer {
 
   serve(cluster: Cluster): void {
     const { peerRpc, shardHandoff, councilClient } = cluster
+    this.#loaded?.joined(cluster)
     const memberEnded = (): void => this.#loaded?.indexes?.memberEnded()
     councilClient.directory.watch(({ type }) => {
       if (type === 'member-ended') memberEnded()
@@ -88,10 +89,11 @@ export class LazyQueries implements Indexer {
       Record<string, (queries: NodeQueries, request: never, member: number) => unknown>
     > = {
       query: (queries, request: ShardQuery) => queries.readOwn(request),
-      tenureQuery: (queries, request: TenureQuery) => queries.owners()?.readTenure(request) ?? null,
-      writes: (queries, request: WritesRequest, member) =>
-        queries.owners()?.follower.answer(request, member) ?? null,
-      committedRows: (queries, rows: readonly CommittedRow[]) => queries.receive(rows),
+      tenureQuery: ({ embedded }, request: TenureQuery) => embedded?.owners.readTenure(request) ?? null,
+      writes: ({ embedded }, request: WritesRequest, member) =>
+        embedded?.owners.follower.answer(request, member) ?? null,
+      committedRows: ({ embedded }, rows: readonly CommittedRow[]) =>
+        embedded?.mirror?.rows.receive(rows) ?? null,
       indexShards: ({ indexes }, shards: readonly number[]) =>
         indexes === undefined || indexShards(cluster, indexes, shards),
       decisions: (_, request: DecisionsRequest) => ownDecisions(this.#deps(), request),
@@ -169,7 +171,6 @@ export class LazyQueries implements Indexer {
       await (await this.#load()).indexes?.resume(definition).catch(() => undefined)
   }
 
-  /** @param scope a second `where` that must hold too */
   query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
     return (
       this.#loaded?.query(type, query, access) ??

@@ -38,7 +38,6 @@ import type { QueryAccess } from './plan/query-access.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
 import type { Matches } from './indexes/index-reader.ts'
-import type { CommittedRow } from './freshness/committed-rows.ts'
 import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
 import type { MirrorRole } from './freshness/owner-follower.ts'
 import type { IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
@@ -68,9 +67,9 @@ export class NodeQueries {
   /** A node with its own journal is alone until it has joined a cluster. */
   #backend: QueryBackend
   readonly #local: LocalQueries
-  #owners: OwnerQueries | undefined = undefined
-  #mirror: MirrorRole | undefined = undefined
-  #reader: CopyReader | undefined = undefined
+  /** Undefined outside an embedded cluster. */
+  embedded: { owners: OwnerQueries; reader: CopyReader; mirror: MirrorRole | undefined } | undefined =
+    undefined
 
   constructor(deps: NodeQueriesDeps, caches: CachePool) {
     const { host, folder } = deps
@@ -100,6 +99,8 @@ export class NodeQueries {
     this.#local = new LocalQueries(context)
     if (!this.#isShared) {
       this.#backend = new LoneQueries(context, this.#local)
+      const cluster = deps.cluster()
+      if (cluster !== undefined) this.joined(cluster)
       return
     }
     const tail = durability && database?.openTail?.(durability.journal)
@@ -110,32 +111,24 @@ export class NodeQueries {
     this.#backend = new ClusterQueries(context, new StoreSource(context, follower, () => deps.cluster()))
   }
 
-  /** Undefined outside an embedded cluster. */
-  owners(): OwnerQueries | undefined {
-    const cluster = this.#deps.cluster()
-    if (cluster !== undefined && this.#backend instanceof LoneQueries) this.#joined(cluster)
-    return this.#owners
-  }
-
-  #joined(cluster: Cluster): void {
-    invariant(this.#owners === undefined, 'A node joined a cluster twice')
+  joined(cluster: Cluster): void {
+    if (this.#isShared) return
+    invariant(this.embedded === undefined, 'A node joined a cluster twice')
     const { codec } = this.#context.decoder
     const { clock, durability } = this.#deps.host
     const { journal } = durability ?? {}
     const [local, { mirrors }] = [this.#local, cluster]
     const mirrored = journal instanceof MirroredJournal ? journal : undefined
-    if (mirrored !== undefined && mirrors !== undefined) {
-      const signatureOf = (type: string): string => this.#signatureOf(type)
-      const store = (update: IndexUpdate): void => this.indexes?.update(update)
-      this.#mirror = {
+    const signatureOf = (type: string): string => this.#signatureOf(type)
+    const store = (update: IndexUpdate): void => this.indexes?.update(update)
+    const mirror = mirrored &&
+      mirrors && {
         journal: mirrored,
         reads: mirrors.reads,
         signatureOf,
         grants: new CopyGrants({ clock, cluster, mirrors, signatureOf }),
         rows: new CommittedRows({ clock, cluster, codec, signatureOf, store }),
       }
-    }
-    const mirror = this.#mirror
     const follower = new OwnerFollower(this.followed, {
       ...this.#context.decoder,
       clock,
@@ -148,40 +141,33 @@ export class NodeQueries {
     const own = mirror && new OwnRecords(mirror.journal, mirror.reads)
     const owners = new OwnerQueries({ cluster, follower, journal, own, local, reader, readLocal })
     this.#backend = new CopyQueries(this.#context, { owners, local, reader })
-    this.#reader = reader
-    this.#owners = owners
+    this.embedded = { owners, reader, mirror }
   }
 
   /** Takes the fields that a local entity has computed for a committed record. */
   update(update: IndexUpdate, version: number): void {
     this.indexes?.update(update, version)
-    if (this.owners() === undefined || this.#mirror === undefined) return
-    if (this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
-      this.#mirror.rows.send(update)
-  }
-
-  /** Takes the rows of another node's commits. */
-  receive(rows: readonly CommittedRow[]): null {
-    if (this.owners() !== undefined) this.#mirror?.rows.receive(rows)
-    return null
+    const { mirror } = this.embedded ?? {}
+    if (mirror && this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
+      mirror.rows.send(update)
   }
 
   /** See `CopyReader.records`. */
   recordsInCopy(path: string): Promise<RecordPage | undefined> | undefined {
-    return this.owners() && this.#reader?.records(path)
+    return this.embedded?.reader.records(path)
   }
 
   async close(): Promise<void> {
-    this.#mirror?.rows.close()
+    this.embedded?.mirror?.rows.close()
     await this.indexes?.close()
   }
 
   follower(): ChangeFollower {
-    return this.#currentBackend().follower
+    return this.#backend.follower
   }
 
   query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
-    const run = (): Promise<QueryResult> => this.#currentBackend().query(type, query, access)
+    const run = (): Promise<QueryResult> => this.#backend.query(type, query, access)
     const { sum = null, staleMs, timeoutMs } = Object(query) as Query
     // The members of the previous release do not count their transactions.
     if (sum === null || (staleMs ?? 0) > 0 || this.#deps.host.formatLevel() < formatLevels.sql) return run()
@@ -190,12 +176,7 @@ export class NodeQueries {
 
   /** Answers another node. */
   readOwn(request: ShardQuery): Promise<Matches> {
-    return this.owners()?.readShards(request) ?? this.#readLocal(request)
-  }
-
-  #currentBackend(): QueryBackend {
-    this.owners()
-    return this.#backend
+    return this.embedded?.owners.readShards(request) ?? this.#readLocal(request)
   }
 
   /** A type without an index has the same signature in every release, because a `get` replays its records itself. */

@@ -71,7 +71,7 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
     metric(
       'index_waiting_entities',
       'Entities that an index has yet to take in.',
-      backlogs.map(({ type, waiting, failed = 0 }) => ({
+      backlogs.map(({ type, waiting, failed }) => ({
         labels: { definition: type },
         value: waiting - failed,
       })),
@@ -79,7 +79,7 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
     metric(
       'index_failed_entities',
       'Entities that cannot be indexed.',
-      backlogs.map(({ type, failed = 0 }) => ({ labels: { definition: type }, value: failed })),
+      backlogs.map(({ type, failed }) => ({ labels: { definition: type }, value: failed })),
     ),
     ...threadMetrics(statistics),
     ...definitionMetrics(statistics),

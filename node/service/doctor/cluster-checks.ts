@@ -189,7 +189,7 @@ async function indexFindings(node: Recovery['node'], reports: readonly NodeRepor
     { ms: thresholds.decisionMs },
     node.queries.backlogs(),
   )
-  const own = backlogs === expired ? undefined : backlogs.reduce((sum, { failed = 0 }) => sum + failed, 0)
+  const own = backlogs === expired ? undefined : backlogs.reduce((sum, { failed }) => sum + failed, 0)
   const hint = 'Run "query TYPE" to see them and the error. Fix the index, or erase them.'
   return reports.flatMap(({ name, statistics }) => {
     const count = (name === node.name ? own : undefined) ?? statistics?.unindexed ?? 0

@@ -146,7 +146,7 @@ function unindexedOf({ queries, runtime }: CommandNode): number {
   if (!reading.isReading && clock.now() >= reading.dueMs) {
     reading.isReading = true
     void queries.backlogs().then((types) => {
-      const count = types.reduce((sum, { failed = 0 }) => sum + failed, 0)
+      const count = types.reduce((sum, { failed }) => sum + failed, 0)
       return indexReadings.set(runtime, { count, dueMs: clock.now() + indexReadMs, isReading: false })
     })
   }

@@ -1,4 +1,5 @@
 // The memory of a `RowCache`: at most one row for each entity, and the rows grouped by their values in some fields.
+import { invariant } from '../../../../runtime/invariant.ts'
 import { ownValue } from '../plan/plan-matcher.ts'
 import { orderedCharactersMax } from '../plan/sort-key.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
@@ -72,6 +73,7 @@ export class RowMemory {
 
   /** Replaces the entity's row. Call `evict` afterwards. */
   put(row: Row): void {
+    invariant((this.get(row.path)?.stamp ?? 0) <= row.stamp, 'A row replaced that of a later write')
     this.#remove(row.path)
     this.#rows.set(row.path, row)
     this.#bytes += bytesOf(row)

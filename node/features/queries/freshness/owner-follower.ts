@@ -88,7 +88,7 @@ export class OwnerFollower implements ChangeFollower {
     return this.#currentView()?.copies
   }
 
-  /** Undefined while this node has no lease, or while owners may be of a release that cannot vouch for their shards. */
+  /** Undefined while this node has no lease. */
   currentLayout(): ShardLayout | undefined {
     return this.#currentView()?.layout
   }

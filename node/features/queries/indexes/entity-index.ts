@@ -15,7 +15,7 @@ import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Change } from './index-database.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
 import type { EntityWrite } from './entity-write.ts'
-import type { DirtyRow, IndexRow, IndexTable } from './index-table.ts'
+import type { DirtyRow, IndexRow, IndexTable, Lag } from './index-table.ts'
 import type { ComputedFields, IndexStore } from './stored-states.ts'
 import type { BuildPace } from './versions/build-pace.ts'
 import type { Random } from '../../../../runtime/contracts/random.ts'
@@ -52,18 +52,9 @@ export interface TableSource {
 }
 
 /** The entities that a table does not reflect yet. */
-export interface Backlog {
-  readonly waiting: number
-  /** How many of them cannot be indexed. */
-  readonly failed?: number
-  /** The first of those. */
-  readonly failedPaths?: readonly string[]
+export interface Backlog extends Lag {
   /** The stored entities have not all been counted. */
   readonly isListing: boolean
-  /** Why one of them cannot be indexed. */
-  readonly problem: string | null
-  /** The definition cannot index its type, as opposed to some odd entities. */
-  readonly isUnusable?: boolean
   /** Some waiting entities have the rows that an earlier release computed. */
   readonly hasOldRows?: boolean
   /** The node runs a release whose index lacks something that the query compares. */

@@ -6,7 +6,7 @@ import { encodeFields } from './row-data.ts'
 import type { StoredRow } from './index-table.ts'
 import type { EntityIndexDeps, EntityIndex } from './entity-index.ts'
 
-interface CheckedRow extends StoredRow {
+interface CheckedRow extends Omit<StoredRow, 'digest'> {
   readonly shard: number
   readonly lacksItems: 0 | 1
 }

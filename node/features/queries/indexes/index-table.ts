@@ -34,22 +34,24 @@ export interface IndexRow {
 /** A row before a write. */
 export interface StoredRow extends DirtyRow, Pick<IndexRow, 'seq' | 'data'> {
   readonly dirty: number
-}
-
-export interface ComparedRow extends StoredRow {
   readonly digest: string | null
 }
 
-const comparedColumns = 'id, seq, data, digest, dirty, wanted'
+const storedColumns = 'id, seq, data, digest, dirty, wanted'
 
 /** Entities that cannot be indexed and that one node names. */
 const failedPathsMost = 20
 
-interface Lag {
+/** The marked entities that a table does not reflect yet. */
+export interface Lag {
   readonly waiting: number
+  /** How many of them cannot be indexed. */
   readonly failed: number
+  /** The first of those. */
   readonly failedPaths?: readonly string[]
+  /** Why one of them cannot be indexed. */
   readonly problem: string | null
+  /** The definition cannot index its type, as opposed to some odd entities. */
   readonly isUnusable?: boolean
 }
 
@@ -258,15 +260,6 @@ export class IndexTable implements TableLayout {
     return key
   }
 
-  async #forIds<Row>(ids: readonly string[], sql: (list: string) => string): Promise<Row[]> {
-    const rows: Row[] = []
-    for (let from = 0; from < ids.length; from += idsAtOnce) {
-      const some = ids.slice(from, from + idsAtOnce)
-      rows.push(...(await this.#database.all<Row>(sql(some.map((_, index) => `$${index + 1}`).join()), some)))
-    }
-    return rows
-  }
-
   /** @param wanted the row is left alone if it has changed since this was read */
   async fail(id: string, wanted: number, problem: string, wrongVersion = 0): Promise<void> {
     const sql = `update ${this.table} set dirty = ${failed - wrongVersion}, problem = $3 where id = $1 and wanted = $2 and dirty > 0`
@@ -293,21 +286,19 @@ export class IndexTable implements TableLayout {
   }
 
   async rowsOf(ids: readonly string[]): Promise<Map<string, StoredRow>> {
-    const rows = await this.#forIds<StoredRow>(
-      ids,
-      (list) => `select id, seq, data, dirty, wanted from ${this.table} where id in (${list})`,
-    )
-    return new Map(rows.map((row) => [row.id, row]))
+    const rows = new Map<string, StoredRow>()
+    for (let from = 0; from < ids.length; from += idsAtOnce) {
+      const some = ids.slice(from, from + idsAtOnce)
+      const sql = `select ${storedColumns} from ${this.table} where id in (${some.map((_, at) => `$${at + 1}`).join()})`
+      for (const row of await this.#database.all<StoredRow>(sql, some)) rows.set(row.id, row)
+    }
+    return rows
   }
 
   /** The next rows in path order, with those of entities that `index` has left out. */
-  comparedRowsAfter(id: string, countMax: number): Promise<ComparedRow[]> {
-    const sql = `select ${comparedColumns} from ${this.table} where id > $1 order by id limit ${countMax}`
+  comparedRowsAfter(id: string, countMax: number): Promise<StoredRow[]> {
+    const sql = `select ${storedColumns} from ${this.table} where id > $1 order by id limit ${countMax}`
     return this.#database.all(sql, [id])
-  }
-
-  comparedRowsOf(ids: readonly string[]): Promise<ComparedRow[]> {
-    return this.#forIds(ids, (list) => `select ${comparedColumns} from ${this.table} where id in (${list})`)
   }
 
   /** Copies a range of an earlier table's rows as outdated ones, for the queries that accept those. */
@@ -350,7 +341,7 @@ export class IndexTable implements TableLayout {
   }
 
   /** The next rows in path order. */
-  rowsAfter(id: string, countMax: number): Promise<Omit<StoredRow, 'seq' | 'data'>[]> {
+  rowsAfter(id: string, countMax: number): Promise<Pick<StoredRow, 'id' | 'wanted' | 'dirty'>[]> {
     const sql = `select id, wanted, dirty from ${this.table} where id > $1 order by id limit ${countMax}`
     return this.#database.all(sql, [id])
   }

@@ -101,7 +101,7 @@ export class Indexes {
     const builds = new Map<string, string>()
     for (const [type, { own }] of this.#types) {
       const backlog = own.index.isBuilt ? undefined : await own.index.backlog(allShards, this.#position)
-      if (backlog !== undefined && backlog.waiting > (backlog.failed ?? 0))
+      if (backlog !== undefined && backlog.waiting > backlog.failed)
         builds.set(type, progressText(type, backlog))
     }
     return builds

@@ -1,5 +1,6 @@
 // Computes a page, a count or groups in memory: from all matches, or from a cached result and a new entity.
 import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import { meetsConditions, ownValue, placeOf } from './plan-matcher.ts'
 import { comparePlaces, isAggregate, isOnPage } from './query-plan.ts'
 import { listedMatchesMost } from './query-sql.ts'
@@ -18,6 +19,7 @@ export interface NewRow {
 /** What the plan finds once the table has the row. @param found must be known not to include the entity */
 export function withNewRow<Result extends Found>(found: Result, plan: QueryPlan, row: NewRow): Result {
   if (!meetsConditions(plan, row.fields)) return found
+  invariant(!found.rows.some(({ id }) => id === row.id), 'A result already had the entity that was added')
   const place = placeOf(plan, row)
   const rows = [...found.rows]
   if (plan.limit > 0 && isOnPage(plan, place)) {

@@ -6,11 +6,11 @@ import { decodeFields, encodeFields } from '../row-data.ts'
 import { computeFields, UnreplicatedError } from '../stored-states.ts'
 import type { ActorDefinition } from '../../../../../runtime/definition.ts'
 import type { CommitCodec } from '../../../../../runtime/contracts/commit.ts'
-import type { ComparedRow, IndexTable } from '../index-table.ts'
+import type { IndexTable, StoredRow } from '../index-table.ts'
 import type { ComputedFields, IndexStore } from '../stored-states.ts'
 
 export interface Difference {
-  readonly row: ComparedRow
+  readonly row: StoredRow
   readonly computed: ComputedFields
 }
 
@@ -22,7 +22,7 @@ export async function findDifferences(
   store: IndexStore,
   definition: ActorDefinition,
   table: IndexTable,
-  rows: readonly ComparedRow[],
+  rows: readonly StoredRow[],
 ): Promise<Difference[]> {
   const current = rows.filter(({ dirty }) => dirty === 0)
   if (current.length === 0) return []
@@ -41,7 +41,7 @@ export async function findDifferences(
   })
 }
 
-function differs(codec: CommitCodec, table: IndexTable, row: ComparedRow, computed: ComputedFields): boolean {
+function differs(codec: CommitCodec, table: IndexTable, row: StoredRow, computed: ComputedFields): boolean {
   if ('error' in computed) return !Fault.is(computed.error) && !(computed.error instanceof UnreplicatedError)
   const { id, seq, fields } = computed
   if (seq !== row.seq) return false

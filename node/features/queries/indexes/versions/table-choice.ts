@@ -145,7 +145,7 @@ async function signatureByRows(
   const witnesses = new Map<string, ComputedFields>()
   for (const { signature, table } of related) {
     const sample = [
-      ...(await table.comparedRowsOf(noted)),
+      ...(await table.rowsOf(noted)).values(),
       ...(await table.comparedRowsAfter('', comparedRows)),
     ]
     const difference =
