@@ -3,7 +3,9 @@ import { entityPath } from '../../../runtime/entity-key.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
+import { throughOwnerChanges } from '../changes/owner-changes.ts'
 import { liveHubOf } from '../live-views/live-hub.ts'
+import { queryTimeoutMsDefault } from '../queries/index.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EngineLink, SqlResult } from './engine/protocol.ts'
@@ -74,7 +76,9 @@ export class LazySql {
       ...(await node.queries.changeSources()),
       startEngine,
       stateOf: (definition, key) =>
-        liveHubOf(node).read({ definition, key, path: entityPath(definition, key) }),
+        throughOwnerChanges(clock, queryTimeoutMsDefault, () =>
+          liveHubOf(node).read({ definition, key, path: entityPath(definition, key) }),
+        ),
       pace: () => new Promise<void>((resolve) => clock.later(resolve)),
     })
   }

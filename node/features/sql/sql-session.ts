@@ -167,9 +167,13 @@ export class SqlSession {
 
   async #start(copies: readonly TypeCopy[], request: RunRequest): Promise<SqlResult> {
     const [path, problem] = copies.flatMap(({ problems }) => [...problems.entries().take(1)])[0] ?? []
-    if (path !== undefined)
+    if (problem?.code === 'definition-differs')
+      throw new Fault('definition-differs', `Cannot run SQL: ${problem.message}`, {
+        hint: 'Ask a node with the release that wrote the entity, or deploy that release.',
+      })
+    if (problem !== undefined)
       throw sqlInvalid(
-        `"${path}" has no rows: ${problem}`,
+        `"${path}" has no rows: ${problem.message}`,
         'Repair or erase that entity, or give the field another kind in "columns".',
       )
     if (request.isOperator) return await this.engine.call('run', request)

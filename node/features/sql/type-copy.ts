@@ -29,6 +29,11 @@ export interface CopyDeps {
   pace(): Promise<unknown>
 }
 
+interface Problem {
+  readonly code?: string
+  readonly message: string
+}
+
 export class TypeCopy {
   readonly definition: ActorDefinition
   /** Rises with each change of the rows. */
@@ -36,7 +41,7 @@ export class TypeCopy {
   /** The transaction of each entity that was last read as prepared, by path. */
   readonly prepared: Map<string, string> = new Map()
   /** Why an entity has no rows, by path. Its next change may repair it. */
-  readonly problems: Map<string, string> = new Map()
+  readonly problems: Map<string, Problem> = new Map()
   /** The record from which each entity's rows were made, by path. See `stampOf`. */
   readonly #stamps = new Map<string, number>()
   readonly #tables: readonly Table[]
@@ -144,13 +149,18 @@ export class TypeCopy {
         this.#note(entity, hasData, state)
       } catch (error) {
         if (isPassing(error)) throw error
-        this.#note(entity, false, undefined, describeThrown(error).message)
+        this.#note(
+          entity,
+          false,
+          undefined,
+          Fault.wrap(error, 'start-failed', `Cannot read "${entity.path}"`).toJSON(),
+        )
       }
     }
     if (isForeign) await Promise.all(entities.map(takeOwn))
     else
       for (const entity of entities)
-        this.#note(entity, entity.hasNoState !== true, entity.state, entity.fault?.message)
+        this.#note(entity, entity.hasNoState !== true, entity.state, entity.fault)
     for (const entity of entities)
       this.#stamps.set(entity.path, this.problems.has(entity.path) ? NaN : stampOf(entity))
   }
@@ -159,7 +169,7 @@ export class TypeCopy {
     { path, key, prepared }: { path: string; key: string | undefined; prepared?: string | undefined },
     hasState: boolean,
     state: unknown,
-    problem?: string,
+    problem?: Problem,
   ): void {
     if (key === undefined) return
     this.version++
@@ -171,7 +181,7 @@ export class TypeCopy {
       if (problem !== undefined) this.problems.set(path, problem)
       else if (hasState) this.#buffered.set(key, cellsOf(this.#tables, key, state))
     } catch (error) {
-      this.problems.set(path, describeThrown(error).message)
+      this.problems.set(path, { message: describeThrown(error).message })
     }
   }
 }

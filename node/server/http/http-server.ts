@@ -20,7 +20,6 @@ import { mountedRequests } from './mount/mounted-requests.ts'
 import { RequestGuard } from './limits/request-guard.ts'
 import { addSessionRoutes } from './routes/session-routes.ts'
 import { OtherReleases } from './other-releases.ts'
-import { Peers } from '../../apps/toolkit/peers.ts'
 import { SocketServer } from './sockets/socket-server.ts'
 import { countRoutes } from './routes/counted-routes.ts'
 import type { Server } from 'node:net'
@@ -91,16 +90,8 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
   const gateway = new ActorGateway(node)
   // Browsers share cookies between ports. Nodes of one cluster should; unrelated services should not.
   const cookieName = `troupe_${node.cluster?.id.replaceAll(/\W/g, '').slice(-12) ?? new URL(listener.url).port}`
-  gateway.otherReleases =
-    node.cluster &&
-    new OtherReleases({
-      node,
-      peers: new Peers(node, '$gateway', listener.streamsEnding),
-      counts: listener.counts,
-      check: ({ action, body, caller, isFromSeat }) =>
-        gateway.accept(action, body, caller, undefined, isFromSeat),
-      report: (error, caller) => context.report(error, caller),
-    })
+  const report = faultReporter(deps)
+  gateway.otherReleases = node.cluster && new OtherReleases({ node, gateway, listener, report })
   const context: HttpContext = {
     ...deps,
     otherReleases: gateway.otherReleases,
@@ -116,7 +107,7 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
         ? http.parseCookie(cookie)[cookieName]
         : undefined
     },
-    report: faultReporter(deps),
+    report,
   }
   return context
 }

@@ -99,6 +99,9 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   prepare(member: ClusterNode): void {
     const { node } = member
     const { durability } = node.runtime.host
+    const { newer, badRelease } = this.#options
+    if (newer !== undefined || typeof badRelease === 'object')
+      this.#surroundings.users.meetOtherReleases(node)
     this.#releases?.install(member)
     this.#messages?.follow(node)
     void this.#awaitedWork.watch(this.#arena, member)

@@ -3,6 +3,7 @@ import { anonymous } from '../../../node/commands/framework/access.ts'
 import { ActorGateway } from '../../../node/server/http/actor-gateway.ts'
 import { serviceUnavailable, toFault } from '../../../node/server/http/fault-status.ts'
 import { LiveGateway } from '../../../node/server/http/live/live-gateway.ts'
+import { OtherReleases } from '../../../node/server/http/other-releases.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { testAuthenticator } from '../../testing/app/test-server.ts'
 import { TestUsers } from '../../testing/app/test-users.ts'
@@ -49,6 +50,13 @@ export class SimulatedUsers implements Disposable {
 
   get unanswered(): string[] {
     return this.sockets.filter(({ operations }) => operations.size > 0).flatMap((socket) => socket.unanswered)
+  }
+
+  /** Lets the node pass requests to nodes with another release, and take theirs, before it has a client. */
+  meetOtherReleases(node: Node): void {
+    const context = this.#contextOf(node)
+    context.gateway.otherReleases = new OtherReleases(context)
+    Object.assign(context, { otherReleases: context.gateway.otherReleases })
   }
 
   [Symbol.dispose](): void {

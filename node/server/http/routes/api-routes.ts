@@ -25,6 +25,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { BoundCommand } from '../../../commands/runner.ts'
 import type { AcceptedMessage } from '../client-message.ts'
 import type { HttpContext } from '../http-context.ts'
+import type { RemoteCommand } from '../other-releases.ts'
 import type { JsonObject } from '../json.ts'
 
 /** How long a stream's response waits for the first record, so that an early fault still sets the status. */
@@ -53,17 +54,8 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   http.post<{ Params: { '*': string } }>('/commands/*', publicRoute, async (request, reply) => {
     const name = request.params['*'].replaceAll('/', ' ')
     const elsewhere = await context.otherReleases?.findCommand(name)
-    if (elsewhere === undefined) return await runCommand(context, await runner.find(name), {}, reply)
-    const { query, headers, raw } = request
-    const caller = context.guard.withAddress(request.caller, raw)
-    const call = {
-      body: bodyOf(request),
-      query: { ...(query as JsonObject) },
-      caller,
-      idempotencyKey: idempotencyKeyOf(headers),
-    }
-    reply.header('cache-control', 'no-store').type('application/json')
-    return await elsewhere(call, connectionSignal(raw.socket))
+    if (elsewhere !== undefined) return await forwardCommand(context, elsewhere, {}, reply)
+    return await runCommand(context, await runner.find(name), {}, reply)
   })
   for (const command of await runner.all()) {
     for (const { method, path, status = 200 } of restBindings(command, !runner.added.includes(command))) {
@@ -164,13 +156,34 @@ async function runCommand(
   reply.raw.on('close', () => {
     if (!reply.raw.writableEnded) controller.abort()
   })
-  const result = await runner.call(command, input, {
-    caller,
-    signal: controller.signal,
-    idempotencyKey: idempotencyKeyOf(request.headers),
-  })
-  reply.type('application/json')
-  return toJson(result)
+  const options = { caller, signal: controller.signal, idempotencyKey: idempotencyKeyOf(request.headers) }
+  try {
+    const result = await runner.call(command, input, options)
+    reply.type('application/json')
+    return toJson(result)
+  } catch (error) {
+    if (context.otherReleases === undefined) throw error
+    const reader = await context.otherReleases.findReader(command, error)
+    return await forwardCommand(context, reader, pathValues, reply)
+  }
+}
+
+function forwardCommand(
+  { guard }: HttpContext,
+  remote: RemoteCommand,
+  pathValues: unknown,
+  reply: FastifyReply,
+): Promise<string> {
+  const { query, headers, raw, caller } = reply.request
+  const call = {
+    body: bodyOf(reply.request),
+    path: { ...(pathValues as JsonObject) },
+    query: { ...(query as JsonObject) },
+    caller: guard.withAddress(caller, raw),
+    idempotencyKey: idempotencyKeyOf(headers),
+  }
+  reply.header('cache-control', 'no-store').type('application/json')
+  return remote(call, connectionSignal(raw.socket))
 }
 
 /** Responds with one JSON line per record. The client's reading speed limits the source. */

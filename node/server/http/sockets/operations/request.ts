@@ -5,6 +5,7 @@ import { queryFor } from '../../query-gateway.ts'
 import { readCodec } from '../../value-codec.ts'
 import { Operation } from './operation.ts'
 import { acceptMessage, admitCommand, findCommand, shownOutput } from './targets.ts'
+import type { RemoteCommand } from '../../other-releases.ts'
 
 export class RequestOperation extends Operation {
   override begin(): void {
@@ -31,14 +32,16 @@ export class RequestOperation extends Operation {
     const { session } = this
     const { name, input, options, elsewhere } = await admitCommand(this, session)
     const { caller, idempotencyKey, signal } = options
-    if (elsewhere !== undefined)
-      return JSON.parse(await elsewhere({ body: input, caller, idempotencyKey }, signal))
+    const { node, otherReleases } = session.context
+    const forward = async (remote: RemoteCommand): Promise<unknown> =>
+      JSON.parse(await remote({ body: input, caller, idempotencyKey }, signal))
+    if (elsewhere !== undefined) return await forward(elsewhere)
     const command = await findCommand(name, session)
-    return shownOutput(
-      this.frame,
-      command,
-      await session.context.node.apps.runner.call(command, input, options),
-    )
+    const result = await node.apps.runner.call(command, input, options).catch(async (error: unknown) => {
+      if (otherReleases === undefined) throw error
+      return await forward(await otherReleases.findReader(command, error))
+    })
+    return shownOutput(this.frame, command, result)
   }
 
   async #send(): Promise<unknown> {
