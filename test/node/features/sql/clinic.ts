@@ -1,5 +1,5 @@
 // An app with SQL in its reads, which nodes can load.
-import { defineApp, defineEntity, defineRead } from 'troupe'
+import { defineApp, defineCommand, defineEntity, defineRead, param } from 'troupe'
 
 interface Visit {
   customer: string
@@ -42,6 +42,17 @@ export const app = defineApp({
   name: 'clinic',
   entities: [customer, calendar, account],
   commands: [
+    defineCommand({
+      name: 'transfer',
+      summary: 'Move money between two accounts.',
+      role: 'user',
+      parameters: { from: param.text('an account'), to: param.text('another account') },
+      run: ({ from, to }, { node }) =>
+        node.transact([node.entity(account, from), node.entity(account, to)], async (one, other) => {
+          await one.ask('add', -5)
+          await other.ask('add', 5)
+        }),
+    }),
     defineRead({
       name: 'totals',
       role: 'user',
