@@ -70,6 +70,14 @@ export class Servers implements AsyncDisposable {
     )
   }
 
+  /** The resident memory of the processes that the servers have started. */
+  get childrenMiB(): number {
+    const isChild = (pid: number): boolean => !this.#roots.includes(pid)
+    return this.#sum((pid) =>
+      isChild(pid) ? Number(/^VmRSS:\s+(\d+)/m.exec(read(`/proc/${pid}/status`))?.[1] ?? 0) / 1_024 : 0,
+    )
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#cleanup.disposeAsync()
   }

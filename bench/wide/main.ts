@@ -3,58 +3,20 @@
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { connect } from '../../node/client/index.ts'
-import { freePort } from '../../test/support/programs.ts'
+import { builtCli, cpuMsOf, serve, token } from '../e2e/service.ts'
 import { Servers } from '../e2e/servers.ts'
 import { orderOf } from './app.ts'
+import type { Work } from '../e2e/service.ts'
 import type { Report, Workloads } from '../standalone.ts'
 
-const cli = join(import.meta.dirname, '../../dist/troupe.js')
-const token = 'bench-token-0123456789abcdef0123456789'
+const app = join(import.meta.dirname, 'app.ts')
 const patiently = { timeoutMs: 60_000 }
-/** The system counts CPU time in steps of 10 ms. */
-const measured = { cpuMs: 400, callsMost: 1_000 }
-
-type Work = (turn: number) => Promise<unknown>
-
-interface Service {
-  readonly url: string
-  readonly client: ReturnType<typeof connect>
-}
-
-async function serve(servers: Servers): Promise<Service> {
-  const address = `127.0.0.1:${await freePort()}`
-  const words = ['serve', '--app', join(import.meta.dirname, 'app.ts'), '--data', 'data', '--http', address]
-  servers.start(process.execPath, [cli, ...words, '--requests-per-second-max', '1000000'], {
-    TROUPE_ADMIN_TOKEN: token,
-    NODE_OPTIONS: '',
-  })
-  const url = `http://${address}`
-  for (let tries = 0; (await fetch(`${url}/readyz`).catch(() => undefined))?.ok !== true; tries++) {
-    if (tries === 600) throw new Error('The service has not started')
-    await sleep(100)
-  }
-  return { url, client: servers.use(connect(url, { token })) }
-}
-
-/** After as long a warm-up. */
-async function cpuMsOf(servers: Servers, work: Work): Promise<number> {
-  let [turn, each] = [0, 0]
-  for (let round = 0; round < 2; round++) {
-    const [fromMs, fromTurn] = [servers.cpuMs, turn]
-    do await work(turn++)
-    while (servers.cpuMs - fromMs < measured.cpuMs && turn - fromTurn < measured.callsMost)
-    each = (servers.cpuMs - fromMs) / (turn - fromTurn)
-  }
-  return each
-}
 
 async function states(report: Report): Promise<void> {
   await using servers = new Servers()
-  const { client } = await serve(servers)
+  const { client } = await serve(servers, app)
   const ask = (key: string, name: string, payload: number): Promise<unknown> =>
     client.entity('board', key).ask(name, payload)
   for (const size of [100, 10_000]) {
@@ -96,7 +58,7 @@ const queries: Readonly<Record<string, readonly [query: object, sql: string]>> =
 async function ordersOf(size: number, report: Report): Promise<void> {
   await using servers = new Servers()
   await using database = new Servers()
-  const { url, client } = await serve(servers)
+  const { url, client } = await serve(servers, app)
   const peer = new pg.Client(await database.postgres({ max_parallel_workers_per_gather: '0' }))
   await peer.on('error', () => {}).connect()
   const note = (name: string, system: string, value: number): void =>
@@ -110,7 +72,7 @@ async function ordersOf(size: number, report: Report): Promise<void> {
   const file = join(servers.folder, 'orders.jsonl')
   writeFileSync(file, orders.map((line) => JSON.stringify(line)).join('\n'))
   const run = (...words: string[]): Promise<unknown> =>
-    promisify(execFile)(process.execPath, [cli, ...words, '--url', url, '--token', token], {
+    promisify(execFile)(process.execPath, [builtCli, ...words, '--url', url, '--token', token], {
       maxBuffer: 2 ** 30,
     })
   await once('import', () => client.call('import', { type: 'order', file }))

@@ -1,0 +1,168 @@
+// The suite `sql`: the CPU time of statements, loads and catch-ups, with the engine's process, beside PostgreSQL.
+// It uses the built package, and needs Linux. `CLINICS=10` gives ten times the data.
+import { deepEqual } from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
+import { freePort } from '../../test/support/programs.ts'
+import { builtCli, cpuMsOf, serve } from '../e2e/service.ts'
+import { Servers } from '../e2e/servers.ts'
+import { clinicOf, statementsOf } from './clinic.ts'
+import { holds } from './holds.ts'
+import type { Client } from '../e2e/service.ts'
+import type { Report, Workloads } from '../standalone.ts'
+
+const app = join(import.meta.dirname, 'app.ts')
+const clinics = Array.from({ length: Number(process.env['CLINICS'] ?? 1) }, (_, at) => at)
+const withoutColumns = { WITHOUT_COLUMNS: '1' }
+
+const run = (client: Client, name: string, turn = 0): Promise<unknown> =>
+  client.call('statement', { name, turn })
+
+/** A load and a failover can outlast a read's limit. */
+async function loaded(client: Client): Promise<void> {
+  for (let tries = 0; ; tries++)
+    try {
+      return void (await run(client, 'trivial'))
+    } catch (error) {
+      if (tries === 200) throw error
+    }
+}
+
+async function onceMs(servers: Pick<Servers, 'cpuMs'>, work: () => Promise<unknown>): Promise<number> {
+  const fromMs = servers.cpuMs
+  await work()
+  return servers.cpuMs - fromMs
+}
+
+function cpuOf(...all: Servers[]): Pick<Servers, 'cpuMs'> {
+  return {
+    get cpuMs() {
+      return all.reduce((sum, { cpuMs }) => sum + cpuMs, 0)
+    },
+  }
+}
+
+/** Waits until the failover and the new copies, which SQL does not cause, have ended. */
+async function untilQuiet(servers: Pick<Servers, 'cpuMs'>): Promise<void> {
+  await sleep(10_000)
+  while ((await onceMs(servers, () => sleep(2_000))) > 200);
+}
+
+async function openPostgres(servers: Servers): Promise<pg.Client> {
+  const settings = {
+    shared_buffers: '512MB',
+    work_mem: '64MB',
+    jit: 'off',
+    max_parallel_workers_per_gather: '0',
+  }
+  const peer = new pg.Client(await servers.postgres(settings))
+  await peer.on('error', () => {}).connect()
+  await peer.query(`create extension unaccent; create table customer (_key text primary key, org text, name text, phone text);
+    create table visit (id text primary key, org text, doctor text, customer text, service text, start timestamptz, price int, status text)`)
+  const insert = (table: string, rows: object[]): Promise<unknown> =>
+    peer.query(`insert into ${table} select * from json_populate_recordset(null::${table}, $1)`, [
+      JSON.stringify(rows),
+    ])
+  for (const number of clinics) {
+    const { customers, calendars } = clinicOf(number)
+    await insert(
+      'customer',
+      Array.from(customers, ([_key, state]) => ({ _key, ...state })),
+    )
+    await insert(
+      'visit',
+      [...calendars].flatMap(([key, { org, doctor, visits }]) =>
+        visits.map((visit, at) => Object.assign({ id: `${key}-${at}`, org, doctor }, visit)),
+      ),
+    )
+  }
+  await peer.query(
+    'create index on customer (org); create index on visit (org, start); create index on visit (customer)',
+  )
+  await peer.query('vacuum analyze')
+  return peer
+}
+
+/** PostgreSQL's driver returns counts and sums as text. */
+function cellsOf(rows: unknown): string[][] {
+  return (JSON.parse(JSON.stringify(rows)) as object[]).map((row) => Object.values(row).map(String))
+}
+
+async function oneNode(report: Report): Promise<void> {
+  const note = (metric: string, value: number, peer = 'troupe', unit = 'ms'): void =>
+    report({ peer, metric, value, unit })
+  await using database = new Servers()
+  const place = ['--data', join(database.folder, 'data')]
+  {
+    await using writer = new Servers()
+    const { client } = await serve(writer, app, place, withoutColumns)
+    const fill = async (): Promise<void> => {
+      for (const clinic of clinics) await client.call('fill', { clinic })
+    }
+    note('write-entities', await onceMs(writer, fill))
+  }
+  await using servers = new Servers()
+  const { client } = await serve(servers, app, place)
+  note('first-load', await onceMs(servers, () => loaded(client)))
+
+  const peer = await openPostgres(database)
+  for (const [name, text] of Object.entries(statementsOf('postgres'))) {
+    deepEqual(cellsOf(await run(client, name)), cellsOf((await peer.query(text)).rows))
+    note(name, await cpuMsOf(servers, (turn) => run(client, name, turn + 1)))
+    note(name, await cpuMsOf(database, () => peer.query(text)), 'postgres')
+  }
+  const { rows } = await peer.query<{ bytes: string }>(
+    "select pg_total_relation_size('customer') + pg_total_relation_size('visit') as bytes",
+  )
+  await peer.end()
+  note('files', Number(rows[0]?.bytes) / 2 ** 20, 'postgres', 'MiB')
+  note('engine', servers.childrenMiB, 'troupe', 'MiB')
+  note('repeated', await cpuMsOf(servers, () => run(client, 'quarter')))
+
+  const trivialMs = await cpuMsOf(servers, (turn) => run(client, 'trivial', turn + 1))
+  for (const count of [1, 1_000]) {
+    const write = (): Promise<unknown> => client.call('raise', { count })
+    const bothMs = await cpuMsOf(servers, async () => (await write(), await run(client, 'trivial')))
+    const writeMs = await cpuMsOf(servers, write)
+    await loaded(client)
+    note(`write-${count}`, writeMs)
+    note(`catch-up-${count}`, bothMs - writeMs - trivialMs)
+  }
+}
+
+/** Only the asked node has an engine. The CPU time is that of all nodes. */
+async function threeNodes(report: Report): Promise<void> {
+  await using cleanup = new AsyncDisposableStack()
+  const nodes = [1, 2, 3].map(() => cleanup.use(new Servers()))
+  const [first, second, third] = nodes as [Servers, Servers, Servers]
+  const env = { TROUPE_PASSPHRASE_FILE: join(first.folder, 'passphrase') }
+  writeFileSync(env.TROUPE_PASSPHRASE_FILE, 'a passphrase for the benchmark', { mode: 0o600 })
+  const cluster = (...words: string[]): string =>
+    String(execFileSync(process.execPath, [builtCli, 'cluster', ...words], { env })).trim()
+  const clients: Client[] = []
+  for (const node of nodes) {
+    const folder = join(node.folder, 'node')
+    cluster(
+      ...(node === first ? ['init', folder] : ['join', folder, cluster('token', join(first.folder, 'node'))]),
+    )
+    const place = ['--cluster', folder, '--listen', `127.0.0.1:${await freePort()}`]
+    clients.push((await serve(node, app, place, { ...env, ...withoutColumns })).client)
+  }
+  const [client] = clients as [Client]
+  const note = (metric: string, value: number): void => report({ peer: 'troupe', metric, value, unit: 'ms' })
+  await client.call('fill', { clinic: 0 })
+  for (let at = 0; at < 25; at++) await client.entity('note', `n${at}`).ask('set', 'A short note')
+  note('first-load', await onceMs(cpuOf(...nodes), () => loaded(client)))
+  note('repeated', await cpuMsOf(cpuOf(...nodes), () => run(client, 'search')))
+  note('cached-query', await cpuMsOf(cpuOf(...nodes), () => client.call('notes', {})))
+
+  await third[Symbol.asyncDispose]()
+  const survivors = cpuOf(first, second)
+  await untilQuiet(survivors)
+  note('after-failover', await onceMs(survivors, () => loaded(client)))
+}
+
+export const workloads: Workloads = { 'one-node': oneNode, 'three-nodes': threeNodes, holds }
