@@ -33,6 +33,8 @@ describe.skipIf(!canLimitDescriptors)('a small node', () => {
     using stalled = await openSockets(node.url, 30)
     for (let id = 1; id <= 12; id++) {
       askWithoutReading(stalled, id)
+      // This read waits behind the round. A slow machine would otherwise fall behind, and refuse everybody as overloaded.
+      expect(await client.call('lengths', { keys: [] })).toEqual([])
       await sleep(300)
       expect(await client.entity('counter', 'quiet').ask('add')).toBe(id)
     }
