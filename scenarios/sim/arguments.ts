@@ -86,7 +86,7 @@ export function readArguments(args: readonly string[]): Arguments {
       ...(values.margin && { checksMargin: true }),
       isTwice: values.twice,
       isFirst: values.first,
-      shrinks: !values['no-shrink'] && workload !== 'database' && workload !== 'machines',
+      shrinks: !values['no-shrink'],
       isJson: values.json,
       folder,
     }

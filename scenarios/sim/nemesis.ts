@@ -92,7 +92,7 @@ export class Nemesis {
       cluster.clock.later(() => {
         if (cluster.running.includes(node)) {
           this.#thaw(node.name)
-          this.#kill(node.name)?.()
+          this.kill(node.name)?.()
         }
       })
     })
@@ -129,9 +129,9 @@ export class Nemesis {
     const { flavour } = injected
     switch (injected.kind) {
       case 'kill':
-        return this.#kill(victim)
+        return this.kill(victim)
       case 'kill-many':
-        return healTogether(this.#victims(injected).map((name) => this.#kill(name)))
+        return healTogether(this.#victims(injected).map((name) => this.kill(name)))
       case 'stop-many':
         return healTogether(this.#victims(injected).map((name) => this.#stop(name)))
       case 'unreachable-joiner':
@@ -139,7 +139,7 @@ export class Nemesis {
       case 'move-kill':
         return this.#killInMove(injected, victim)
       case 'upgrade': {
-        const heal = this.#kill(victim)
+        const heal = this.kill(victim)
         // A node that is not running may already be starting with the older modules.
         if (heal !== undefined) this.upgraded.add(victim)
         return heal
@@ -218,7 +218,8 @@ export class Nemesis {
     return healTogether(heals)
   }
 
-  #kill(name: string): Heal | undefined {
+  /** @returns a function that restarts the node, or undefined if it does not run */
+  kill(name: string): Heal | undefined {
     const { cluster, recorder, restart } = this.#deps
     const running = cluster.running.find((one) => one.name === name)
     if (running === undefined || this.frozen.has(name)) return undefined
@@ -232,7 +233,7 @@ export class Nemesis {
   /** Restarts a node that reaches no other, or only one. */
   #unreachableJoiner(injected: InjectedFault, name: string): Heal | undefined {
     const { cluster, names } = this.#deps
-    const restart = this.#kill(name)
+    const restart = this.kill(name)
     if (restart === undefined) return undefined
     const reached = injected.other % 2 === 0 ? name : this.#otherThan(name, injected)
     const others = names.filter((one) => one !== name && one !== reached)
@@ -265,7 +266,7 @@ export class Nemesis {
     if (this.#open.size > 0 || !isConverged(cluster, names.length) || !isMirrored(cluster, name))
       return undefined
     if (rollbackMs !== undefined) return this.#rollBack(name, other === 0 ? names : [name], rollbackMs)
-    const heal = this.#kill(name)
+    const heal = this.kill(name)
     const storage = cluster.remainsOf(name)
     if (kind === 'disk-lost') cluster.reformat(name)
     else if (flavour === 'drop') storage?.loseJournal()
@@ -279,7 +280,7 @@ export class Nemesis {
     const restore = cluster.remainsOf(name)?.imageOfJournal()
     let restart: Heal | undefined
     const alarm = cluster.clock.alarm(cluster.clock.now() + afterMs, () => {
-      restart = healTogether(crashing.map((one) => this.#kill(one)))
+      restart = healTogether(crashing.map((one) => this.kill(one)))
       restore?.()
       recorder.forgetJournal(name)
     })
@@ -295,7 +296,7 @@ export class Nemesis {
     let heal: Heal | undefined
     this.#pendingKills.set(key, () => {
       this.#pendingKills.delete(key)
-      heal = this.#kill(name)
+      heal = this.kill(name)
     })
     return () => {
       this.#pendingKills.delete(key)

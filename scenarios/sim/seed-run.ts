@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { busyProfile, RandomWorkload, defaultProfile } from './workloads/random-workload.ts'
 import { generatePlan, withPowerCut, withSickNodes, withSecondFaults } from './plan.ts'
 import { numbersOf, selectFaults, shrinkRun } from './shrink.ts'
-import { runDatabaseSimulation } from './database/database-run.ts'
+import { DatabaseWorkload } from './database/database-workload.ts'
 import { containRejection } from '../../node/platform/stray-errors.ts'
 import { runLineText } from '../testing/history/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
-import { runMachinesSimulation } from './machines/machines-run.ts'
+import { firstMachines, MachinesWorkload } from './machines/machines-workload.ts'
 import { planForReads, ReadWorkload } from './reads/read-workload.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan, PlanOptions } from './plan.ts'
@@ -62,6 +62,11 @@ function planOf(
   { wishes: overrides, only, hasSickNodes, checksMargin, workload }: SeedOptions,
 ): Plan {
   if (workload === 'reads') return selectFaults(planForReads(seed, overrides), only)
+  // These two workloads draw their own faults.
+  const calm = { ...overrides, kinds: [], troubleMs: 0, threads: 0 }
+  if (workload === 'database') return generatePlan(seed, { nodesMin: 1, ...calm })
+  if (workload === 'machines')
+    return { ...generatePlan(seed, { ...calm, nodes: firstMachines }), journal: 'disk' }
   if (checksMargin === true) return selectFaults(withSecondFaults(generatePlan(seed, overrides)), only)
   const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
   return selectFaults(hasSickNodes === true ? withSickNodes(plan) : withPowerCut(plan), only)
@@ -86,8 +91,8 @@ async function run(plan: Plan, options: SeedOptions): Promise<Outcome> {
 }
 
 function runWorkload(plan: Plan, { workload }: SeedOptions): Promise<Outcome> {
-  if (workload === 'database') return runDatabaseSimulation(plan)
-  if (workload === 'machines') return runMachinesSimulation(plan)
+  if (workload === 'database') return runSimulation(plan, new DatabaseWorkload())
+  if (workload === 'machines') return runSimulation(plan, new MachinesWorkload())
   if (workload === 'reads') return runSimulation(plan, new ReadWorkload(plan))
   if (workload === 'transactions') return runSimulation(plan, new TransactionWorkload())
   // Only one seed in four has slow stops, because races need the quick handoffs of the others.

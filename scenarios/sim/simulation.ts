@@ -106,12 +106,15 @@ class Simulation implements Arena {
       shapeOf: (from, to) => plan.ways.get(`${from} ${to}`),
       speedOf: (name) => plan.speeds[plan.nodes.indexOf(name)],
       journal: plan.journal,
+      ...(story.store && { store: story.store }),
       opened: (process, runtime) => {
         const { label } = process
         this.recorder.follow(label, runtime, (path) => epochOf(process, path))
         this.recorder.followLives(label, runtime)
       },
       recorded: (node, own) => {
+        // One node's requests do not explain the contents of a shared database.
+        if (story.store !== undefined) return own
         const journal = story.recorded?.(node, own) ?? own
         return this.recorder.inFrontOf(node, this.#margin?.followDisk(node, journal) ?? journal)
       },
@@ -291,7 +294,10 @@ class Simulation implements Arena {
   async #awaitHealthy(when: string): Promise<void> {
     const { cluster } = this
     try {
-      await cluster.until(() => isHealthy(cluster, this.plan.nodes.length), convergenceTimeoutMs)
+      await cluster.until(
+        () => isHealthy(cluster, (this.#story.members ?? this.plan.nodes).length),
+        convergenceTimeoutMs,
+      )
     } catch {
       throw new Error(
         `the cluster did not converge within ${convergenceTimeoutMs} ms ${when}: ${describeCluster(cluster)}`,
@@ -304,7 +310,7 @@ class Simulation implements Arena {
     this.recorder.followHomes(node.label, node.cluster)
     this.#ownership.follow(node)
     this.#margin?.follow(node)
-    this.#nemesis.supervise(node)
+    if (this.#story.members === undefined) this.#nemesis.supervise(node)
     // The restart would hide a broken invariant.
     void node.cluster.failed.then((fault) => {
       for (let cause: unknown = fault; cause instanceof Error; cause = cause.cause)
@@ -324,11 +330,17 @@ class Simulation implements Arena {
     }
   }
 
-  async #restart(name: string): Promise<void> {
-    const { load, newer = load } = this.#story
+  async start(name: string): Promise<void> {
+    const { load, newer = load, store } = this.#story
     const modules = this.#nemesis.upgraded.has(name) ? newer : load
+    // A node on a database has a new identity at each start.
+    if (store !== undefined) this.cluster.reformat(name)
+    this.#prepare(await this.cluster.begin(name, this.#optionsOf(name, modules)))
+  }
+
+  async #restart(name: string): Promise<void> {
     try {
-      this.#prepare(await this.cluster.begin(name, this.#optionsOf(name, modules)))
+      await this.start(name)
     } catch (error) {
       this.recorder.add('run', { type: 'note', kind: 'not-started', why: `${name}: ${String(error)}` })
       await this.sleep(restartMs)

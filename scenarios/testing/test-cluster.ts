@@ -150,8 +150,6 @@ export class TestCluster implements AsyncDisposable {
   readonly #starting: Promise<unknown>[] = []
   /** Uncaught exceptions from all nodes. */
   readonly thrown: unknown[] = []
-  /** @internal */
-  onStarted: ((node: ClusterNode) => void) | undefined = undefined
 
   readonly #options: TestClusterOptions
 
@@ -425,7 +423,6 @@ export class TestCluster implements AsyncDisposable {
     }
     const started = { name, label, node, clock, cluster, threads }
     this.#running.set(name, started)
-    this.onStarted?.(started)
     return started
   }
 

@@ -1,9 +1,9 @@
 // Writes to entities and to roots that stop after each write, and checks the acknowledged writes and their copies.
 import { refAt } from '../../../runtime/messaging/ref.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
-import { book } from './machine-actors.ts'
+import { book } from '../workloads/replying-lists.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
-import type { ClusterNode, TestCluster } from '../../testing/test-cluster.ts'
+import type { ClusterNode } from '../../testing/test-cluster.ts'
+import type { Arena } from '../workloads/story.ts'
 
 const entities = Array.from({ length: 24 }, (_, index) => `list/k${index}`)
 const books = Array.from({ length: 8 }, (_, index) => `book-${index}`)
@@ -12,60 +12,57 @@ const dormant = new Set([...entities.slice(12), ...books.slice(4)])
 const servedWithinMs = 30_000
 
 export class MachineClients {
-  readonly #cluster: TestCluster
+  readonly #arena: Arena
   readonly #random: Random
-  readonly #flaw: (what: string) => void
   readonly #acknowledged = new Map([...entities, ...books].map((path) => [path, [] as number[]]))
   #lastItem = 0
   isOver = false
 
-  constructor(cluster: TestCluster, random: Random, flaw: (what: string) => void) {
-    this.#cluster = cluster
-    this.#random = random
-    this.#flaw = flaw
+  constructor(arena: Arena) {
+    this.#arena = arena
+    this.#random = arena.random.fork('clients')
   }
 
   async keepWriting(): Promise<void> {
     const busy = [...this.#acknowledged.keys()].filter((path) => !dormant.has(path))
     while (!this.isOver) {
-      const { running, clock } = this.#cluster
+      const { running } = this.#arena.cluster
       const by = running[this.#random.integer(Math.max(1, running.length))]
       // Not awaited, because a request never ends if its node is killed.
       if (by !== undefined)
         this.#write(by, busy[this.#random.integer(busy.length)] ?? '').catch(() => undefined)
-      await pause(clock, 20 + this.#random.integer(300))
+      await this.#arena.sleep(20 + this.#random.integer(300))
     }
   }
 
   /** Every actor must accept a write, and reply with all acknowledged ones. */
   async checkServed(when: string, { withDormant }: { readonly withDormant: boolean }): Promise<void> {
-    const { clock } = this.#cluster
+    const { clock } = this.#arena.cluster
     const untilMs = clock.now() + servedWithinMs
     const paths = [...this.#acknowledged.keys()].filter((path) => withDormant || !dormant.has(path))
     const attempts = paths.map(async (path) => {
       for (;;) {
-        const { running } = this.#cluster
+        const { running } = this.#arena.cluster
         const by = running[this.#random.integer(running.length)] as ClusterNode
         const failure = await this.#write(by, path).then(() => undefined, String)
         if (failure === undefined) return
-        if (clock.now() >= untilMs) return this.#flaw(`C-LIVE: "${path}" is unavailable ${when}: ${failure}`)
-        await pause(clock, 200)
+        if (clock.now() >= untilMs)
+          return this.#arena.flaw(`C-LIVE: "${path}" is unavailable ${when}: ${failure}`)
+        await this.#arena.sleep(200)
       }
     })
-    await this.#cluster.through(Promise.all(attempts), 3 * servedWithinMs)
+    await Promise.all(attempts)
   }
 
   /** Reads the journals themselves, and relies on no state of the replication. */
   async checkCopies(when: string, wanted: number): Promise<void> {
     for (const path of dormant) {
-      const heads = this.#cluster.running.map(
+      const heads = this.#arena.cluster.running.map(
         async ({ node }) => await node.runtime.host.durability?.journal.head(path),
       )
-      const copies = (await this.#cluster.through(Promise.all(heads))).filter(
-        (head) => head?.isEnded === false,
-      ).length
+      const copies = (await Promise.all(heads)).filter((head) => head?.isEnded === false).length
       if (copies < wanted)
-        this.#flaw(`C-COPIES: the records of "${path}" are on ${copies} running nodes ${when}`)
+        this.#arena.flaw(`C-COPIES: the records of "${path}" are on ${copies} running nodes ${when}`)
     }
   }
 
@@ -78,7 +75,8 @@ export class MachineClients {
     const items = (await ref.ask('add', item, { timeoutMs: 3_000 })) as number[]
     acknowledged.push(item)
     const lost = before.filter((one) => !items.includes(one))
-    if (lost.length > 0) this.#flaw(`C-DURABLE: "${path}" has lost the acknowledged items ${lost.join(', ')}`)
+    if (lost.length > 0)
+      this.#arena.flaw(`C-DURABLE: "${path}" has lost the acknowledged items ${lost.join(', ')}`)
     if (isRoot) ref.tell('close', undefined)
   }
 }

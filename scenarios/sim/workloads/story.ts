@@ -1,6 +1,11 @@
 // A story is a simulation workload together with its final checks.
 import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
-import type { ClusterNode, ClusterNodeOptions, TestCluster } from '../../testing/test-cluster.ts'
+import type {
+  ClusterNode,
+  ClusterNodeOptions,
+  TestCluster,
+  TestClusterOptions,
+} from '../../testing/test-cluster.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { Substitutes } from '../determinism-guard.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
@@ -26,7 +31,10 @@ export interface Arena {
   readonly faults: {
     readonly underWay: readonly InjectedFault[]
     begin(faults: readonly InjectedFault[]): void
+    kill(name: string): (() => void) | undefined
   }
+  /** Starts a node, for a story that has `members`. @internal */
+  start(name: string): Promise<void>
   sleep(ms: number): Promise<void>
   /** A ref obtained from a random active node. @throws {Fault} `node-lost` if no node is running */
   ref(path: string): LocalRef
@@ -45,6 +53,10 @@ export interface Story {
   readonly patienceMs?: number
   /** How long `play` and `check` may each go on after the faults. @internal */
   readonly overtimeMs?: number
+  /** The nodes that now belong to the cluster, if the story changes them. It then restarts them itself. @internal */
+  readonly members?: readonly string[]
+  /** The database that the nodes share, instead of having journals. @internal */
+  readonly store?: TestClusterOptions['store']
   /** @internal */
   nodeOptions?(isUpgraded: boolean): ClusterNodeOptions
   /** Called before any node starts. Without it, nondeterministic calls are refused. @internal */

@@ -1,4 +1,4 @@
-// The actors of the simulation of machines: lists that reply with their whole contents, as entities and as roots.
+// Lists that reply with their whole contents, as entities and as roots.
 import { defineActor } from 'troupe'
 import type { Definition, Self } from 'troupe'
 
