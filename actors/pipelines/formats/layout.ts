@@ -14,6 +14,7 @@ import {
   totalLabel,
 } from '../../shared/text/layout.ts'
 import { footerAnswers } from '../data/question.ts'
+import { checkNoError } from './error-footer.ts'
 import { SeriesFooter } from './series-footer.ts'
 import type { TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -213,6 +214,11 @@ export async function* bodyRows<T extends { cells: TextRow }>(
   }
   if (nulls.length > 0)
     workspace.warn(`The table has one column; ${nulls.length} empty rows at its end are skipped`)
+  const lastRows = held.map(({ row }) => row)
+  checkNoError(
+    lastRows.map(({ cells }) => cells),
+    layout.names.length,
+  )
   if (total !== undefined && options.series === true && options.footerRows)
     throw new Fault(
       'value-ambiguous',
@@ -227,12 +233,7 @@ export async function* bodyRows<T extends { cells: TextRow }>(
       details: { answers: footerAnswers(count - total.count + noteCount) },
     })
   }
-  if (footer !== undefined)
-    yield* footer.recordsIn(
-      workspace,
-      held.map(({ row }) => row),
-      layout.names.length,
-    )
+  if (footer !== undefined) yield* footer.recordsIn(workspace, lastRows, layout.names.length)
   if (noteCount === 0) return
   const note = held[0]?.row.cells[0]?.slice(0, 60)
   if (!isFooter) {

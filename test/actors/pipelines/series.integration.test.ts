@@ -25,6 +25,36 @@ test.for([
     footer,
   ],
   ['an export that ends in an error', { '1.csv': sales('a,1', '{"error":"quota"}') }, /no footer/, footer],
+  ...[
+    'Error: quota exceeded',
+    'An unexpected error occurred',
+    'java.sql.SQLException: connection closed',
+    'ORA-01555: snapshot too old',
+    '504 Gateway Timeout',
+    'Query timed out after 30 s',
+    'Ошибка: нет доступа',
+  ].flatMap((error) =>
+    [true, false].map((series) => [
+      `${error}, series: ${series}`,
+      { '1.csv': sales('a,1', error) },
+      /is an error and no footer/,
+      { ...footer, series },
+    ]),
+  ),
+  [
+    'an error below a note',
+    { '1.csv': sales('a,1', 'Source: shop', 'Error 500') },
+    /is an error/,
+    { footerRows: 2 },
+  ],
+  ...[
+    'Confidential',
+    'Margin of error: 3 %',
+    'Errors and omissions excepted',
+    'Error: 0',
+    'Failed payments excluded',
+  ].map((note) => [`the note "${note}"`, { '1.csv': sales('a,1', note) }, /^n\n1\n$/, footer]),
+  ['a record of an error', { '1.csv': sales('a,1', 'Error,2') }, /^n\n3\n$/, footer],
   ['a customer called Total', { '1.csv': sales('a,5', 'b,6', 'Total Energies,100') }, /has no sum/, footer],
   [
     'a total without a label',
