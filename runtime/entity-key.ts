@@ -31,7 +31,7 @@ export function decodeKey(segment: string): string | undefined {
   if (plainName.test(segment)) return segment
   try {
     const key = segment.startsWith(compactPrefix)
-      ? decoder.decode(fromBase64(segment.slice(compactPrefix.length), 'base64url'))
+      ? decoder.decode(fromBase64(segment.slice(compactPrefix.length)))
       : decodeURIComponent(segment)
     return encodeKey(key) === segment ? key : undefined
   } catch {

@@ -1,6 +1,5 @@
 // Converts a reply to readable JSON for clients without the exact codec. The result is whole, or the conversion fails.
 import { types } from 'node:util'
-import { toHex } from '../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { describeUnsupported } from '../../runtime/messaging/payload-kind.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
@@ -64,5 +63,5 @@ function withFields(record: Record<string, Plain>, value: object, depth: number)
 }
 
 function bytes(view: Uint8Array): Plain {
-  return { $bytes: view.byteLength, hex: toHex(view) }
+  return { $bytes: view.byteLength, hex: Buffer.from(view).toString('hex') }
 }

@@ -1,4 +1,5 @@
 // The caller's side of cancellable asks and streams.
+import { toHex } from '../bytes/text-encodings.ts'
 import { Fault } from '../fault.ts'
 import { callName, cancelledFault, cancelName, isWindow, pullName, streamWindowMax } from './call-message.ts'
 import type { Operation } from '../diagnostics/operations.ts'
@@ -27,9 +28,7 @@ export function randomId(random: Random): string {
 /** An id that is too long to be found from the ids that are derived from it. A seeded source has no secrets. */
 export function secretId(random: Random): string {
   const bytes = random.secretBytes?.(16)
-  return bytes === undefined
-    ? randomId(random)
-    : Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  return bytes === undefined ? randomId(random) : toHex(bytes)
 }
 
 /** Asks, and cancels the handler if the signal aborts. @throws {Fault} `ask-cancelled` and those of `ask` */

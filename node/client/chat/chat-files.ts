@@ -1,4 +1,5 @@
 // Transfers the files of a chat that are too large for a message or for the agent's view.
+import { fromBase64 } from '../../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { Turn } from './chat-parts.ts'
 
@@ -60,9 +61,7 @@ export async function withAttachments(
 const isReference = (url: string): boolean => /^data:[^;]*;upload,/.test(url)
 
 function decodeText(base64: string): string {
-  const binary = atob(base64)
-  const bytes = new Uint8Array(binary.length).map((_, index) => binary.codePointAt(index) ?? 0)
-  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
+  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(fromBase64(base64))
 }
 
 /** Returns a function that fills in a turn's generated files and large tool results. It downloads each of them once. */
