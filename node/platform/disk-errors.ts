@@ -1,6 +1,11 @@
 // Maps system error codes to disk faults.
 import { constants } from 'node:os'
-import { descriptorShortage, diskFault, lacksDescriptors } from '../../runtime/contracts/disk-fault.ts'
+import {
+  descriptorShortage,
+  diskFault,
+  diskReasons,
+  lacksDescriptors,
+} from '../../runtime/contracts/disk-fault.ts'
 import type { DiskErrorKind } from '../../runtime/contracts/disk.ts'
 import type { Fault, FaultOutcome } from '../../runtime/fault.ts'
 
@@ -33,12 +38,20 @@ export function systemDiskFault(
   const code = codeOf(error) ?? 'unknown'
   const trouble = errorKinds.get(code) ?? 'other'
   return diskFault(attempted, path, trouble, {
-    ...(trouble === 'other' ? { reason: `system error ${code}` } : {}),
+    reason: systemReasonOf(error),
     ...(lacksDescriptors(code) && descriptorShortage),
     details: { code },
     cause: error,
     outcome,
   })
+}
+
+/** Why a system call failed, without its verb and path. */
+export function systemReasonOf(error: unknown): string {
+  const code = codeOf(error) ?? 'unknown'
+  if (lacksDescriptors(code)) return descriptorShortage.reason
+  const kind = errorKinds.get(code)
+  return kind === undefined ? `system error ${code}` : diskReasons[kind]
 }
 
 /** The code of a system error: `ENOENT`. */

@@ -1,6 +1,7 @@
 // Builds and classifies disk faults.
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
+import { describeThrown } from '../faults/thrown.ts'
 import type { DiskErrorKind } from './disk.ts'
 import type { FaultOutcome } from '../fault.ts'
 
@@ -15,7 +16,7 @@ export interface DiskFaultOptions {
   readonly outcome?: FaultOutcome
 }
 
-const reasons: Readonly<Record<DiskErrorKind, string>> = {
+export const diskReasons: Readonly<Record<DiskErrorKind, string>> = {
   missing: 'it does not exist',
   exists: 'it already exists',
   forbidden: 'permission denied',
@@ -53,7 +54,7 @@ export function diskFault(
   trouble: DiskErrorKind,
   options: DiskFaultOptions = {},
 ): Fault {
-  const { reason = reasons[trouble], hint = hints[trouble], details, outcome } = options
+  const { reason = diskReasons[trouble], hint = hints[trouble], details, outcome } = options
   return new Fault('disk-failed', `Cannot ${attempted} "${escapeText(path, 300)}": ${reason}`, {
     hint,
     details: { ...details, trouble, path },
@@ -67,6 +68,12 @@ export function diskErrorKindOf(error: unknown): DiskErrorKind | undefined {
   if (!Fault.is(error) || error.code !== 'disk-failed') return undefined
   const trouble = error.details?.['trouble']
   return isDiskErrorKind(trouble) ? trouble : undefined
+}
+
+/** Why an operation failed, without its verb and path. */
+export function diskReasonOf(error: unknown): string {
+  const kind = diskErrorKindOf(error) ?? 'other'
+  return kind === 'other' ? describeThrown(error).message : diskReasons[kind]
 }
 
 /** @param pid the lock holder; undefined if several processes are racing for the lock */
@@ -84,5 +91,5 @@ export function folderLocked(folder: string, pid: number | undefined): Fault {
 }
 
 function isDiskErrorKind(value: unknown): value is DiskErrorKind {
-  return typeof value === 'string' && Object.hasOwn(reasons, value)
+  return typeof value === 'string' && Object.hasOwn(diskReasons, value)
 }

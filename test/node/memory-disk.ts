@@ -15,7 +15,7 @@ export class MemoryDisk implements Disk {
   async read(path: string, bytesMax: number): Promise<string> {
     const text = this.files.get(path)
     if (text === undefined) {
-      const reason = (await this.list(path)).length > 0 ? 'it is not a regular file' : 'it is not there'
+      const reason = (await this.list(path)).length > 0 ? 'it is not a regular file' : 'it does not exist'
       throw new Fault('file-unreadable', `Cannot read "${path}": ${reason}`, {
         hint: 'Check its path and permissions.',
       })

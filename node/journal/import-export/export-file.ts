@@ -3,7 +3,7 @@ import { encodingOf } from '../../platform/text-encoding.ts'
 import { crc32 } from 'node:zlib'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { describeThrown } from '../../../runtime/faults/thrown.ts'
+import { diskReasonOf } from '../../../runtime/contracts/disk-fault.ts'
 import { exportLineMax, malformed } from './export-line.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 
@@ -194,7 +194,7 @@ async function written<T>(path: string, write: () => Promise<T>): Promise<T> {
   try {
     return await write()
   } catch (error) {
-    throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${reasonOf(error)}`, {
+    throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${diskReasonOf(error)}`, {
       hint: 'Choose a new file in a writable folder with enough free space.',
       cause: error,
     })
@@ -205,30 +205,9 @@ async function readable<T>(path: string, read: () => Promise<T>): Promise<T> {
   try {
     return await read()
   } catch (error) {
-    throw new Fault('file-unreadable', `Cannot read "${escapeText(path, 300)}": ${reasonOf(error)}`, {
+    throw new Fault('file-unreadable', `Cannot read "${escapeText(path, 300)}": ${diskReasonOf(error)}`, {
       hint: 'Check the path and its permissions.',
       cause: error,
     })
-  }
-}
-
-/** Describes a disk error consistently with other file faults. */
-function reasonOf(error: unknown): string {
-  const trouble = Fault.is(error) ? error.details?.['trouble'] : undefined
-  switch (trouble) {
-    case 'missing':
-      return 'it is not there'
-    case 'exists':
-      return 'it is there already'
-    case 'forbidden':
-      return 'this user may not'
-    case 'full':
-      return 'the disk is full'
-    case 'read-only':
-      return 'the disk is read-only'
-    case 'not-a-file':
-      return 'it is no file'
-    default:
-      return describeThrown(error).message
   }
 }

@@ -1,7 +1,7 @@
 // The JSON Lines export format: a header, one line per record or wake time, and a trailer.
 import { Fault } from '../../../runtime/fault.ts'
 import { isJournalId } from '../../../runtime/durable/keys/key-archive.ts'
-import { locateJsonError } from './json-error.ts'
+import { escapeText } from '../../../runtime/faults/escape.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
@@ -105,7 +105,7 @@ function formatTime(ms: number): string | number {
 /**
  * Reads one line.
  * @param number from 1
- * @throws {Fault} `export-malformed` with line and column
+ * @throws {Fault} `export-malformed` with the line
  */
 export function parseLine(text: string, number: number): ExportLine {
   const fields = new Fields(text, number)
@@ -179,9 +179,9 @@ class Fields {
   #parsed(): unknown {
     try {
       return JSON.parse(this.#text)
-    } catch {
-      const { column, what } = locateJsonError(this.#text)
-      throw malformed(this.#number, column, what)
+    } catch (error) {
+      // The parser's message has the position, or quotes the text around it.
+      throw malformed(this.#number, undefined, escapeText((error as Error).message, 200))
     }
   }
 
@@ -251,8 +251,9 @@ export function columnOf(text: string, name: string): number {
 }
 
 /** The fault of one line. */
-export function malformed(line: number, column: number, what: string): Fault {
-  return new Fault('export-malformed', `Cannot read line ${line} of the export, column ${column}: ${what}`, {
+export function malformed(line: number, column: number | undefined, what: string): Fault {
+  const place = column === undefined ? '' : `, column ${column}`
+  return new Fault('export-malformed', `Cannot read line ${line} of the export${place}: ${what}`, {
     hint: 'Give an unchanged file of "troupe journal export". A file of "troupe export" is read by "troupe import".',
     details: { line, column },
   })

@@ -6,6 +6,7 @@ import { dirname } from 'node:path'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { inheritOwner } from '../folder-owner.ts'
+import { systemReasonOf } from '../disk-errors.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 
 /** Only the owner may read and write. */
@@ -26,7 +27,7 @@ export class SystemDisk implements Disk {
       if (text !== undefined) return text
       throw unreadable(path, 'its encoding is not UTF-8 or UTF-16', 'Save it as UTF-8.')
     } catch (error) {
-      throw Fault.is(error) ? error : unreadable(path, reasonOf(error))
+      throw Fault.is(error) ? error : unreadable(path, systemReasonOf(error))
     }
   }
 
@@ -62,7 +63,7 @@ async function written(path: string, write: () => Promise<void>): Promise<void> 
   try {
     await write()
   } catch (error) {
-    throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${reasonOf(error)}`, {
+    throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${systemReasonOf(error)}`, {
       hint: 'Check the folder and its permissions.',
       cause: error,
     })
@@ -73,21 +74,4 @@ function unreadable(path: string, reason: string, hint = 'Check its path and per
   return new Fault('file-unreadable', `Cannot read "${escapeText(path, 300)}": ${reason}`, {
     hint,
   })
-}
-
-function reasonOf(error: unknown): string {
-  const { code } = Object(error) as { readonly code?: unknown }
-  switch (code) {
-    case 'ENOENT':
-      return 'it is not there'
-    case 'EACCES':
-    case 'EPERM':
-      return 'permission denied'
-    case 'EISDIR':
-      return 'it is a folder'
-    case 'ENOSPC':
-      return 'the disk is full'
-    default:
-      return typeof code === 'string' ? code : 'it failed'
-  }
 }

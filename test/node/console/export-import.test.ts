@@ -191,7 +191,7 @@ test('export never overwrites a file and removes partial output', async () => {
   await harness.run('journal export out')
   expect(await harness.fail('journal export out')).toMatchObject({
     code: 1,
-    fault: { code: 'file-unwritable', message: 'Cannot write "out": it is there already' },
+    fault: { code: 'file-unwritable', message: 'Cannot write "out": it already exists' },
   })
   const { journal } = harness.node.runtime.host.durability!
   const failing = new Fault('journal-failed', 'Cannot read: it failed', { hint: 'Wait.' })
@@ -355,12 +355,18 @@ test('a bad line is named with its number and column', async () => {
     'export-malformed',
     `Cannot read line 3 of the export, column ${column}: ${what}`,
   ]
-  expect(await wrong(good.replace('"seq":1', '"seq":x'))).toEqual(at(24, 'unexpected "x"'))
+  expect(await wrong(good.replace('"seq":1', '"seq":x'))).toEqual([
+    'export-malformed',
+    expect.stringMatching(/^Cannot read line 3 of the export: .*'x'.*seq.*:x/),
+  ])
   expect(await wrong(good.replace('"seq":1', '"seq":-1'))).toEqual(at(18, '"seq" is invalid'))
   expect(await wrong(good.replace('"seq":1,', ''))).toEqual(at(1, '"seq" is missing'))
   expect(await wrong(good.replace('bank/ada', '../ada'))).toEqual(at(2, '"id" is invalid'))
   expect(await wrong(good.replace('"kind":"commit"', '"kind":"x"'))).toEqual(at(36, '"kind" is invalid'))
-  expect(await wrong(good.slice(0, 40))).toEqual(at(41, 'the line ends too early'))
+  expect(await wrong(good.slice(0, 40))).toEqual([
+    'export-malformed',
+    expect.stringMatching(/^Cannot read line 3 of the export: .*column 41/),
+  ])
   expect(await wrong('[]')).toEqual(at(1, 'expected a JSON object'))
   expect(await wrong('{}')).toEqual(at(1, '"troupe" is missing'))
   expect(await wrong(lines[0] ?? '')).toEqual([
@@ -386,7 +392,7 @@ test('a file of a newer format is refused as such', async () => {
 test('a file that is not there, or not UTF-8, is refused', async () => {
   await using harness = await openEmpty(Uint8Array.of(0xff, 10))
   expect(await harness.fail('journal import nowhere')).toMatchObject({
-    fault: { code: 'file-unreadable', message: 'Cannot read "nowhere": it is not there' },
+    fault: { code: 'file-unreadable', message: 'Cannot read "nowhere": it does not exist' },
   })
   expect(await harness.fail('journal import in')).toMatchObject({ fault: { code: 'export-malformed' } })
 })
