@@ -1,5 +1,6 @@
 // Performs an agent's HTTP request. Redirects are not followed, since they could lead to a host that is not granted.
 import { messageOf } from '../../shared/values.ts'
+import { readBounded } from '../../shared/read-bounded.ts'
 import type { AgentRequest } from './agent-call.ts'
 
 /** The largest HTTP response that a graph agent receives. */
@@ -17,15 +18,9 @@ export async function fetchForAgent(
     const post =
       body === undefined ? {} : { method: 'POST', body, headers: { 'content-type': 'application/json' } }
     const response = await fetch(url, { ...post, redirect: 'manual', signal })
-    const chunks: Uint8Array[] = []
-    let bytes = 0
-    for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-      bytes += chunk.length
-      if (bytes > graphAgentResponseBytesMax)
-        throw new Error(`The response exceeds ${graphAgentResponseBytesMax} bytes`)
-      chunks.push(chunk)
-    }
-    return { url, status: response.status, body: Buffer.concat(chunks).toString() }
+    const tooLarge = (): Error => new Error(`The response exceeds ${graphAgentResponseBytesMax} bytes`)
+    const bytes = await readBounded(response.body, graphAgentResponseBytesMax, tooLarge)
+    return { url, status: response.status, body: bytes.toString() }
   } catch (error) {
     return { url, status: 0, body: messageOf(error) }
   }

@@ -4,6 +4,7 @@ import { AnomalyDetector } from '../analyze/detector.ts'
 import { errorText } from '../../shared/values.ts'
 import { writeCsv } from '../../shared/text/write-csv.ts'
 import { readSeries, seriesInvalid } from './series-file.ts'
+import { readBounded } from '../../shared/read-bounded.ts'
 import type { CliContext } from 'troupe'
 import type { Point, SeriesOptions } from './series-file.ts'
 
@@ -33,7 +34,14 @@ export async function scoreFile(
   options: SeriesOptions,
   { stdin, stdout, stderr, isJson }: CliContext,
 ): Promise<ScoredRow[] | undefined> {
-  const bytes = await readBytes(file === '-' ? stdin : createReadStream(file))
+  const source = file === '-' ? stdin : createReadStream(file)
+  const bytes = await readBounded(
+    source,
+    seriesFileBytesMax,
+    () => new Error('it is larger than 64 MiB'),
+  ).catch((error: unknown) => {
+    throw seriesInvalid(errorText(error))
+  })
   const points = readSeries(bytes, options, (note) => void stderr.write(`${note}\n`))
   const gaps = points.filter((point) => !isComplete(point))
   if (gaps.length > 0)
@@ -46,21 +54,6 @@ export async function scoreFile(
   const text = writeCsv([['timestamp', 'value', 'anomaly_score'], ...cells])
   await new Promise((resolve) => stdout.write(text, resolve))
   return undefined
-}
-
-async function readBytes(source: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = []
-  let size = 0
-  try {
-    for await (const chunk of source) {
-      size += chunk.length
-      if (size > seriesFileBytesMax) throw new Error('it is larger than 64 MiB')
-      chunks.push(chunk)
-    }
-  } catch (error) {
-    throw seriesInvalid(errorText(error))
-  }
-  return Buffer.concat(chunks)
 }
 
 function isComplete({ atMs, value }: Point): boolean {

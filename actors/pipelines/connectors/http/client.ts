@@ -6,6 +6,7 @@ import { documentBytesMax } from '../../formats/format.ts'
 import { quotaDelayMs, retryAfterMs } from './rate-limit.ts'
 import { followRedirect, hasPublicHost, redirectStatuses } from './redirect.ts'
 import { decodeText } from '../../../shared/text/encoding.ts'
+import { readBounded } from '../../../shared/read-bounded.ts'
 
 export interface ClientOptions {
   readonly url: string
@@ -165,22 +166,13 @@ export class ApiClient {
 
   async #fetch(url: URL, init: RequestInit, hasRecords = false): Promise<Reply> {
     const { status, headers, body } = await this.#respond(url, init)
-    const chunks = []
-    let size = 0
-    for await (const chunk of body ?? []) {
-      size += chunk.length
-      if (size > documentBytesMax) {
-        const [subject, hint] =
-          this.#options.isFile === true
-            ? ['The file', 'Upload it instead.']
-            : ['A page', 'Request smaller pages.']
-        throw new Fault('file-too-large', `${subject} has more than ${documentBytesMax} bytes`, {
-          hint,
-        })
-      }
-      chunks.push(chunk)
-    }
-    const bytes = Buffer.concat(chunks)
+    const [subject, hint] =
+      this.#options.isFile === true
+        ? ['The file', 'Upload it instead.']
+        : ['A page', 'Request smaller pages.']
+    const tooLarge = (): Fault =>
+      new Fault('file-too-large', `${subject} has more than ${documentBytesMax} bytes`, { hint })
+    const bytes = await readBounded(body, documentBytesMax, tooLarge)
     if (this.#options.isFile === true && status < 300) return { url, status, headers, text: '', bytes }
     // JSON has no charset (RFC 8259), and servers often name a wrong one. The text of other replies is only quoted.
     const text = hasRecords && status < 300 ? decodeText(bytes, this.#options.encoding) : bytes.toString()
