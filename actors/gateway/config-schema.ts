@@ -1,7 +1,7 @@
 // The schema of the gateway's configuration. It loads effect, so only the main thread imports it.
 import * as Schema from 'effect/Schema'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { GatewayConfig } from './config.ts'
+import type { GatewayConfig, Price } from './config.ts'
 
 const optional = Schema.optionalKey
 const text = Schema.NonEmptyString
@@ -75,6 +75,6 @@ const config = Schema.Struct({
   breaker: optional(Schema.Struct({ failures: count(1, 1_000), openMs: count(1, 600_000) })),
 })
 
-export const schema: StandardSchemaV1<unknown, GatewayConfig> = Schema.toStandardSchemaV1(config, {
-  parseOptions: { onExcessProperty: 'error' },
-})
+const options = { parseOptions: { onExcessProperty: 'error' } } as const
+export const schema: StandardSchemaV1<unknown, GatewayConfig> = Schema.toStandardSchemaV1(config, options)
+export const priceSchema: StandardSchemaV1<unknown, Price> = Schema.toStandardSchemaV1(price, options)

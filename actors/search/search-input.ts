@@ -1,5 +1,7 @@
 // Documents, queries and results of a search index, and their validation.
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { parse, string, whole } from '../shared/schemas.ts'
 
 /** The longest searchable document, in characters. */
 const searchDocumentLengthMax = 16_000_000
@@ -52,14 +54,27 @@ export interface SearchHit<Data = unknown> {
   readonly data: Data
 }
 
-export function checkDocument({ id, text, title = '', scope = '' }: SearchDocument): void {
-  for (const [field, value] of Object.entries({ id, text, title, scope })) {
-    if (typeof value === 'string' && value.length <= searchDocumentLengthMax) continue
-    const problem = typeof value === 'string' ? `has ${value.length} characters` : 'is not a string'
-    throw new Fault('document-invalid', `Cannot index "${id}": its ${field} ${problem}`, {
+const field = string(searchDocumentLengthMax)
+const documentSchema = v.object({
+  id: field,
+  text: field,
+  title: v.optional(field),
+  scope: v.optional(field),
+})
+const count = whole(0, searchResultsMax)
+const querySchema = v.object({
+  query: string(searchQueryLengthMax),
+  limit: count,
+  offset: count,
+  'offset + limit': count,
+})
+
+export function checkDocument(document: SearchDocument): void {
+  parse(documentSchema, document, ([name], problem) => {
+    throw new Fault('document-invalid', `Cannot index "${document.id}": its ${name} ${problem}`, {
       hint: `Pass a string of up to ${searchDocumentLengthMax} characters.`,
     })
-  }
+  })
 }
 
 /** Validates a search and returns the range of results that it asks for. Throws `query-invalid`. */
@@ -67,18 +82,10 @@ export function checkQuery(
   query: string,
   { limit = 10, offset = 0 }: SearchOptions,
 ): { start: number; end: number } {
-  if (typeof query !== 'string' || query.length > searchQueryLengthMax) {
-    throw new Fault('query-invalid', `A query must be a string of up to ${searchQueryLengthMax} characters`, {
-      hint: 'Shorten the query.',
+  parse(querySchema, { query, limit, offset, 'offset + limit': offset + limit }, ([name], problem) => {
+    throw new Fault('query-invalid', `Cannot search: ${name} ${problem}`, {
+      hint: 'Shorten the query, or ask for fewer results.',
     })
-  }
-  if (
-    ![limit, offset].every((value) => Number.isInteger(value) && value >= 0) ||
-    limit + offset > searchResultsMax
-  ) {
-    throw new Fault('query-invalid', `Cannot return ${limit} results from offset ${offset}`, {
-      hint: `Use whole numbers that add up to at most ${searchResultsMax}.`,
-    })
-  }
+  })
   return { start: offset, end: offset + limit }
 }

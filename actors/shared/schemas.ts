@@ -16,9 +16,10 @@ export function parse<T>(schema: Schema<T>, value: unknown, reject: Reject, abor
   return reject(keys, input === undefined ? 'is missing' : message)
 }
 
-/** Such as `checks[0].name`. */
+/** Such as `checks[0].name`. The label may be empty. */
 export function pathText(label: string, path: readonly (string | number)[]): string {
-  return label + path.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('')
+  const steps = path.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
+  return (label + steps.join('')).replace(/^\./, '')
 }
 
 /** The objects of valibot alone would accept a list too. */
@@ -63,6 +64,11 @@ export function list<T>(item: Schema<T>, max: number): Schema<T[]> {
 export function whole(min: number, max: number = Number.MAX_SAFE_INTEGER): Schema<number> {
   const message = `must be a whole number from ${min} to ${max}`
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
+}
+
+export function string(max: number): Schema<string> {
+  const message = `must be text of at most ${max} characters`
+  return v.pipe(v.string(message), v.maxLength(max, message))
 }
 
 export function unicode(max: number): Schema<string> {

@@ -27,17 +27,18 @@ export function knownPrompt({ tasks, archivedPrompts }: AgentState, id: string):
   return entry ? fingerprint(entry.task.prompt) : archivedPrompts?.get(fingerprint(id))
 }
 
-export interface Archived {
+/** An agent, for reading these events of its history. */
+export interface HistoryReader<Events> {
   readonly state: AgentState
   history(options: {
-    events: ['archived']
-    limit: number
+    events: Events
+    limit?: number
     before: string | undefined
   }): Promise<{ events: readonly { payload: unknown }[]; next: string | null }>
 }
 
 /** Finds a turn in the state or in the archive. A replaced turn is in neither. */
-export async function findTurn(self: Archived, id: string): Promise<Entry | undefined> {
+export async function findTurn(self: HistoryReader<['archived']>, id: string): Promise<Entry | undefined> {
   const { tasks, archivedPrompts } = self.state
   if (!archivedPrompts?.has(fingerprint(id))) return tasks.get(id)
   let before: string | undefined
@@ -52,7 +53,7 @@ export async function findTurn(self: Archived, id: string): Promise<Entry | unde
 
 /** A position is the number of earlier turns, a colon, and where to continue in the event history. */
 export async function pageOf(
-  self: Archived,
+  self: HistoryReader<['archived']>,
   spec: AgentSpec,
   position: string | undefined,
 ): Promise<AgentView> {

@@ -1,7 +1,10 @@
 // Validates what callers send to an agent.
 import { isUtf8 } from 'node:buffer'
 import { Fault } from 'troupe'
+import * as v from 'valibot'
+import { flag, list, parse, pathText, string } from '../../shared/schemas.ts'
 import { agentFilesLengthMax, filesLength, isMedia } from './tool-output.ts'
+import type { Schema } from '../../shared/schemas.ts'
 import type { AgentDecision, AgentFile, AgentMessage, AgentSpec } from './types.ts'
 
 /** Characters in an agent's prompt, or in a message to it. */
@@ -11,15 +14,35 @@ const agentLabelLengthMax = 1_000
 /** Characters of JSON in the body of a message to an agent, and in its metadata and data parts. */
 const agentBodyLengthMax = 20_000
 
+const prompt = string(agentPromptLengthMax)
+const label = string(agentLabelLengthMax)
+const fileSchema = v.object(
+  { filename: v.optional(label), url: v.string('must be a data URL') },
+  'must be an object',
+)
+const messageSchema = v.object({ id: label, text: prompt, files: v.optional(list(fileSchema, 20), []) })
+const replacesSchema = v.object({ replaces: v.optional(label) })
+const textPart = v.object({ type: v.literal('text'), length: v.pipe(v.number(), v.integer(), v.minValue(0)) })
+const partSchema = v.intersect([
+  v.union([textPart, v.object({ type: v.pipe(v.string(), v.regex(/^(file$|data-)/)) })]),
+  // A comma would end the header of the file's URL, and so change its content.
+  v.object({ mediaType: v.optional(v.string()), urlType: v.optional(v.pipe(v.string(), v.excludes(','))) }),
+])
+const displaySchema = v.object({ parts: v.array(partSchema) })
+const decisionSchema = v.object({ id: prompt, reason: v.optional(label, ''), isApproved: flag })
+
 export function invalid(problem: string, hint = 'See docs/apps/agents/agents.md.'): Fault {
   return new Fault('agent-invalid', `Cannot use the agent: ${problem}`, { hint })
 }
 
+function read<T>(schema: Schema<T>, given: unknown): T {
+  return parse(schema, Object(given), (path, problem) => {
+    throw invalid(`${pathText('', path)} ${problem}`)
+  })
+}
+
 export function checkTexts(fields: Record<string, unknown>, lengthMax: number = agentPromptLengthMax): void {
-  for (const [name, value] of Object.entries(fields)) {
-    if (typeof value !== 'string' || value.length > lengthMax)
-      throw invalid(`${name} must be text of at most ${lengthMax} characters`)
-  }
+  read(v.record(v.string(), string(lengthMax)), fields)
 }
 
 /** Copies only the known fields, because the message can come from a browser. */
@@ -27,18 +50,15 @@ export function readMessage(
   given: unknown,
   replacedFiles: readonly AgentFile[] = [],
 ): Required<Pick<AgentMessage, 'id' | 'text' | 'files'>> {
-  const { id, text, files: list = [] } = Object(given) as AgentMessage
-  checkTexts({ id }, agentLabelLengthMax)
-  checkTexts({ text })
-  if (!Array.isArray(list) || list.length > 20) throw invalid('files must be a list of at most 20')
+  const { id, text, files: sent } = read(messageSchema, given)
   // After a reload, a page without `typedParts` has only the names of the files that it sends again.
   const unused = [...replacedFiles]
-  const files = list.map((file: AgentFile | undefined) => {
-    const index = file?.url === '' ? unused.findIndex(({ filename }) => filename === file.filename) : -1
-    return readFile(index < 0 ? file : unused.splice(index, 1)[0])
+  const files = sent.map((file) => {
+    const index = file.url === '' ? unused.findIndex(({ filename }) => filename === file.filename) : -1
+    return readFile(index < 0 ? file : (unused.splice(index, 1)[0] ?? file))
   })
   const ambiguous = unused.find(({ filename }) =>
-    list.some((file: AgentFile) => file.url === '' && file.filename === filename),
+    sent.some((file) => file.url === '' && file.filename === filename),
   )
   if (ambiguous)
     throw invalid(
@@ -52,9 +72,7 @@ export function readMessage(
 }
 
 export function readReplaces(given: unknown): string | undefined {
-  const { replaces } = Object(given) as AgentMessage
-  if (replaces !== undefined) checkTexts({ replaces }, agentLabelLengthMax)
-  return replaces
+  return read(replacesSchema, given).replaces
 }
 
 const mismatch = () => invalid("display.parts must list the message's text, files and data parts")
@@ -63,24 +81,16 @@ const mismatch = () => invalid("display.parts must list the message's text, file
 export function readDisplay({ display, text, files = [] }: AgentMessage): AgentMessage['display'] {
   const json = JSON.stringify(display)
   checkTexts({ 'the JSON of the metadata and data parts': json }, agentBodyLengthMax)
-  const { metadata, parts } = Object(JSON.parse(json)) as NonNullable<AgentMessage['display']>
-  if (!Array.isArray(parts)) throw mismatch()
-  let [end, fileCount] = [-1, 0]
-  for (const part of parts as unknown[]) {
-    const {
-      type,
-      length,
-      mediaType = '',
-      urlType = '',
-    } = Object(part) as Record<string, unknown> & { length: number }
-    // A comma would end the header of the file's URL, and so change its content.
-    if (typeof mediaType !== 'string' || typeof urlType !== 'string' || urlType.includes(','))
-      throw mismatch()
-    if (type === 'file') fileCount++
-    else if (type === 'text' && Number.isInteger(length) && length >= 0 && (end < 0 || text[end] === '\n'))
-      end += 1 + length
-    else if (typeof type !== 'string' || !type.startsWith('data-')) throw mismatch()
+  const shown: unknown = JSON.parse(json)
+  if (!v.is(displaySchema, shown)) throw mismatch()
+  const { metadata, parts } = shown as NonNullable<AgentMessage['display']>
+  let end = -1
+  for (const part of shown.parts) {
+    if (!v.is(textPart, part)) continue
+    if (end >= 0 && text[end] !== '\n') throw mismatch()
+    end += 1 + part.length
   }
+  const fileCount = shown.parts.filter(({ type }) => type === 'file').length
   if (Math.max(end, 0) !== text.length || fileCount !== files.length) throw mismatch()
   return { parts, ...(metadata !== undefined && { metadata }) }
 }
@@ -101,13 +111,9 @@ export async function readBody(
 
 export const bytesOf = (url: string): Buffer => Buffer.from(url.slice(url.indexOf(',') + 1), 'base64')
 
-function readFile(given: unknown): AgentFile {
-  const { filename = 'file', url } = Object(given) as AgentFile
-  checkTexts({ filename }, agentLabelLengthMax)
-  if (typeof url === 'string' && isMedia(/^data:([^;,]*);upload,/.exec(url)?.[1] ?? ''))
-    return { filename, url }
-  const [head, type = ''] =
-    /^data:([^;,]*)(?:;[^,]{0,200})?;base64,/.exec(typeof url === 'string' ? url : '') ?? []
+function readFile({ filename = 'file', url }: v.InferOutput<typeof fileSchema>): AgentFile {
+  if (isMedia(/^data:([^;,]*);upload,/.exec(url)?.[1] ?? '')) return { filename, url }
+  const [head, type = ''] = /^data:([^;,]*)(?:;[^,]{0,200})?;base64,/.exec(url) ?? []
   if (head !== undefined) {
     const data = url.slice(head.length)
     if (isMedia(type)) return { filename, url: `data:${type};base64,${data}` }
@@ -119,9 +125,5 @@ function readFile(given: unknown): AgentFile {
 }
 
 export function readDecision(given: unknown): Required<AgentDecision> {
-  const { id, isApproved, reason = '' } = Object(given) as AgentDecision
-  checkTexts({ id })
-  checkTexts({ reason }, agentLabelLengthMax)
-  if (typeof isApproved !== 'boolean') throw invalid('isApproved must be true or false')
-  return { id, isApproved, reason }
+  return read(decisionSchema, given)
 }

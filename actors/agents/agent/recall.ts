@@ -3,8 +3,9 @@ import { bytesOf } from './input.ts'
 import { withoutNote } from './request.ts'
 import { turnsOf } from './state.ts'
 import { ToolOutput } from './tool-output.ts'
+import type { HistoryReader } from './archive.ts'
 import type { Ref } from 'troupe'
-import type { AgentState, Entry } from './state.ts'
+import type { Entry } from './state.ts'
 import type { AgentNote, Tool } from './types.ts'
 
 const passageLength = 1_200
@@ -25,14 +26,6 @@ export const recallTool: Tool = {
     ),
 }
 
-interface Recalling {
-  readonly state: AgentState
-  history(options: {
-    events: ['archived', 'remembered']
-    before: string | undefined
-  }): Promise<{ events: readonly { payload: unknown }[]; next: string | null }>
-}
-
 function textOf({ task, run }: Entry): string {
   const files = (task.files ?? []).filter(({ url }) => url.startsWith('data:text/'))
   return [
@@ -43,7 +36,10 @@ function textOf({ task, run }: Entry): string {
 }
 
 /** The index is built for each search, so that turns without a search cost nothing more. */
-export async function recall(self: Recalling, words: string): Promise<string[]> {
+export async function recall(
+  self: HistoryReader<['archived', 'remembered']>,
+  words: string,
+): Promise<string[]> {
   const { digest, archive } = self.state
   const texts = turnsOf(self.state)
     .slice(0, (digest?.turns ?? 0) - (archive?.turns ?? 0))

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { findTurn } from './archive.ts'
 import { checkTexts, invalid } from './input.ts'
 import { agentFilesLengthMax, filesLength } from './tool-output.ts'
-import type { Archived } from './archive.ts'
+import type { HistoryReader } from './archive.ts'
 import type { AgentState, Step } from './state.ts'
 import type { AgentFile, AgentFilePart, AgentView } from './types.ts'
 
@@ -54,17 +54,8 @@ export function uploadedLength({ uploads }: AgentState, files: readonly AgentFil
   return total
 }
 
-interface Uploaded {
-  readonly state: AgentState
-  history(options: {
-    events: ['attached']
-    limit: number
-    before: string | undefined
-  }): Promise<{ events: readonly { payload: unknown }[]; next: string | null }>
-}
-
 /** Reads the history backwards, until the upload's first part. */
-export async function readUpload(self: Uploaded, id: string): Promise<string> {
+export async function readUpload(self: HistoryReader<['attached']>, id: string): Promise<string> {
   const parts: string[] = []
   let before: string | undefined
   do {
@@ -82,7 +73,7 @@ export async function readUpload(self: Uploaded, id: string): Promise<string> {
 
 /** `file` is the reference of a generated file or a tool's result, or `INDEX:TURN` for an attachment. */
 export async function readFile(
-  self: Uploaded & Archived,
+  self: HistoryReader<['attached'] | ['archived']>,
   file: string,
 ): Promise<Pick<AgentView, 'base64' | 'reference'>> {
   checkTexts({ file }, 2_000)

@@ -91,7 +91,7 @@ const importPrices = defineCommand({
   role: 'admin',
   parameters: { file: param.content("JSON with a price for each model, or LiteLLM's price list") },
   async run({ file }, context: Context) {
-    const { prices, skipped } = readPriceList(file.text())
+    const { prices, skipped } = await readPriceList(file.text())
     await change(context, () => ({ prices }))
     const targets = [...context.app.state.routes.values()].flatMap((route) => route.targets)
     const warnings = targets.flatMap(({ provider, model, price }) => {

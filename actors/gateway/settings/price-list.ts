@@ -85,35 +85,19 @@ function fromLiteLlm(entry: Json): Json {
   return tiers.size === 0 ? base : { ...base, tiers: [...tiers.values()] }
 }
 
-function checkRates(name: string, rates: Json): void {
-  if (!('input' in rates && 'output' in rates)) throw invalidList(`${name} needs input and output`)
-  for (const [kind, rate] of Object.entries(rates)) {
-    if (!Object.hasOwn(perTokenFields, kind)) throw invalidList(`${name} has the unknown field "${kind}"`)
-    if (typeof rate !== 'number' || rate < 0 || rate > 1e6)
-      throw invalidList(`${kind} of ${name} is not a number from 0 to 1,000,000`)
-  }
+async function readPrice(model: string, given: Json): Promise<Price> {
+  const { priceSchema } = await import('../config-schema.ts')
+  const result = await priceSchema['~standard'].validate(given)
+  if (result.issues)
+    throw invalidList(
+      `${result.issues[0]?.path?.map(String).join('.')} of "${model}": ${result.issues[0]?.message}`,
+    )
+  if (result.value.tiers?.some(({ above, serviceTier }) => (above ?? serviceTier) === undefined))
+    throw invalidList(`a tier of "${model}" needs a number of tokens in "above", or a name in "serviceTier"`)
+  return result.value
 }
 
-const isFactor = (factor: unknown) => typeof factor === 'number' && factor >= 0 && factor <= 1_000
-
-function checkPrice(model: string, { tiers = [], regions = {}, speeds = {}, ...rates }: Json): void {
-  checkRates(`"${model}"`, rates)
-  for (const [field, factors] of Object.entries({ regions, speeds }))
-    if (!isObject(factors) || !Object.values(factors).every(isFactor))
-      throw invalidList(`${field} of "${model}" is not an object of factors from 0 to 1,000`)
-  if (!Array.isArray(tiers) || !tiers.every(isObject))
-    throw invalidList(`tiers of "${model}" is not a list of objects`)
-  for (const { above, serviceTier, ...tierRates } of tiers) {
-    const name = `a tier of "${model}"`
-    const isValid =
-      above === undefined ? serviceTier !== undefined : Number.isSafeInteger(above) && Number(above) >= 0
-    if (!isValid || (serviceTier !== undefined && typeof serviceTier !== 'string'))
-      throw invalidList(`${name} needs a number of tokens in "above", or a name in "serviceTier"`)
-    checkRates(name, tierRates)
-  }
-}
-
-export function readPriceList(text: string): PriceList {
+export async function readPriceList(text: string): Promise<PriceList> {
   let list: unknown
   try {
     list = JSON.parse(text)
@@ -130,8 +114,7 @@ export function readPriceList(text: string): PriceList {
     if (!isObject(entry)) throw invalidList(`"${model}" is not an object`)
     const price = isPerToken ? fromLiteLlm(entry) : entry
     if (isPerToken && !('input' in price && 'output' in price)) continue
-    checkPrice(model, price)
-    prices.set(model, price as unknown as Price)
+    prices.set(model, await readPrice(model, price))
   }
   if (prices.size === 0) throw invalidList('the file has no prices')
   return { prices, skipped: entries.length - prices.size }

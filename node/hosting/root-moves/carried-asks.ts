@@ -2,6 +2,7 @@
 import { RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
 import { expandChain, ProxiedAsk } from '../../../transports/rpc/request-proxy.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
+import { isCount } from '../../../runtime/predicates.ts'
 import type { Ask } from '../../../runtime/messaging/ask.ts'
 import type { Origin } from '../../../runtime/messaging/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
@@ -12,6 +13,17 @@ export interface CarriedAsk {
   readonly id: number
   readonly remainingMs: number
   readonly chain: readonly number[]
+}
+
+export function isCarriedAsk(value: unknown): value is CarriedAsk {
+  const { replyTo, id, remainingMs, chain } = Object(value) as Record<string, unknown>
+  const isNumber = (one: unknown): boolean => typeof one === 'number' && !Number.isNaN(one)
+  return (
+    Number.isSafeInteger(replyTo) &&
+    isCount(id) &&
+    Array.isArray(chain) &&
+    [remainingMs, ...chain].every(isNumber)
+  )
 }
 
 export class CarriedAsks {

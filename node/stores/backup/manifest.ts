@@ -1,10 +1,10 @@
 // The backup format: `manifest.json`, and each node's files under `nodes/NAME/journal` and `nodes/NAME/cluster`.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import * as v from 'valibot'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { tryParseJson } from '../../platform/parse-json.ts'
-import { isMissingData } from './missing-data.ts'
 import { isSealedKey } from './identity-key.ts'
 import { SystemDisk } from '../../platform/system/system-disk.ts'
 import type { MissingData } from './missing-data.ts'
@@ -116,6 +116,25 @@ export function pathInBackup(
   return join(backup, 'nodes', encodeURIComponent(node), kind, path)
 }
 
+const texts = v.array(v.string())
+const fileSchema = v.looseObject({
+  node: v.string(),
+  kind: v.picklist(folderKinds),
+  path: v.string(),
+  bytes: v.pipe(v.number(), v.safeInteger()),
+  sha256: v.string(),
+})
+const manifestSchema = v.object({
+  troupe: v.literal('backup'),
+  format: v.picklist([1, 2, backupFormat]),
+  at: v.string(),
+  files: v.pipe(v.array(fileSchema), v.nonEmpty()),
+  identityKey: v.optional(v.custom<SealedKey>(isSealedKey)),
+  missing: v.optional(v.array(v.object({ node: v.string(), shards: v.array(v.number()), roots: texts }))),
+  leftOut: v.optional(texts),
+  unpaused: v.optional(texts),
+})
+
 /** @throws {Fault} `file-unreadable` `backup-damaged` `backup-newer` */
 export async function readManifest(backup: string): Promise<Manifest> {
   if (existsSync(join(backup, 'nodes')) && !existsSync(join(backup, manifestName)))
@@ -123,40 +142,15 @@ export async function readManifest(backup: string): Promise<Manifest> {
   const text = await new SystemDisk().read(join(backup, manifestName), manifestBytesMax)
   const value = tryParseJson(text)
   if (value === undefined) throw backupDamaged(backup, `${manifestName} is not JSON`)
-  const { troupe, format, at, files, identityKey, missing, unpaused, leftOut } = Object(value) as Record<
-    string,
-    unknown
-  >
+  const { troupe, format } = Object(value) as Record<string, unknown>
   if (troupe === 'backup' && typeof format === 'number' && format > backupFormat)
     throw backupNewer(format, backupFormat)
-  const isList = Array.isArray(files) && files.length > 0 && files.every(isBackupFile)
-  if (
-    troupe !== 'backup' ||
-    (format !== 1 && format !== 2 && format !== backupFormat) ||
-    typeof at !== 'string' ||
-    !isList
+  const { issues, output } = v.safeParse(manifestSchema, value, { abortEarly: true })
+  if (issues === undefined) return output
+  throw backupDamaged(
+    backup,
+    `${manifestName} is not a backup manifest: "${v.getDotPath(issues[0]) ?? 'troupe'}" is malformed`,
   )
-    throw backupDamaged(backup, `${manifestName} is not a backup manifest`)
-  if (identityKey !== undefined && !isSealedKey(identityKey))
-    throw backupDamaged(backup, 'its identity key is malformed')
-  if (missing !== undefined && !(Array.isArray(missing) && missing.every(isMissingData)))
-    throw backupDamaged(backup, 'its list of missing data is malformed')
-  return {
-    troupe,
-    format,
-    at,
-    files,
-    identityKey,
-    missing,
-    ...(Array.isArray(leftOut) && { leftOut: leftOut.map(String) }),
-    ...(Array.isArray(unpaused) && { unpaused: unpaused.map(String) }),
-  }
-}
-
-function isBackupFile(value: unknown): value is BackupFile {
-  const { node, kind, path, bytes, sha256 } = Object(value) as Record<string, unknown>
-  const hasTexts = [node, path, sha256].every((field) => typeof field === 'string')
-  return hasTexts && Number.isSafeInteger(bytes) && folderKinds.some((known) => known === kind)
 }
 
 export interface BackupSummary extends Pick<Manifest, 'unpaused' | 'leftOut'> {

@@ -34,11 +34,6 @@ export function findMissingData(facts: ClusterFacts): MissingData[] {
   )
 }
 
-export function isMissingData(value: unknown): value is MissingData {
-  const { node, shards, roots } = Object(value) as Record<string, unknown>
-  return typeof node === 'string' && Array.isArray(shards) && Array.isArray(roots)
-}
-
 export function missingText(missing: readonly MissingData[]): string {
   const parts = missing.map(({ node, shards, roots }) => {
     const lists = [...listText('shards', shards), ...listText('roots', roots)]

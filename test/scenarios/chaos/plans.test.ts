@@ -45,13 +45,13 @@ test('omitted fields come from the default plan', () => {
 test.each([
   ['[]', 'expected a JSON object'],
   ['{"nodes":', 'JSON'],
-  ['{"node":3}', 'there is no field "node"'],
+  ['{"node":3}', '"node" is not one of the fields name, nodes'],
   ['{"nodes":"3"}', '"nodes"'],
   ['{"nodes":100}', '"nodes"'],
   ['{"restMs":[5,1]}', '"restMs"'],
-  ['{"faults":["earthquake"]}', '"faults"'],
-  ['{"steps":[{"atMs":0,"fault":"kill","on":"n1"}]}', '"steps"'],
-  ['{"steps":[{"atMs":0,"fault":"kill","on":"n1","lastsMs":1,"x":1}]}', '"steps"'],
+  ['{"faults":["earthquake"]}', '"faults[0]" must be one of'],
+  ['{"steps":[{"atMs":0,"fault":"kill","on":"n1"}]}', '"steps[0].lastsMs" is missing'],
+  ['{"steps":[{"atMs":0,"fault":"kill","on":"n1","lastsMs":1,"x":1}]}', '"steps[0].x" is not one of'],
 ])('%s is refused with a hint', (text, why) => {
   expect(() => readPlan(text, 'plan.json')).toThrow(
     expect.objectContaining({ code: 'plan-invalid', message: expect.stringContaining(why) }),
