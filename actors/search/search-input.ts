@@ -5,9 +5,9 @@ import { parse, string, whole } from '../shared/schemas.ts'
 
 /** The longest searchable document, in characters. */
 const searchDocumentLengthMax = 16_000_000
-/** The longest search query, in characters. */
+/** The longest search query, in characters. A longer one is refused. */
 const searchQueryLengthMax = 4_096
-/** The highest sum of a search's offset and limit. */
+/** The highest sum of a search's offset and limit. A higher one is refused. */
 const searchResultsMax = 10_000
 
 export interface SearchDocument<Data = unknown> {
@@ -83,9 +83,13 @@ export function checkQuery(
   { limit = 10, offset = 0 }: SearchOptions,
 ): { start: number; end: number } {
   parse(querySchema, { query, limit, offset, 'offset + limit': offset + limit }, ([name], problem) => {
-    throw new Fault('query-invalid', `Cannot search: ${name} ${problem}`, {
-      hint: 'Shorten the query, or ask for fewer results.',
-    })
+    throw new Fault(
+      'query-invalid',
+      `Cannot return ${limit} results from offset ${offset}: ${name} ${problem}`,
+      {
+        hint: 'Shorten the query, or ask for fewer results.',
+      },
+    )
   })
   return { start: offset, end: offset + limit }
 }

@@ -3,7 +3,7 @@ import { messageOf } from '../../shared/values.ts'
 import { readBounded } from '../../shared/read-bounded.ts'
 import type { AgentRequest } from './agent-call.ts'
 
-/** The largest HTTP response that a graph agent receives. */
+/** The largest HTTP response that a graph agent receives. A larger one fails. */
 const graphAgentResponseBytesMax = 1_048_576
 /** The timeout of a graph agent's HTTP request. */
 const graphAgentRequestMsMax = 10_000

@@ -8,7 +8,7 @@ import { readBounded } from '../../shared/read-bounded.ts'
 import type { CliContext } from 'troupe'
 import type { Point, SeriesOptions } from './series-file.ts'
 
-/** The size of a file for `anomaly score`: 64 MiB. */
+/** The size of a file for `anomaly score`. A larger one is refused. */
 const seriesFileBytesMax = 67_108_864
 
 export interface ScoredRow {

@@ -15,14 +15,16 @@ export interface CarriedAsk {
   readonly chain: readonly number[]
 }
 
+const isNumber = (value: unknown): boolean => typeof value === 'number' && !Number.isNaN(value)
+
 export function isCarriedAsk(value: unknown): value is CarriedAsk {
   const { replyTo, id, remainingMs, chain } = Object(value) as Record<string, unknown>
-  const isNumber = (one: unknown): boolean => typeof one === 'number' && !Number.isNaN(one)
   return (
     Number.isSafeInteger(replyTo) &&
     isCount(id) &&
     Array.isArray(chain) &&
-    [remainingMs, ...chain].every(isNumber)
+    chain.every(isNumber) &&
+    isNumber(remainingMs)
   )
 }
 

@@ -7,12 +7,12 @@ import { Fault } from '../../../runtime/fault.ts'
 import { isRecord } from '../../../runtime/predicates.ts'
 import type { ChaosPlan } from './chaos-plan.ts'
 
-const name = matching(/^[\w.-]{1,64}$/, 'must be a name of letters, digits, ".", "_" and "-"')
+const word = matching(/^[\w.-]{1,64}$/, 'must be a name of letters, digits, ".", "_" and "-"')
 const fault = choice(allFaults.map((one) => one.name))
 const [time, pause] = [whole(0, chaosMsMax), whole(0, 600_000)]
 const fraction = 'must be a number from 0 to 1'
 const planSchema = object({
-  name,
+  name: word,
   nodes: whole(1, chaosNodesMax),
   threads: whole(0, 8),
   rootsEach: whole(1, 20),
@@ -25,7 +25,7 @@ const planSchema = object({
   ),
   overlap: v.pipe(v.number(fraction), v.minValue(0, fraction), v.maxValue(1, fraction)),
   healMs: whole(1_000, 600_000),
-  steps: v.exactOptional(list(object({ atMs: time, fault, on: name, lastsMs: time }), stepsMax)),
+  steps: v.exactOptional(list(object({ atMs: time, fault, on: word, lastsMs: time }), stepsMax)),
 })
 
 /** Finds a built-in plan. */

@@ -78,7 +78,7 @@ test("joins the caller's transaction and leaves its database open", async () => 
   index.put({ id: 'undone', text: 'running' })
   database.exec('ROLLBACK')
   expect(() => index.putAll([{ id: 'partial', text: 'running' }, { id: 'bad' }])).toThrow(
-    /text is not a string/,
+    /its text is missing/,
   )
   index.close()
   const reopened = await openSearchIndex({ database, stemming: false })
