@@ -34,7 +34,7 @@ export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly fol
     await disk.append(`${folder}/sub/file`, 'x')
     await expect(disk.read(`${folder}/none`, 10)).rejects.toMatchObject({
       code: 'file-unreadable',
-      message: expect.stringContaining('not there'),
+      message: expect.stringContaining('does not exist'),
     })
     await expect(disk.read(`${folder}/sub`, 10)).rejects.toMatchObject({
       code: 'file-unreadable',

@@ -6,7 +6,7 @@ import { dirname } from 'node:path'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { inheritOwner } from '../folder-owner.ts'
-import { systemReasonOf } from '../disk-errors.ts'
+import { codeOf, systemReasonOf } from '../disk-errors.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 
 /** Only the owner may read and write. */
@@ -63,7 +63,8 @@ async function written(path: string, write: () => Promise<void>): Promise<void> 
   try {
     await write()
   } catch (error) {
-    throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${systemReasonOf(error)}`, {
+    const reason = codeOf(error) === 'EEXIST' ? 'its folder is a file (EEXIST)' : systemReasonOf(error)
+    throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${reason}`, {
       hint: 'Check the folder and its permissions.',
       cause: error,
     })
