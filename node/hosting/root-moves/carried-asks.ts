@@ -2,7 +2,6 @@
 import { RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
 import { expandChain, ProxiedAsk } from '../../../transports/rpc/request-proxy.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
-import { isCount } from '../../../runtime/predicates.ts'
 import type { Ask } from '../../../runtime/messaging/ask.ts'
 import type { Origin } from '../../../runtime/messaging/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
@@ -13,19 +12,6 @@ export interface CarriedAsk {
   readonly id: number
   readonly remainingMs: number
   readonly chain: readonly number[]
-}
-
-const isNumber = (value: unknown): boolean => typeof value === 'number' && !Number.isNaN(value)
-
-export function isCarriedAsk(value: unknown): value is CarriedAsk {
-  const { replyTo, id, remainingMs, chain } = Object(value) as Record<string, unknown>
-  return (
-    Number.isSafeInteger(replyTo) &&
-    isCount(id) &&
-    Array.isArray(chain) &&
-    chain.every(isNumber) &&
-    isNumber(remainingMs)
-  )
 }
 
 export class CarriedAsks {
