@@ -39,12 +39,6 @@ export class RestartWindow {
     return times
   }
 
-  clear(): void {
-    this.#slots = []
-    this.#first = 0
-    this.#count = 0
-  }
-
   #forgetBefore(nowMs: number): void {
     while (this.#count > 0 && nowMs > this.#at(0) + this.#limits.periodMs) this.#forgetOldest()
   }

@@ -310,6 +310,6 @@ export const likelySeeds: Readonly<Record<string, number>> = {
   'a dead letter leaves its ask pending': 9,
   'timers stay paused after an aborted move': 12,
   'a returning node trusts its own disk': 49,
-  'a torn write costs a node its copies': 4,
-  'a drained or retired node rejoins as a full member': 2,
+  'a torn write costs a node its copies': 1,
+  'a drained or retired node rejoins as a full member': 3,
 }

@@ -99,19 +99,6 @@ describe('RestartWindow', () => {
     )
   })
 
-  test('a cleared window behaves like a new one', () => {
-    fc.assert(
-      fc.property(anyTimes, anyTimes, limits, (before, after, budget) => {
-        const window = new RestartWindow(budget)
-        for (const nowMs of before) window.spend(nowMs)
-        window.clear()
-        expect(window.restartsAt()).toEqual([])
-        const fresh = new RestartWindow(budget)
-        for (const nowMs of after) expect(window.spend(nowMs)).toBe(fresh.spend(nowMs))
-      }),
-    )
-  })
-
   test('a large budget in use for long remembers no more than intensity plus one', () => {
     const budget: BudgetLimits = { intensity: 10_000, periodMs: 1_000 }
     const window = new RestartWindow(budget)

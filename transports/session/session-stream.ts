@@ -66,10 +66,6 @@ export class SessionStream implements PacketListener {
     })
   }
 
-  get isOver(): boolean {
-    return this.#isOver
-  }
-
   /** Chunks received. */
   get reads(): number {
     return this.#chunksRead

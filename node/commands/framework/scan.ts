@@ -17,10 +17,6 @@ export class Scan {
     this.#command = command
   }
 
-  get count(): number {
-    return this.#count
-  }
-
   /** @throws {Fault} `scan-too-wide` */
   step(): void {
     this.#count++

@@ -1,9 +1,11 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
 import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { isRecord } from '../../../runtime/predicates.ts'
+import { tryParseJson } from '../../platform/parse-json.ts'
 import { damaged, foreign, newer } from './log-faults.ts'
 import { readBytes } from '../../../runtime/contracts/disk-reads.ts'
 import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
+import type { Fault } from '../../../runtime/fault.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
@@ -99,12 +101,8 @@ async function readText(disk: DurableDisk, path: string): Promise<string | undef
 }
 
 function parsed(file: string, text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text)
-    if (typeof value === 'object' && value !== null) return value as Record<string, unknown>
-  } catch (error) {
-    if (Fault.is(error)) throw error
-  }
+  const value = tryParseJson(text)
+  if (isRecord(value)) return value
   throw damaged(file, 'is not a JSON object', copyHint)
 }
 

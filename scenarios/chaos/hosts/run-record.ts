@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { Fault } from '../../../runtime/fault.ts'
 import { isRunning, thisProcess } from '../../../node/platform/process-identity.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { tryParseJson } from '../../../node/platform/parse-json.ts'
 import type { ProcessIdentity } from '../../../node/platform/process-identity.ts'
 
 /** A resource created by a run. Removal is idempotent. */
@@ -152,11 +153,7 @@ async function text(file: string): Promise<string> {
 }
 
 async function read(file: string): Promise<StoredRecord | undefined> {
-  try {
-    return JSON.parse(await readFile(file, 'utf8')) as StoredRecord
-  } catch {
-    return undefined
-  }
+  return tryParseJson(await text(file)) as StoredRecord | undefined
 }
 
 function end(pid: number): void {

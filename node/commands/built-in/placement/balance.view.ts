@@ -2,7 +2,9 @@
 import { tableLines } from '../../framework/format/columns.ts'
 import { table } from '../../framework/format/view.ts'
 import { percentText, timeText } from '../../framework/format/units.ts'
+import { hasRefused, outcomeColumns } from './node-moves.view.ts'
 import type { BalanceResult, BalanceMove } from './balancing.ts'
+import type { FaultRecord } from '../../../../runtime/fault.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { View } from '../../framework/format/view.ts'
 import type { Style } from '../../framework/format/style.ts'
@@ -11,19 +13,13 @@ const columns: readonly Column<BalanceMove>[] = [
   { title: 'PATH', field: 'path', tint: 'strong' },
   { title: 'FROM', field: 'from', align: 'right' },
   { title: 'TO', field: 'to', align: 'right' },
-  { title: 'OUTCOME', field: 'outcome' },
-  {
-    title: 'PAUSE',
-    field: 'pausedMs',
-    align: 'right',
-    text: ({ pausedMs }) => (pausedMs === null ? '' : timeText(pausedMs)),
-  },
+  ...outcomeColumns,
   { title: 'WHY', field: 'why' },
 ]
 
 export const balanceView: View<BalanceResult> = {
   table: table(({ moves }) => moves, columns),
-  isNo: ({ moves }) => moves.some(({ outcome }) => outcome === 'refused'),
+  isNo: ({ moves }) => hasRefused(moves),
   print(data, style) {
     const { moves, overMs, roots, imbalanceBefore } = data
     const measured = `measured for ${timeText(overMs)}: ${roots} root${roots === 1 ? '' : 's'}`
@@ -40,9 +36,6 @@ function apartText({ imbalanceBefore, imbalanceAfter, moves }: BalanceResult): s
   return `threads ${percentText(imbalanceBefore)} apart, ${percentText(imbalanceAfter)} ${isPlan ? 'if these moved' : 'by the same measure now'}`
 }
 
-function faultLine(
-  { code, message }: { readonly code: string; readonly message: string },
-  style: Style,
-): string {
+function faultLine({ code, message }: FaultRecord, style: Style): string {
   return `${style.paint('bad', style.safe(code))}: ${style.safe(message, 500)}`
 }

@@ -4,7 +4,7 @@ import { imbalance, planMoves } from '../../../hosting/threads/placement/rebalan
 import { callerIn, ratesOf, trafficRatesOf } from '../../../hosting/threads/placement/root-rates.ts'
 import { gatherMsMax, servingThreads } from '../../framework/dispatch/gather.ts'
 import { unlessAborted, withTimeout, within } from '../../../../runtime/scheduling/timeout.ts'
-import type { FaultRecord } from '../../../../runtime/fault.ts'
+import type { MoveOutcome } from './node-moves.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type {
   BalanceFacts,
@@ -22,12 +22,7 @@ export interface BalanceInput {
 }
 
 /** A planned move and its outcome. */
-export interface BalanceMove extends PlannedMove {
-  readonly outcome: 'planned' | 'moved' | 'refused'
-  readonly pausedMs: number | null
-  /** Why it was refused; null if it was not. */
-  readonly fault: FaultRecord | null
-}
+export type BalanceMove = PlannedMove & MoveOutcome
 
 export interface BalanceResult {
   readonly goal: Goal

@@ -4,13 +4,15 @@ import type { FaultRecord } from '../../../../runtime/fault.ts'
 import type { NodeMove } from '../../../../runtime/cluster/placement/spread-plan.ts'
 import type { CommandContext } from '../../framework/context.ts'
 
-/** A planned move and its outcome. */
-export interface NodeMoveResult extends NodeMove {
+/** Of a planned move, between nodes or threads. */
+export interface MoveOutcome {
   readonly outcome: 'planned' | 'moved' | 'refused'
   readonly pausedMs: number | null
   /** Why it was refused; null if it was not. */
   readonly fault: FaultRecord | null
 }
+
+export type NodeMoveResult = NodeMove & MoveOutcome
 
 /** After cancellation, moves that have not started are reported as `planned`. */
 export async function executeMoves(

@@ -3,19 +3,17 @@ import { table } from '../../framework/format/view.ts'
 import { tableLines } from '../../framework/format/columns.ts'
 import { timeText } from '../../framework/format/units.ts'
 import type { Column } from '../../framework/format/columns.ts'
-import type { NodeMoveResult } from './node-moves.ts'
+import type { MoveOutcome, NodeMoveResult } from './node-moves.ts'
 import type { Style } from '../../framework/format/style.ts'
 import type { clusterRebalance as rebalanceCommand } from './cluster-rebalance.ts'
 import type { clusterSpread as spreadCommand } from './cluster-spread.ts'
+import type { View } from '../../framework/format/view.ts'
 import type { ViewOf } from '../../framework/define.ts'
 
 /** Moves that are shown one by one. */
 const shownMax = 30
 
-export const moveColumns: readonly Column<NodeMoveResult>[] = [
-  { title: 'PATH', field: 'path', tint: 'strong' },
-  { title: 'FROM', field: 'from' },
-  { title: 'TO', field: 'to' },
+export const outcomeColumns: readonly Column<MoveOutcome>[] = [
   { title: 'OUTCOME', field: 'outcome' },
   {
     title: 'PAUSE',
@@ -23,6 +21,13 @@ export const moveColumns: readonly Column<NodeMoveResult>[] = [
     align: 'right',
     text: ({ pausedMs }) => (pausedMs === null ? '' : timeText(pausedMs)),
   },
+]
+
+export const moveColumns: readonly Column<NodeMoveResult>[] = [
+  { title: 'PATH', field: 'path', tint: 'strong' },
+  { title: 'FROM', field: 'from' },
+  { title: 'TO', field: 'to' },
+  ...outcomeColumns,
   {
     title: 'WHY',
     field: 'why',
@@ -30,23 +35,21 @@ export const moveColumns: readonly Column<NodeMoveResult>[] = [
   },
 ]
 
-export const clusterSpread: ViewOf<typeof spreadCommand> = {
-  table: table(({ moves }) => moves, moveColumns),
-  isNo: ({ moves }) => hasRefused(moves),
-  print: ({ moves }, style) =>
-    moves.length === 0 ? 'nothing to move: the nodes are balanced' : movesText(moves, style),
+function movesView(whyNone: string): View<{ readonly moves: readonly NodeMoveResult[] }> {
+  return {
+    table: table(({ moves }) => moves, moveColumns),
+    isNo: ({ moves }) => hasRefused(moves),
+    print: ({ moves }, style) =>
+      moves.length === 0 ? `nothing to move: ${whyNone}` : movesText(moves, style),
+  }
 }
 
-export const clusterRebalance: ViewOf<typeof rebalanceCommand> = {
-  table: table(({ moves }) => moves, moveColumns),
-  isNo: ({ moves }) => hasRefused(moves),
-  print: ({ moves }, style) =>
-    moves.length === 0
-      ? 'nothing to move: no root receives more messages from another node'
-      : movesText(moves, style),
-}
+export const clusterSpread: ViewOf<typeof spreadCommand> = movesView('the nodes are balanced')
+export const clusterRebalance: ViewOf<typeof rebalanceCommand> = movesView(
+  'no root receives more messages from another node',
+)
 
-export function hasRefused(moves: readonly NodeMoveResult[]): boolean {
+export function hasRefused(moves: readonly MoveOutcome[]): boolean {
   return moves.some(({ outcome }) => outcome === 'refused')
 }
 
