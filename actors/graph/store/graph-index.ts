@@ -81,11 +81,6 @@ export class GraphIndex {
     return this.database.value('SELECT type FROM nodes WHERE id = ?', id)
   }
 
-  /** Undefined if the node does not exist. */
-  versionOf(id: string): number | undefined {
-    return this.database.value('SELECT version FROM nodes WHERE id = ?', id)
-  }
-
   /** The IDs of the nodes that later versions have changed or deleted. */
   changedAfter(version: number): string[] {
     return this.database.column('SELECT DISTINCT id FROM holders WHERE version > ?', version)

@@ -13,6 +13,10 @@ interface Pin {
 export class ThreadAffinity {
   readonly #byPath = new Map<string, Pin>()
 
+  get count(): number {
+    return this.#byPath.size
+  }
+
   /** Records a passivation. */
   note(path: string, thread: number, nowMs: number): void {
     this.#byPath.delete(path)
