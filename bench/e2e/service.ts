@@ -1,11 +1,9 @@
 // Starts the built package as a service, and measures the CPU time of one request at a time.
-import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '../../node/client/index.ts'
 import { freePort } from '../../test/support/programs.ts'
+import { cli, untilOk } from './deployment.ts'
 import type { Servers } from './servers.ts'
 
-export const builtCli: string = join(import.meta.dirname, '../../dist/troupe.js')
 export const token = 'bench-token-0123456789abcdef0123456789'
 /** The system counts CPU time in steps of 10 ms. */
 const measured = { cpuMs: 400, callsMost: 1_000 }
@@ -19,18 +17,16 @@ export async function serve(
   place: readonly string[] = ['--data', 'data'],
   env: NodeJS.ProcessEnv = {},
 ): Promise<{ readonly url: string; readonly client: Client }> {
-  const address = `127.0.0.1:${await freePort()}`
+  const port = await freePort()
+  const address = `127.0.0.1:${port}`
   const words = ['serve', '--app', app, ...place, '--http', address, '--requests-per-second-max', '1000000']
-  servers.start(process.execPath, [builtCli, ...words], {
+  servers.start(process.execPath, [cli, ...words], {
     ...env,
     TROUPE_ADMIN_TOKEN: token,
     NODE_OPTIONS: '',
   })
   const url = `http://${address}`
-  for (let tries = 0; (await fetch(`${url}/readyz`).catch(() => undefined))?.ok !== true; tries++) {
-    if (tries === 600) throw new Error('The service has not started')
-    await sleep(100)
-  }
+  await untilOk(port, '/readyz')
   return { url, client: servers.use(connect(url, { token })) }
 }
 

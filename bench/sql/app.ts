@@ -59,6 +59,16 @@ export const app: App = defineApp({
       },
     }),
     defineCommand({
+      name: 'register',
+      summary: "Store a clinic's customers.",
+      role: 'user',
+      parameters: { clinic: param.number('its number') },
+      run: ({ clinic }, { node }) =>
+        askAll(clinicOf(clinic).customers, ([key, state]) =>
+          node.entity(customer, key).ask('set', state, patiently),
+        ),
+    }),
+    defineCommand({
       name: 'raise',
       summary: 'Raise the prices in some calendars.',
       role: 'user',

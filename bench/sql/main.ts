@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { freePort } from '../../test/support/programs.ts'
-import { builtCli, cpuMsOf, serve } from '../e2e/service.ts'
+import { cli } from '../e2e/deployment.ts'
+import { cpuMsOf, serve } from '../e2e/service.ts'
 import { Servers } from '../e2e/servers.ts'
 import { clinicOf, statementsOf } from './clinic.ts'
 import { holds } from './holds.ts'
@@ -141,7 +142,7 @@ async function threeNodes(report: Report): Promise<void> {
   const env = { TROUPE_PASSPHRASE_FILE: join(first.folder, 'passphrase') }
   writeFileSync(env.TROUPE_PASSPHRASE_FILE, 'a passphrase for the benchmark', { mode: 0o600 })
   const cluster = (...words: string[]): string =>
-    String(execFileSync(process.execPath, [builtCli, 'cluster', ...words], { env })).trim()
+    String(execFileSync(process.execPath, [cli, 'cluster', ...words], { env })).trim()
   const clients: Client[] = []
   for (const node of nodes) {
     const folder = join(node.folder, 'node')
@@ -165,4 +166,22 @@ async function threeNodes(report: Report): Promise<void> {
   note('after-failover', await onceMs(survivors, () => loaded(client)))
 }
 
-export const workloads: Workloads = { 'one-node': oneNode, 'three-nodes': threeNodes, holds }
+/** 100,000 customers, by `troupe import` and by asks within the process. */
+async function imports(report: Report): Promise<void> {
+  const five = [0, 1, 2, 3, 4]
+  for (const metric of ['import', 'asks']) {
+    await using servers = new Servers()
+    const { client } = await serve(servers, app, undefined, withoutColumns)
+    const file = join(servers.folder, 'customers.jsonl')
+    const customers = five.flatMap((clinic) => Array.from(clinicOf(clinic).customers))
+    writeFileSync(file, customers.map(([key, state]) => JSON.stringify({ key, state })).join('\n'))
+    const value = await onceMs(servers, async () => {
+      if (metric === 'import') await client.call('import', { type: 'customer', file })
+      else for (const clinic of five) await client.call('register', { clinic })
+    })
+    report({ peer: 'troupe', metric, value, unit: 'ms' })
+    report({ peer: 'troupe', metric: `${metric}-memory`, value: servers.memoryMiB, unit: 'MiB' })
+  }
+}
+
+export const workloads: Workloads = { 'one-node': oneNode, 'three-nodes': threeNodes, holds, imports }

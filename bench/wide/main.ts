@@ -5,7 +5,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { builtCli, cpuMsOf, serve, token } from '../e2e/service.ts'
+import { cli } from '../e2e/deployment.ts'
+import { cpuMsOf, serve, token } from '../e2e/service.ts'
 import { Servers } from '../e2e/servers.ts'
 import { orderOf } from './app.ts'
 import type { Work } from '../e2e/service.ts'
@@ -72,7 +73,7 @@ async function ordersOf(size: number, report: Report): Promise<void> {
   const file = join(servers.folder, 'orders.jsonl')
   writeFileSync(file, orders.map((line) => JSON.stringify(line)).join('\n'))
   const run = (...words: string[]): Promise<unknown> =>
-    promisify(execFile)(process.execPath, [builtCli, ...words, '--url', url, '--token', token], {
+    promisify(execFile)(process.execPath, [cli, ...words, '--url', url, '--token', token], {
       maxBuffer: 2 ** 30,
     })
   await once('import', () => client.call('import', { type: 'order', file }))
