@@ -30,6 +30,7 @@ const options: Record<keyof ActorDefinition['spec'], true> = {
   isDisposable: true,
   keepKeysMs: true,
   mailbox: true,
+  messageWithId: true,
   moves: true,
   on: true,
   orders: true,

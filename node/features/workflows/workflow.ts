@@ -101,6 +101,7 @@ export function defineWorkflow<
     state: newHistory,
     events: historyEvents,
     retriesAsks: true,
+    messageWithId: 'signal',
     checksEvents: true,
     hasBuiltInHandlers: true,
     index: index === undefined ? runFields : indexWith(index as never),

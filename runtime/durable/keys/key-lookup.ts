@@ -6,6 +6,7 @@ import { digestOf } from './digest.ts'
 import { KeyArchive, lostReply } from './key-archive.ts'
 import { archivedKey, entryOf } from './recent-keys.ts'
 import { decryptReply, isEncrypted } from './encrypted-replies.ts'
+import { isRecord } from '../../predicates.ts'
 import type { Cell } from '../../cell.ts'
 import type { CallMessage, Message } from '../../messaging/call-message.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -39,12 +40,12 @@ export function keyId(cell: Cell, once: OnceMessage, caller = ''): string {
 /** Turns an ask with `retry` into one with an idempotency key, if it can change an entity. */
 export function withRetryKey({ definition }: Cell, message: CallMessage): Message {
   const { name, payload, retryKey: key, metadata } = message
-  if (key === undefined || !definition.isAtomic || definition.on.handlers.get(name)?.isReadOnly !== false)
-    return message
-  return {
-    name: onceName,
-    payload: { key, name, payload, caller: metadata?.['caller'] ?? '', isAutomatic: true },
-  }
+  if (key === undefined) return message
+  const caller = metadata?.['caller'] ?? ''
+  if (name === definition.spec.messageWithId && isRecord(payload) && payload['id'] === undefined)
+    return { name, payload: { ...payload, id: digestOf(JSON.stringify([caller, key])) } }
+  if (!definition.isAtomic || definition.on.handlers.get(name)?.isReadOnly !== false) return message
+  return { name: onceName, payload: { key, name, payload, caller, isAutomatic: true } }
 }
 
 /**
