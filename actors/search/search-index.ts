@@ -30,10 +30,12 @@ export interface SearchIndexOptions {
 export async function openSearchIndex<Data = unknown>(
   options: SearchIndexOptions = {},
 ): Promise<SearchIndex<Data>> {
-  const { database: source = ':memory:', name = 'search', embedder, stemming = true } = options
+  const { database: source = ':memory:', name = 'search', embedder, stemming = true, ...rest } = options
+  const unknown = Object.keys(rest).find((key) => key !== 'onEmbedderError')
   const sqlite = await import('node:sqlite')
   let owned: DatabaseSync | undefined
   try {
+    if (unknown !== undefined) throw new Error(`there is no option "${unknown}"`)
     if (!/^[a-z]\w*$/i.test(name)) throw new Error('its name is not an identifier')
     const database =
       typeof source === 'string' ? new sqlite.DatabaseSync(source, { allowExtension: true }) : source
@@ -101,7 +103,8 @@ export class SearchIndex<Data = unknown> {
   }
 
   searchText(query: string, options: SearchOptions = {}): SearchHit<Data>[] {
-    const { start, end } = checkQuery(query, options)
+    const { start, end, filter } = checkQuery(query, options)
+    options = { ...options, filter }
     const phrases = queryPhrases(query, options)
     return this.#hits(this.#matchText(phrases, options, end).slice(start), phrases)
   }
@@ -114,7 +117,8 @@ export class SearchIndex<Data = unknown> {
   }
 
   async search(query: string, options: SearchOptions = {}): Promise<SearchHit<Data>[]> {
-    const { start, end } = checkQuery(query, options)
+    const { start, end, filter } = checkQuery(query, options)
+    options = { ...options, filter }
     const vector = await this.#embedQuery(query, options)
     if (vector === undefined) return this.searchText(query, options)
     const { scope, mode, similarityMin = 0.2 } = options

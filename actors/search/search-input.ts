@@ -1,7 +1,8 @@
 // Documents, queries and results of a search index, and their validation.
 import { Fault } from 'troupe'
 import * as v from 'valibot'
-import { parse, string, whole } from '../shared/schemas.ts'
+import { choice, finite, flag, object, parse, string, whole } from '../shared/schemas.ts'
+import type { Schema } from '../shared/schemas.ts'
 
 /** The longest searchable document, in characters. */
 const searchDocumentLengthMax = 16_000_000
@@ -62,12 +63,21 @@ const documentSchema = v.object({
   scope: v.optional(field),
 })
 const count = whole(0, searchResultsMax)
-const querySchema = v.object({
-  query: string(searchQueryLengthMax),
-  limit: count,
-  offset: count,
-  'offset + limit': count,
-})
+const optionEntries: Record<keyof SearchOptions, Schema<unknown>> = {
+  limit: v.optional(count),
+  offset: v.optional(count),
+  scope: v.optional(field),
+  filter: v.optional(v.function('must be a function')),
+  mode: v.optional(choice(['hybrid', 'text', 'vector'])),
+  match: v.optional(choice(['all', 'any'])),
+  prefix: v.optional(flag),
+  formsOf: v.optional(v.unknown()),
+  similarityMin: v.optional(finite),
+  signal: v.optional(v.unknown()),
+}
+/** A misspelt `scope` or `filter` would widen the search to other users' documents. */
+const optionsSchema = object(optionEntries)
+const querySchema = v.object({ query: string(searchQueryLengthMax), 'offset + limit': count })
 
 export function checkDocument(document: SearchDocument): void {
   parse(documentSchema, document, ([name], problem) => {
@@ -77,19 +87,24 @@ export function checkDocument(document: SearchDocument): void {
   })
 }
 
-/** Validates a search and returns the range of results that it asks for. Throws `query-invalid`. */
+/** Validates a search. Returns the range of results that it asks for, and its filter. Throws `query-invalid`. */
 export function checkQuery(
   query: string,
-  { limit = 10, offset = 0 }: SearchOptions,
-): { start: number; end: number } {
-  parse(querySchema, { query, limit, offset, 'offset + limit': offset + limit }, ([name], problem) => {
-    throw new Fault(
-      'query-invalid',
-      `Cannot return ${limit} results from offset ${offset}: ${name} ${problem}`,
-      {
-        hint: 'Shorten the query, or ask for fewer results.',
-      },
-    )
+  options: SearchOptions,
+): { start: number; end: number; filter: SearchOptions['filter'] } {
+  parse(optionsSchema, options, refuse)
+  const { limit = 10, offset = 0, filter } = options
+  parse(querySchema, { query, 'offset + limit': offset + limit }, refuse)
+  return { start: offset, end: offset + limit, filter: filter && ((id) => isKept(filter(id))) }
+}
+
+/** Taken as true, a promise would keep every document. */
+function isKept(answer: unknown): boolean {
+  return answer instanceof Promise ? refuse(['filter'], 'must not be asynchronous') : Boolean(answer)
+}
+
+function refuse([name = 'the options']: readonly (string | number)[], problem: string): never {
+  throw new Fault('query-invalid', `Cannot search: ${name} ${problem}`, {
+    hint: 'Correct the option, shorten the query, or ask for fewer results.',
   })
-  return { start: offset, end: offset + limit }
 }

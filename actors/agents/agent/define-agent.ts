@@ -2,6 +2,7 @@
 import { inspect } from 'node:util'
 import { Fault, defineActor } from 'troupe'
 import { knownPrompt, pageOf, sizeOf, turnsToArchive } from './archive.ts'
+import { checkSpec } from './check-spec.ts'
 import { cancelled, childOf } from './child.ts'
 import {
   checkTexts,
@@ -145,6 +146,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
   name: N,
   spec: AgentSpec<C, Body, Fields>,
 ): Agent<C, N, Fields> {
+  checkSpec(spec)
   checkTexts({ instructions: spec.instructions })
   if (spec.recalls && spec.tools?.['recall'])
     throw invalid('two tools are named "recall"', 'Rename your tool.')

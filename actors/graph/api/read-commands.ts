@@ -1,7 +1,6 @@
 // Commands that read the graph.
 import { once } from 'node:events'
 import { defineCommand, param } from 'troupe'
-import { russianForms } from '../store/russian-forms.ts'
 import { anyCount, deviceOf, nodeId, paging, reader } from './command-parts.ts'
 import { folderEntries, linkTargets, mentionsOf } from './navigation.ts'
 import { edgesShown, neighbourhood, noteView } from './note-view.ts'
@@ -29,10 +28,9 @@ export const readCommands: readonly AppCommand[] = [
       wordForms: param.flag('has no effect: every search finds other forms of Russian words'),
       ...paging,
     },
-    run: ({ words, type, wordForms, ...options }, context) =>
+    run: ({ words, type, wordForms: _, ...options }, context) =>
       deviceOf(context).graph.search(words, {
         ...options,
-        formsOf: wordForms ? russianForms : undefined,
         scope: type,
         signal: context.signal,
       }),

@@ -13,9 +13,8 @@ export async function searchNotes(
   query: string,
   options: SearchOptions,
 ): Promise<SearchHit[]> {
-  checkSearch(query, options)
-  const { limit = 10, offset = 0 } = options
-  const everyPage = { ...options, offset: 0, limit: offset + limit }
+  const { start, end, filter } = checkSearch(query, options)
+  const everyPage = { ...options, filter, offset: 0, limit: end }
   const rankings: SearchHit[][] = []
   for (const terms of parseSearch(query)) rankings.push(await searchAlternative(index, terms, everyPage))
   // Scores of different searches are not comparable, so the alternatives take turns.
@@ -23,7 +22,7 @@ export async function searchNotes(
   const hits = new Map<string, SearchHit>()
   for (const { hit } of ranked.toSorted((a, b) => a.rank - b.rank))
     if (!hits.has(hit.id)) hits.set(hit.id, hit)
-  return [...hits.values()].slice(offset, offset + limit)
+  return [...hits.values()].slice(start, end)
 }
 
 async function searchAlternative(

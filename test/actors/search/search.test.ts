@@ -51,7 +51,7 @@ test('treats any query as text', () => {
   )
   fc.assert(property, { seed: 1 })
   expect(() => corpus.searchText('x'.repeat(5_000))).toThrow(/4096/)
-  expect(() => corpus.searchText('x', { limit: -1 })).toThrow(/-1 results/)
+  expect(() => corpus.searchText('x', { limit: -1 })).toThrow('limit must be a whole number from 0')
 })
 
 test('ranks, filters, pages and excerpts', async () => {
