@@ -18,6 +18,7 @@ import type { Recording } from './recording.ts'
 const screenLines = 40
 /** The failure and the causes leave at least this many to the timeline. */
 const timelineLinesLeast = 8
+const failureLinesLeast = 6
 const hintsShown = 3
 /** How many lines of code the files quote before and after a line that they name. */
 const codeAround = { cause: 5, event: 2 }
@@ -41,12 +42,13 @@ export function failureReport(
   const isTroupesOwn = flaws.every((flaw) => brokenGuarantees.includes(flaw))
   const focus = focusOf(flaws, recording)
   const findings = isTroupesOwn ? noFindings : findingsOf(recording, focus, time)
-  const { suspicions, shown: shownSuspicions, wrongChange, lastChanges } = findings
+  const { suspicions, shown: shownSuspicions, wrongChange, changes } = findings
   const pointers = indented(findings.pointers)
   const history = historyOf(outcome, recording, { startMs, suspicions, wrongChange })
   const failure = String(
     new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),
   )
+  const compared = indented(indented(findings.compared))
   const guarantee = guaranteeLines(brokenGuarantees, startMs)
   // A cause that names its line replaces the hints about the same request.
   const urls = suspicions.flatMap(({ text }) => text.match(/\bhttps?:\/\/\S+/g) ?? [])
@@ -58,7 +60,9 @@ export function failureReport(
       ? []
       : ['  The recorded replay differed from the failed run, so the history may not show the failure.']
   const causeLines = [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints]
-  const summary = [...causeLines, failure, ...pointers, ...doubt].join('\n')
+  const summary = [...causeLines, ...withValues(failure.split('\n'), compared), ...pointers, ...doubt].join(
+    '\n',
+  )
   const lines = history.map(eventText)
   const source = sourceExcerpts([
     [summary, codeAround.cause],
@@ -75,12 +79,16 @@ export function failureReport(
   const hidden = suspicions.length - shownSuspicions.length
   const others = hidden === 0 ? [] : [`  less likely causes in the history: ${hidden}`]
   const notes = [`  page: ${page}`, ...others, ...pointers, ...doubt]
-  const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length
-  const head = [...causes, ...shortened(failure, failureLines), ...notes]
-  const count = Math.max(timelineLinesLeast, screenLines - head.length - 1)
+  const failureLines = screenLines - timelineLinesLeast - 1 - notes.length - causes.length - compared.length
+  const head = [
+    ...causes,
+    ...withValues(shortened(failure, Math.max(failureLinesLeast, failureLines)), compared),
+    ...notes,
+  ]
+  const count = Math.max(0, screenLines - head.length - 1)
   const shown = isTroupesOwn
     ? clusterScreenOf(history, count)
-    : firstScreenOf(history, { suspicions: shownSuspicions, lastChanges, wrongChange, focus, count })
+    : firstScreenOf(history, { suspicions: shownSuspicions, changes, wrongChange, focus, count })
   const timeline = [
     `timeline (${shown.length} of the history's ${history.length} lines):`,
     ...shown.map(eventText),
@@ -121,6 +129,13 @@ function guaranteeLines([first]: readonly string[], startMs: number): string[] {
     `  Its times count from the cluster's start, which is ${Math.round(startMs)} ms before the timeline's zero.`,
     `  Please report it with this output. See "When Troupe's own check fails" in docs/reference/simulation.md.`,
   ]
+}
+
+/** Puts the assertion's values directly after its failure, before the next heading. */
+function withValues(failure: readonly string[], values: readonly string[]): string[] {
+  const start = failure.findIndex((line) => /^ {2}the (check|workload) failed/.test(line))
+  const next = failure.findIndex((line, index) => index > start && /^ {2}\w.*(faults|:)/.test(line))
+  return failure.toSpliced(next < 0 ? failure.length : next, 0, ...values)
 }
 
 /** Drops lines from the middle of the longest parts, such as the difference of a failed assertion. */

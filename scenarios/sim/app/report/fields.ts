@@ -7,7 +7,7 @@ import { ownProperty } from '../../../../runtime/own-property.ts'
 /** The rest of a larger value is not compared. */
 const fieldsKept = 5_000
 const depthKept = 12
-const replyValuesKept = 100
+const replyValuesKept = 500
 
 /** The text of each value, by a path such as `items[2].count`. */
 export type Fields = ReadonlyMap<string, string>
@@ -56,10 +56,21 @@ export function digestOf(fields: Fields): number {
   return fields.entries().reduce((sum, [field, text]) => sum + crc32(`${field}=${text}`), 0)
 }
 
-export function valuesOf(reply: unknown, state: Fields): Map<string, 'stored' | 'computed'> {
-  const values = fieldsOf(reply).values().take(replyValuesKept).toArray()
-  const stored = new Set(values.length === 0 ? [] : state.values())
-  return new Map(values.map((value) => [value, stored.has(value) ? 'stored' : 'computed']))
+/** Each value of a reply, with the fields of the state from which it may come. A computed value has none. */
+export function valuesOf(reply: unknown, state: Fields): Map<string, string[]> {
+  const replied = fieldsOf(reply).entries().take(replyValuesKept).toArray()
+  const stored = Map.groupBy(replied.length === 0 ? [] : state.keys(), (field) => state.get(field))
+  return new Map(
+    Array.from(
+      Map.groupBy(replied, ([, value]) => value),
+      ([value, own]) => [
+        value,
+        own.every(([field]) => state.get(field) === value)
+          ? own.map(([field]) => field)
+          : (stored.get(value) ?? []),
+      ],
+    ),
+  )
 }
 
 export function changesOf(before: Fields, after: Fields): Change[] {
@@ -125,4 +136,14 @@ export function changesText(
       return `${field || 'state'} ${before} → ${after}${isPlaced ? ` (${place})` : ''}`
     })
   return [...texts, ...(changes.length > shown ? [`${changes.length - shown} more`] : [])].join(', ')
+}
+
+/** Without the keys of lists and maps. */
+export function shapeOf(field: string): string {
+  return field.replaceAll(/\[.*?]/g, '[]').replaceAll(/\.[^.[]*\d[^.[]*/g, '.*')
+}
+
+/** By how much it has changed a number. */
+export function stepOf({ before = '0', after = '0' }: Change): number {
+  return Number(after) - Number(before)
 }

@@ -1,9 +1,8 @@
 // What a recording says about a failure: the possible causes, and the changes to look at when none explains it.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { cut } from '../timeline.ts'
-import { changesText } from './fields.ts'
-import { mentions } from './focus.ts'
-import { computedValueText, lastChangesOf, lastChangeText } from './last-changes.ts'
+import { sidesOf } from './assertion.ts'
+import { computedValueOf, lastChangeLines, lastChangesOf, subjectHistoryOf } from './last-changes.ts'
 import { codeAt } from './source-lines.ts'
 import { suspicionsOf } from './suspicions.ts'
 import { wrongChangeOf, wrongChangeText } from './wrong-change.ts'
@@ -11,13 +10,10 @@ import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
 import type { Handled, Recording } from './recording.ts'
 
-/** Of a first cause that concerns the failure. */
-const weights = {
-  /** The report lists no changes beside it. */
-  explaining: 2.5,
-  /** The report blames no change that may be its result. */
-  plausible: 1.5,
-}
+/** The report lists no changes beside a cause of this weight that lies on the path to the subject. */
+const explainingWeight = 2.5
+const differencesShown = 3
+const entitiesShown = 3
 const suspicionsShown = 3
 /** Of a call that goes through helpers. */
 const linesQuoted = 2
@@ -27,7 +23,10 @@ export interface Findings {
   /** Those for the first screen. Beside a cause that concerns the failure, the others would mostly accuse correct lines. */
   readonly shown: readonly Suspicion[]
   readonly wrongChange: Handled | undefined
-  readonly lastChanges: readonly Handled[]
+  /** The messages that have changed the subject. */
+  readonly changes: readonly Handled[]
+  /** What the assertion has compared, and where that was read. */
+  readonly compared: readonly string[]
   /** The lines that follow the failure. */
   readonly pointers: readonly string[]
 }
@@ -36,51 +35,62 @@ export const noFindings: Findings = {
   suspicions: [],
   shown: [],
   wrongChange: undefined,
-  lastChanges: [],
+  changes: [],
+  compared: [],
   pointers: [],
 }
 
 export function findingsOf(recording: Recording, focus: Focus, time: TimeText): Findings {
   const suspicions = suspicionsOf(recording, focus, time)
-  const concerning = suspicions
-    .slice(0, 1)
-    .find(({ actors, text }) => mentions(focus, text) || actors.some((one) => focus.subjects.has(one)))
-  const weight = concerning?.weight ?? 0
-  const explanation = weight >= weights.explaining ? concerning : undefined
-  const change = wrongChangeOf(recording, focus, explanation)
-  const mayBeResult =
-    explanation === undefined && weight >= weights.plausible && change?.isSelfEvident !== true
-  const wrong = mayBeResult ? undefined : change
-  const compared = comparedLines(recording, focus).map((line) => cut(line, 300))
-  const shown = suspicions.slice(0, weight >= weights.plausible ? 1 : suspicionsShown)
+  const first = suspicions.slice(0, 1).find(({ relevance }) => relevance !== 'unknown')
+  const own = wrongChangeOf(recording, focus, undefined)
+  // Evidence in a change itself outweighs a lesser or distant cause. Any other change may be the result of that cause.
+  const isOutweighed = own?.isSelfEvident === true && first?.relevance === 'upstream'
+  const explanation =
+    first !== undefined && first.weight >= explainingWeight && !isOutweighed ? first : undefined
+  const change = explanation === undefined ? own : wrongChangeOf(recording, focus, explanation)
+  const isSelfEvident = change?.isSelfEvident === true
+  const wrong = explanation === undefined && first !== undefined && !isSelfEvident ? undefined : change
+  const changes = subjectHistoryOf(recording, focus)
   const found = {
     suspicions,
-    shown,
+    shown: isSelfEvident ? [] : suspicions.slice(0, first === undefined ? suspicionsShown : 1),
     wrongChange: wrong?.handled,
-    lastChanges: lastChangesOf(recording, focus),
+    changes,
+    compared: [...comparedLines(recording), ...subjectLines(focus)].map((line) => cut(line, 300)),
   }
-  if (explanation !== undefined) return { ...found, pointers: compared }
-  const computed = computedValueText(focus, time)
+  if (explanation !== undefined) return { ...found, pointers: [] }
+  const computed = computedValueOf(focus, time)
+  // Beside an accusation, these would look like further suspects. The timeline has them too.
+  const lastChanges = (wrong ?? first) === undefined ? lastChangesOf(changes, focus) : []
   const pointers = [
     ...(wrong ? [wrongChangeText(wrong, time), `  ${wrong.reason}.`, ...quoted(wrong.place)] : []),
-    ...(computed === undefined ? [] : [computed, ...quoted(focus.source?.place)]),
-    ...found.lastChanges
-      .filter((one) => one !== wrong?.handled)
-      .map((one) => lastChangeText(one, focus, time)),
+    ...(computed ? [computed.text, ...quoted(computed.place)] : []),
+    ...lastChanges.flatMap((one) => lastChangeLines(one, recording, focus, time)),
   ]
-  return { ...found, pointers: [...compared, ...pointers.map((line) => cut(line, 300))] }
+  return { ...found, pointers: pointers.map((line) => cut(line, 300)) }
 }
 
 /** What the assertion has compared, if its message leaves that out. */
-function comparedLines({ failure }: Recording, { actual, expected }: Focus): string[] {
-  if (failure?.isTerse !== true || failure.differences.every(({ field }) => field === '')) return []
-  const { differences } = failure
-  const only = { extra: actual.difference(expected), missing: expected.difference(actual) }
-  const items = Object.entries(only).flatMap(([side, values]) =>
-    values.size === 0 ? [] : `${side}: ${[...values].join(', ')}`,
-  )
-  const isOfList = differences.every(({ field }) => field.endsWith(']'))
-  return isOfList && items.length > 0 ? items : [`expected → found: ${changesText(differences, 3)}`]
+function comparedLines({ failure }: Recording): string[] {
+  if (failure?.printed === undefined) return []
+  const differences = sidesOf(failure.differences).flatMap(({ field, extra, missing }) => {
+    if (!field.includes('[]'))
+      return `${field || 'value'}: expected ${missing[0] ?? 'none'}, found ${extra[0] ?? 'none'}`
+    const list = field === '[]' ? '' : ` in ${field.replace(/\[]$/, '')}`
+    return Object.entries({ extra, missing }).flatMap(([side, values]) =>
+      values.length === 0 ? [] : `${side}${list}: ${values.join(', ')}`,
+    )
+  })
+  const { expected, actual } = failure.printed
+  return [`expected: ${expected}`, `found: ${actual}`, ...differences.slice(0, differencesShown)]
+}
+
+function subjectLines({ subject: { entities, fields, isCertain } }: Focus): string[] {
+  if (!isCertain) return []
+  const more = entities.size > entitiesShown ? ` and ${entities.size - entitiesShown} more` : ''
+  const names = fields.size === 0 ? '' : `${[...fields].join(', ').replaceAll(/\[](?!\.)/g, '')} of `
+  return [`read from: ${names}${[...entities].slice(0, entitiesShown).join(', ')}${more}`]
 }
 
 /** Only the first cause is followed by its code. */

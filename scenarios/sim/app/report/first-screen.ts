@@ -20,18 +20,20 @@ const tiers = {
   cause: 0,
   ending: 1,
   nearFault: 2,
-  last: 3,
-  otherCause: 4,
-  named: 5,
-  fault: 6,
-  subject: 7,
-  concerned: 8,
-  other: 9,
+  change: 3,
+  last: 4,
+  otherCause: 5,
+  named: 6,
+  fault: 7,
+  subject: 8,
+  concerned: 9,
+  other: 10,
 }
 
 export interface Screen {
   readonly suspicions: readonly Suspicion[]
-  readonly lastChanges: readonly Handled[]
+  /** The messages that have changed the subject. */
+  readonly changes: readonly Handled[]
   readonly wrongChange: Handled | undefined
   readonly focus: Focus
   readonly count: number
@@ -40,7 +42,7 @@ export interface Screen {
 /** The evidence of the suspicions, the events of what the failure names, and the faults. */
 export function firstScreenOf(
   history: readonly HistoryLine[],
-  { suspicions, lastChanges, wrongChange, focus, count }: Screen,
+  { suspicions, changes, wrongChange, focus, count }: Screen,
 ): HistoryLine[] {
   const withInputs = suspicions.map((suspicion) => [
     suspicion,
@@ -63,9 +65,9 @@ export function firstScreenOf(
       return source === undefined || !('changes' in source) || source.sent?.isFromCheck !== true
     if (source && 'changes' in source && source.changes.length === 0 && source.outcome === 'returned')
       return false
-    if (focus.subjects.size === 0)
+    if (focus.subject.entities.size === 0)
       return source === undefined || focus.actors.size === 0 || involves(line, focus.actors)
-    return involves(line, focus.subjects) || involves(line, suspects)
+    return involves(line, focus.subject.entities) || involves(line, suspects)
   }
   const lines = folded(
     history.filter((line) => isKept(line) || matters(line)),
@@ -86,20 +88,22 @@ export function firstScreenOf(
   const recorded = lines.filter(({ source }) => source !== undefined)
   const last = new Set([
     ...recorded.filter(isNamed).slice(-lastEventsFirst),
-    ...recorded.filter((line) => involves(line, focus.subjects)).slice(-lastEventsFirst),
-    ...recorded.filter(({ source }) => lastChanges.some((one) => one === source)),
+    ...recorded.filter((line) => involves(line, focus.subject.entities)).slice(-lastEventsFirst),
   ])
+  const ofSubject = new Set<unknown>(changes)
   const tierOf = (line: HistoryLine): number => {
     const { source, lossOf, fault } = line
     if (first.has(source ?? lossOf) || isFailure(line)) return tiers.cause
-    if (source && 'steps' in source && (isNamed(line) || focus.subjects.has(source.path))) return tiers.ending
+    if (source && 'steps' in source && (isNamed(line) || focus.subject.entities.has(source.path)))
+      return tiers.ending
     if (nearFaults.has(line)) return tiers.nearFault
+    if (ofSubject.has(source)) return tiers.change
     if (last.has(line)) return tiers.last
     if (evidence.has(source ?? lossOf)) return tiers.otherCause
     if (fault !== undefined) return fault.phase === 'end' ? tiers.other : tiers.fault
     // A recorded event names its line, and a line of the log often repeats it.
     if (isNamed(line)) return source === undefined ? tiers.subject : tiers.named
-    if (source !== undefined && involves(line, focus.subjects)) return tiers.subject
+    if (source !== undefined && involves(line, focus.subject.entities)) return tiers.subject
     return involves(line, suspects) || involves(line, focus.actors) ? tiers.concerned : tiers.other
   }
   return nearest(lines, count, (line, index) => tierOf(line) * (lines.length + 1) + Math.abs(index - anchor))

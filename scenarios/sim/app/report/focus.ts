@@ -1,107 +1,58 @@
-// What a failure is about, which decides the order of the possible causes and the lines of the first screen.
-import { typeOf } from './causes/suspicion.ts'
-import type { Change } from './fields.ts'
+// What a failure is about: its values, the ids that it names, and its subject.
+import { comparisonOf } from './assertion.ts'
+import { keyOf, typeOf } from './causes/suspicion.ts'
+import { readsOf, subjectOf } from './subject.ts'
+import type { Comparison } from './assertion.ts'
 import type { Handled, Recording, Sent } from './recording.ts'
+import type { Subject } from './subject.ts'
 
-const commonValues: ReadonlySet<string> = new Set(['0', '1', '2', 'true', 'false', 'null'])
-
-export interface Focus {
-  /** The actors that the failure names and their receivers, or else those that the check has asked or whose key it names. */
+export interface Focus extends Comparison {
+  readonly subject: Subject
+  /** The subject, and the other actors that the check has asked. */
   readonly actors: ReadonlySet<string>
-  /** The actors that it names, or else those that the check has asked last: an assertion usually follows its requests. */
-  readonly subjects: ReadonlySet<string>
-  /** The strings in which an assertion's values differ, such as `run7`, or else the keys and values that it names. */
+  /** The ids and keys in which an assertion's values differ, such as `run7`, or that its message names. */
   readonly names: ReadonlySet<string>
-  /** The message whose reply has the values that the assertion has found. */
-  readonly source: Handled | undefined
-  /** The properties in which they differ. */
-  readonly fields: ReadonlySet<string>
-  /** The values that an assertion has found and expected instead, as `inspect` prints them. */
-  readonly actual: ReadonlySet<string>
-  readonly expected: ReadonlySet<string>
-  /** By how much the number that it has found exceeds the expected number. */
-  readonly excess: number | undefined
 }
 
-export function focusOf(flaws: readonly string[], { sent, handled, failure }: Recording): Focus {
-  const { differences = [] } = failure ?? {}
+export function focusOf(flaws: readonly string[], recording: Recording): Focus {
+  const { handled, failure } = recording
+  const comparison = comparisonOf(failure)
+  const { found, missing } = comparison
   const lines = flaws.flatMap((flaw) => flaw.split('\n')).filter((line) => !/^\s+at /.test(line))
   // The other lines are an assertion's own print of its values.
   const text = lines.filter((line) => !/^[\s+-]/.test(line)).join(' ')
   const words = new Set(lines.flatMap((line) => line.split(/[\s:"',]+/)))
-  const prose = new Set(text.split(/[^\w-]+/))
   const paths = [...new Set(handled.map(({ to }) => to))].filter((path) => path.includes('/'))
   // A short or numeric key, or a plain word in a payload, would match unrelated words of a failure.
-  const keys = paths.map(keyOf).filter((key) => key.length > 2 && /\D/.test(key))
-  const ids = handled.flatMap(({ payload }) => [...payload.values()].flatMap(namesIn)).filter(isId)
-  const names = new Set([
-    ...differences
-      .flatMap(({ before = '', after = '' }) => namesIn(`${before} ${after}`))
-      .filter((word) => word.length > 1),
-    ...[...keys, ...ids].filter((word) => prose.has(word)),
-    ...differences.flatMap(({ field }) => field.split(/[^\w-]+/)).filter((word) => keys.includes(word)),
-  ])
-  const details = {
-    names,
-    fields: new Set(differences.flatMap(({ field }) => /\w+$/.exec(field) ?? [])),
-    ...valuesOf(differences),
-  }
-  const named = paths.filter((path) => words.has(path))
-  const theirs = sent.filter(({ from, kind }) => kind !== 'call' && named.includes(from)).map(({ to }) => to)
-  if (named.length > 0)
-    return { ...details, source: undefined, actors: new Set([...named, ...theirs]), subjects: new Set(named) }
-  const asked = sent.filter(({ isFromCheck, to }) => isFromCheck && to !== '').map(({ to }) => to)
-  const keyed = paths.filter(
-    (path) => names.has(keyOf(path)) || `${text} `.includes(` ${typeOf(path)} ${keyOf(path)} `),
+  const keys = new Set(paths.map(keyOf).filter((key) => key.length > 2 && /\D/.test(key)))
+  const ids = new Set(handled.flatMap(({ payload }) => [...payload.values()].flatMap(namesIn)).filter(isId))
+  // A message may print the values too, and those that are right say nothing about the failure.
+  const compared = new Set([...comparison.all, ...missing].flatMap(namesIn))
+  const stated = [
+    ...text.split(/[^\w-]+/).filter((word) => (keys.has(word) || ids.has(word)) && !compared.has(word)),
+    ...(failure?.differences ?? [])
+      .flatMap(({ field }) => field.split(/[^\w-]+/))
+      .filter((word) => keys.has(word)),
+  ]
+  const namesOf = (values: ReadonlySet<string>): string[] =>
+    [...values].flatMap(namesIn).filter((word) => isId(word) || keys.has(word))
+  const present = new Set([...stated, ...namesOf(found)])
+  const byPath = paths.filter((path) => words.has(path))
+  const byKey = paths.filter(
+    (path) => present.has(keyOf(path)) || `${text} `.includes(` ${typeOf(path)} ${keyOf(path)} `),
   )
-  const askedLast = asked.slice(
-    asked.findLastIndex((path) => typeOf(path) !== typeOf(asked.at(-1) ?? '')) + 1,
-  )
-  const source = sourceOf(details.actual, handled, failure?.part === 'check')
-  const telling = details.actual.difference(details.expected).difference(commonValues)
-  const repliers = handled
-    .filter((one) => one.sent?.isFromCheck === true && !telling.isDisjointFrom(one.replyValues))
-    .map(({ to }) => to)
-  const read =
-    [repliers.filter((path) => askedLast.includes(path)), source ? [source.to] : []].find(
-      (some) => some.length > 0,
-    ) ?? askedLast
+  const subject = subjectOf(recording, comparison, byPath.length > 0 ? byPath : byKey)
+  const asked = failure?.part === 'check' ? readsOf(recording).map(({ to }) => to) : []
   return {
-    ...details,
-    source,
-    actors: new Set([...asked, ...keyed, ...read]),
-    subjects: new Set(keyed.length > 0 ? keyed : read),
+    ...comparison,
+    subject,
+    actors: new Set([...subject.entities, ...asked]),
+    names: new Set([...present, ...namesOf(missing)]),
   }
-}
-
-/** The check's last request or, if the workload has failed, any of its requests. A common value could come from anywhere. */
-function sourceOf(
-  actual: Focus['actual'],
-  handled: readonly Handled[],
-  isInCheck: boolean,
-): Handled | undefined {
-  if (actual.isSubsetOf(commonValues)) return undefined
-  const candidates = isInCheck
-    ? handled.filter(({ sent }) => sent?.isFromCheck === true).slice(-1)
-    : handled.filter(({ sent }) => sent?.isFromTest === true || sent?.command !== undefined)
-  return candidates.findLast(({ replyValues }) => actual.isSubsetOf(replyValues))
-}
-
-function keyOf(path: string): string {
-  return path.slice(path.indexOf('/') + 1)
 }
 
 export function isId(word: string): boolean {
   return /\d/.test(word) && /[a-z]/i.test(word)
-}
-
-function valuesOf(differences: readonly Change[]): Pick<Focus, 'actual' | 'expected' | 'excess'> {
-  const actual = differences.flatMap(({ after }) => after ?? [])
-  const expected = differences.flatMap(({ before }) => before ?? [])
-  const [found = NaN, wanted = NaN] = [actual, expected].map((values) =>
-    values.map(Number).find(Number.isFinite),
-  )
-  return { actual: new Set(actual), expected: new Set(expected), excess: found - wanted || undefined }
 }
 
 /** The words in the strings and the keys of a text. The name of a message or property is none. */

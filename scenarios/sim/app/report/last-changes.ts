@@ -1,7 +1,9 @@
-// Finds the lines that last changed the state that a failure is about.
-import { changesText } from './fields.ts'
-import { carries } from './focus.ts'
+// Finds the lines that last changed the subject of a failure, and where their values have come from.
+import { typeOf } from './causes/suspicion.ts'
+import { changesText, shapeOf, stepOf } from './fields.ts'
+import { carries, isId } from './focus.ts'
 import { changeCauseText, senderText, tookEffect } from './recording.ts'
+import { commonValues, isOfSubject } from './subject.ts'
 import type { TimeText } from './causes/suspicion.ts'
 import type { Change } from './fields.ts'
 import type { Focus } from './focus.ts'
@@ -9,56 +11,81 @@ import type { Handled, Recording } from './recording.ts'
 
 const changesShown = 3
 
-/** The last change by each handler and sending line. Those of the named values and fields come first. */
-export function lastChangesOf({ handled }: Recording, focus: Focus): Handled[] {
+/**
+ * The messages that have changed the subject, or have stored one of its missing ids in another entity.
+ * If the failure has no subject, those that carry a value that it names.
+ */
+export function subjectHistoryOf({ handled }: Recording, focus: Focus): Handled[] {
   const changes = handled.filter(tookEffect)
-  // An assertion of a bare number names no field, but the entity that the check has read it from does.
-  const ofSource = changes.filter(({ to }) => to === focus.source?.to).flatMap((one) => one.changes)
-  const sourceChanges = new Set(ofSource)
-  const lastValues = new Map(ofSource.map(({ field, after }) => [field, after ?? '']))
-  const isAsserted = (change: Change): boolean =>
-    sourceChanges.has(change) && focus.actual.has(lastValues.get(change.field) ?? '')
-  const isOfField = (one: Handled): boolean =>
-    one.changes.some((change) => isNamed(change, focus) || isAsserted(change))
-  const fitOf = (one: Handled): number =>
-    4 * Number(carries(focus, one)) + 2 * Number(focus.subjects.has(one.to)) + Number(isOfField(one))
-  // If the failed field is known, a change of another field would look like a suspect.
-  const ofField = changes.filter(
-    (one) => (focus.subjects.has(one.to) || one.to === focus.source?.to) && isOfField(one),
+  if (focus.subject.entities.size === 0) return changes.filter((one) => carries(focus, one))
+  const { entities, fields } = focus.subject
+  const types = new Set(Array.from(entities, typeOf))
+  const isMissingId = ({ field, after = '' }: Change): boolean =>
+    fields.has(shapeOf(field)) && isId(after) && focus.missing.has(after)
+  return changes.filter(
+    (one) =>
+      subjectChangesOf(one, focus).length > 0 || (types.has(typeOf(one.to)) && one.changes.some(isMissingId)),
   )
-  const near = ofField.length > 0 ? ofField : changes.filter((one) => fitOf(one) > 0)
-  const ranked = (near.length > 0 ? near : changes.filter(({ to }) => focus.actors.has(to)))
+}
+
+/** The last change by each handler and sending line. Those with a value that the failure names come first. */
+export function lastChangesOf(history: readonly Handled[], focus: Focus): Handled[] {
+  const ranked = history
     .toReversed()
-    .toSorted((a, b) => fitOf(b) - fitOf(a))
+    .toSorted((a, b) => Number(carries(focus, b)) - Number(carries(focus, a)))
   const byLine = Map.groupBy(
     ranked,
-    (one) => `${one.name} ${mainChangesOf(one, focus)[0]?.place ?? one.place} ${one.sent?.place}`,
+    (one) => `${one.name} ${subjectChangesOf(one, focus)[0]?.place ?? one.place} ${one.sent?.place}`,
   )
   return [...byLine.values()].flatMap((own) => own.slice(0, 1)).slice(0, changesShown)
 }
 
-export function lastChangeText(one: Handled, focus: Focus, time: TimeText): string {
-  const changes = mainChangesOf(one, focus)
-  const place = changes[0]?.place ?? one.place
-  const hasOtherLines = changes.some((change) => change.place !== changes[0]?.place)
-  return `last change: ${place === undefined ? '' : `${place}: `}${changeCauseText(one)} at ${time(one.atMs)}${senderText(one)}: ${changesText(changes, 2, hasOtherLines)}`
+export function lastChangeLines(one: Handled, recording: Recording, focus: Focus, time: TimeText): string[] {
+  const own = subjectChangesOf(one, focus)
+  const changes = own.length > 0 ? own : one.changes
+  const line = (by: Handled, some: readonly Change[]): string => {
+    const place = some[0]?.place ?? by.place
+    const hasOtherLines = some.some((change) => change.place !== some[0]?.place)
+    return `${place === undefined ? '' : `${place}: `}${changeCauseText(by)} at ${time(by.atMs)}${senderText(by)}: ${changesText(some, 2, hasOtherLines)}`
+  }
+  const origin = originOf(one, changes, recording)
+  return [
+    `last change: ${line(one, changes)}`,
+    ...(origin ? [`  its value comes from ${line(origin.by, [origin.change])}`] : []),
+  ]
+}
+
+/** The change that has put the value, which a message has passed on, into the state of its sender. */
+function originOf(
+  { sent, payload }: Handled,
+  changes: readonly Change[],
+  { handled }: Recording,
+): { readonly by: Handled; readonly change: Change } | undefined {
+  const { parent } = sent ?? {}
+  if (parent === undefined) return undefined
+  const applied = new Set(changes.flatMap((change) => [change.after, String(Math.abs(stepOf(change)))]))
+  const passed = applied.intersection(new Set(payload.values()))
+  return handled
+    .filter((one) => one.to === parent.to && one.order <= parent.order && tookEffect(one))
+    .flatMap((by) => by.changes.map((change) => ({ by, change })))
+    .findLast(({ change }) => passed.has(change.after ?? ''))
 }
 
 /** The handler that has returned the failed assertion's value, if the state did not have that value. */
-export function computedValueText({ source, actual }: Focus, time: TimeText): string | undefined {
-  const value = actual.values().find((one) => source?.replyValues.get(one) === 'computed')
-  if (source === undefined || value === undefined || source.changes.some(({ after }) => after === value))
+export function computedValueOf(
+  { subject, found }: Focus,
+  time: TimeText,
+): { readonly place: string | undefined; readonly text: string } | undefined {
+  const read = subject.reads.at(-1)
+  const telling = subject.isCertain ? found : found.difference(commonValues)
+  const value = telling.values().find((one) => read?.replyValues.get(one)?.length === 0)
+  if (read === undefined || value === undefined || read.changes.some(({ after }) => after === value))
     return undefined
-  return `computed: ${source.place === undefined ? '' : `${source.place}: `}${changeCauseText(source)} at ${time(source.atMs)} returned ${value}, which is not in its state`
+  const { place } = read
+  const text = `computed: ${place === undefined ? '' : `${place}: `}${changeCauseText(read)} at ${time(read.atMs)} returned ${value}, which is not in its state`
+  return { place, text }
 }
 
-/** Those of the fields and values that the failure names come first. */
-function mainChangesOf({ changes }: Handled, focus: Focus): Change[] {
-  const fitOf = (change: Change): number =>
-    Number(isNamed(change, focus)) + Number(focus.actual.has(change.after ?? ''))
-  return changes.toSorted((a, b) => fitOf(b) - fitOf(a))
-}
-
-function isNamed({ field }: Change, { fields }: Focus): boolean {
-  return field.split(/\W+/).some((part) => fields.has(part))
+function subjectChangesOf({ to, changes }: Handled, { subject }: Focus): Change[] {
+  return changes.filter(({ field }) => isOfSubject(subject, to, field))
 }

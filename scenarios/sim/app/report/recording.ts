@@ -122,8 +122,8 @@ export interface Handled extends Moment, Message {
   stateAfter: number
   changes: readonly Change[]
   reply: string
-  /** The first values in its reply, and whether the state had each of them. */
-  replyValues: ReadonlyMap<string, 'stored' | 'computed'>
+  /** The first values in its reply, each with the fields of the state that had it. */
+  replyValues: ReadonlyMap<string, readonly string[]>
   outcome: 'running' | 'returned' | 'refused' | 'threw'
   thrown?: ThrownKind
   /** Its change is missing from the actor's later states. */
@@ -164,6 +164,8 @@ export interface Failed {
 export interface Step extends Failed, Pick<StepRecord, 'key' | 'name' | 'kind' | 'status'> {
   readonly place: string | undefined
   readonly canUndo: boolean
+  /** False if it only reads, or the app has declared that nothing is to be undone. */
+  readonly needsCompensation: boolean
   readonly isChild: boolean
   /** The path of the run that it has called. */
   readonly child: string | undefined
@@ -257,7 +259,9 @@ export function placeText(place: string | undefined): string {
 /** The completed steps of a failed or cancelled run that have no compensation. */
 export function uncompensated({ status, steps }: Run): Run['steps'] {
   if (status !== 'failed' && status !== 'cancelled') return []
-  return steps.filter((one) => one.kind === 'step' && one.status === 'completed' && !one.canUndo)
+  return steps.filter(
+    (one) => one.kind === 'step' && one.status === 'completed' && one.needsCompensation && !one.canUndo,
+  )
 }
 
 export function messageText({ name, text }: Message): string {

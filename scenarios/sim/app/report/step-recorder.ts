@@ -17,6 +17,7 @@ import type { Attempt, Failed, Moment, Recording, Run } from './recording.ts'
 interface Call {
   readonly site: CallSite
   readonly canUndo: boolean
+  readonly needsCompensation: boolean
   readonly child: string | undefined
 }
 
@@ -34,6 +35,7 @@ export class StepRecorder implements Disposable {
       this.#calls.set(step, {
         site: new CallSite(),
         canUndo: hasCompensation(request),
+        needsCompensation: request.options.needsCompensation !== false,
         child: request.isChild === true ? request.target : undefined,
       })
   }
@@ -91,7 +93,7 @@ export class StepRecorder implements Disposable {
       thrownAt: this.#throws.get(path)?.line(),
       steps: Array.from(history.steps.values(), (step) => {
         const { key, name, kind, status } = step
-        const { canUndo = false, child } = this.#calls.get(`${path} ${key}`) ?? {}
+        const { canUndo = false, needsCompensation = true, child } = this.#calls.get(`${path} ${key}`) ?? {}
         const place = placeOf(path, key)
         return {
           key,
@@ -101,6 +103,7 @@ export class StepRecorder implements Disposable {
           ...failureOf(step),
           place,
           canUndo,
+          needsCompensation,
           isChild: child !== undefined,
           child: step.child ?? child,
         }

@@ -1,4 +1,4 @@
-// Ranks the possible causes of a failed seed.
+// Ranks the possible causes that concern a failure.
 import { conversionFinders } from './causes/conversions.ts'
 import { halfDoneFinders } from './causes/half-done.ts'
 import { keyFinders } from './causes/keys.ts'
@@ -7,11 +7,11 @@ import { handlerFinders } from './causes/handlers.ts'
 import { lossFinders } from './causes/losses.ts'
 import { messageFinders } from './causes/messages.ts'
 import { stepFinders } from './causes/steps.ts'
-import { typeOf } from './causes/suspicion.ts'
 import { timerFinders } from './causes/timers.ts'
-import { carries, mentions } from './focus.ts'
+import { relevanceIn } from './relevance.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
+import type { Relevance } from './relevance.ts'
 import type { Recording } from './recording.ts'
 
 const finders = [
@@ -27,31 +27,30 @@ const finders = [
 ].flat()
 
 /** Added to the weight of a cause, by how closely the failure concerns it. */
-const bonus = { named: 2.25, subject: 1.75, concerned: 1.25, sameType: 1, amount: 0.25 }
+const bonus = { named: 2.25, subject: 1.75, upstream: 1.25, unknown: 0, amount: 0.25 }
+
+export interface Ranked extends Suspicion {
+  readonly relevance: Relevance
+}
 
 /** The likeliest first. Of those with one kind and place, only the one that fits the failure best is listed. */
-export function suspicionsOf(recording: Recording, focus: Focus, time: TimeText): Suspicion[] {
-  const types = new Set(Array.from(focus.actors, typeOf))
-  const bonusOf = ({ actors, text, evidence }: Suspicion): number => {
-    if (mentions(focus, text) || evidence.some((one) => 'payload' in one && carries(focus, one)))
-      return bonus.named
-    if (actors.some((one) => focus.subjects.has(one))) return bonus.subject
-    if (actors.some((one) => focus.actors.has(one))) return bonus.concerned
-    return actors.some((one) => types.has(typeOf(one))) ? bonus.sameType : 0
-  }
-  const all = finders
-    .flatMap((find) => find(recording, time).toArray())
-    .map((one) => ({ one, rank: one.weight + bonusOf(one) }))
-    .filter(({ rank }) => rank >= 1)
-    .map(({ one, rank }) => ({ one, rank: rank + bonus.amount * shareOf(one, focus) }))
-    .toSorted((a, b) => b.rank - a.rank)
-    .map(({ one }) => one)
-  const distinct: Suspicion[] = []
-  for (const [first, ...rest] of Map.groupBy(all, ({ place, advice }) => `${place} ${advice}`).values()) {
-    const more = rest.length === 0 ? '' : ` (and ${rest.length} more like it)`
-    if (first !== undefined) distinct.push({ ...first, text: first.text + more })
-  }
-  return distinct
+export function suspicionsOf(recording: Recording, focus: Focus, time: TimeText): Ranked[] {
+  const relevanceOf = relevanceIn(recording, focus)
+  const found = finders.flatMap((find) => find(recording, time).toArray())
+  const groups = Map.groupBy(found, ({ place, advice }) => `${place} ${advice}`).values()
+  const ranked = Array.from(groups, (alike) => {
+    const [first] = alike
+      .flatMap((one) => {
+        const relevance = relevanceOf(one, alike)
+        if (relevance === 'none') return []
+        const rank = one.weight + bonus[relevance] + bonus.amount * shareOf(one, focus)
+        return { ...one, rank, relevance }
+      })
+      .toSorted((a, b) => b.rank - a.rank)
+    const more = alike.length === 1 ? '' : ` (and ${alike.length - 1} more like it)`
+    return first === undefined ? [] : [{ ...first, text: first.text + more }]
+  })
+  return ranked.flat().toSorted((a, b) => b.rank - a.rank)
 }
 
 /** How much of the difference between an assertion's numbers one number of its messages explains, from 0 to 1. */

@@ -62,8 +62,10 @@ function* thrownErrors({ handled }: Recording, time: TimeText): Generator<Suspic
   }
 }
 
-function weightOfThrow({ thrown, actor }: Handled): number {
+function weightOfThrow({ thrown, actor, sent }: Handled): number {
   if (thrown === 'bug' || thrown === 'misuse') return 3
+  // The app refuses a request this way too, and its sender learns of it.
+  if (thrown === 'deliberate' && sent?.kind === 'ask') return 0.5
   // Any other actor may crash on purpose, so that its supervisor restarts it.
   return actor === 'entity' ? 2 : 0
 }

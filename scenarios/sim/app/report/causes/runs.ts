@@ -1,7 +1,7 @@
 // Finds calls of `flow` that Troupe has refused, runs whose key was used twice, and signals that a run did not take.
 import { inspect } from 'node:util'
 import { faultRowOf } from '../../../../../runtime/faults/fault-table.ts'
-import { messageText, placeText } from '../recording.ts'
+import { messageText, placeText, tookEffect } from '../recording.ts'
 import type { Recording, Run, Step } from '../recording.ts'
 import type { Finder, Suspicion, TimeText } from './suspicion.ts'
 
@@ -144,8 +144,11 @@ function* unfinishedRuns(recording: Recording): Generator<Suspicion> {
       text: `${run.path} was still in its sleep "${step.name}" when the check began`,
       advice: 'Let the workload wait for the end of each run that the check depends on.',
       actors: actorsOf(run, recording),
-      evidence: [run],
-      // Runs often sleep on purpose, so this is listed only if the failure concerns their actors.
+      evidence: [
+        ...recording.handled.filter((one) => one.sent?.from === run.path && tookEffect(one)).slice(-1),
+        run,
+      ],
+      // Runs often sleep on purpose.
       weight: 0.5,
     }
   }

@@ -56,7 +56,7 @@ function* swallowedErrors({ sent }: Recording, time: TimeText): Generator<Suspic
         advice: 'The error was caught or not awaited, so nothing repeats the work. Let it be thrown.',
         actors: kind === 'call' ? [one.from] : [one.from, one.to],
         evidence: [...(step ? [step] : []), ...(parent ? [parent] : []), ...(command ? [command] : []), one],
-        weight: isExpected ? 1.25 : 3,
+        weight: isExpected ? 0.5 : 3,
       }
     }
   }
@@ -73,6 +73,7 @@ function* missingCompensations({ runs, sent, handled }: Recording, time: TimeTex
   for (const run of runs)
     for (const { key, name, place } of uncompensated(run)) {
       const own = writes.get(`${run.path} ${key}`) ?? []
+      if (own.length === 0) continue
       // A step without an effect of its own can hold the compensation of the next one.
       const previous = run.steps[run.steps.findIndex((step) => step.key === key) - 1]
       if (previous?.kind === 'step' && previous.canUndo && !writes.has(`${run.path} ${previous.key}`))
@@ -82,9 +83,9 @@ function* missingCompensations({ runs, sent, handled }: Recording, time: TimeTex
         text: `${run.path} ended as ${run.status} at ${time(run.atMs)}, and its completed step "${name}" has no compensation`,
         advice: 'A step without `compensate` is never undone.',
         actors: [run.path, ...own.filter(({ kind }) => kind !== 'call').map(({ to }) => to)],
-        evidence: [...own.slice(-1).map((one) => effects.get(one) ?? one), run],
-        // The run may have sent a notice, or the step may only have read.
-        weight: own.length > 0 ? 1.75 : -0.5,
+        evidence: [...own.map((one) => effects.get(one) ?? one), run],
+        // Many effects are meant to stay, such as a notice.
+        weight: 0.75,
       }
     }
 }

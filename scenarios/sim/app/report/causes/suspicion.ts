@@ -14,7 +14,7 @@ export interface Suspicion {
   readonly wrongChange?: Handled | undefined
   /** A line for the history, since a loss leaves no event. Its time is when the loss first shows. */
   readonly loss?: { readonly atMs: number; readonly text: string }
-  /** From 1, for what correct apps do too, to 3, for what is almost always a mistake. Below 1, it is listed only if the failure concerns its actor. */
+  /** From 1, for what correct apps do too, to 3, for what is almost always a mistake. Below 1, it must account for the failure's values. */
   readonly weight: number
 }
 
@@ -24,4 +24,8 @@ export type Finder = (recording: Recording, time: TimeText) => Generator<Suspici
 
 export function typeOf(path: string): string {
   return path.split('/', 1).join('')
+}
+
+export function keyOf(path: string): string {
+  return path.slice(path.indexOf('/') + 1)
 }
