@@ -1,5 +1,6 @@
 // ask: sends a message and waits for the reply.
 import { operatorPayload } from './validate-message.ts'
+import { throwAsReply } from '../../framework/dispatch/actor-home.ts'
 import { actorUnknown, receiverAt } from '../../framework/dispatch/actor-lookup.ts'
 import { duration, message, optionOr, path, payload } from '../../framework/parameters.ts'
 import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
@@ -49,7 +50,7 @@ export const ask: Command<AskInput, AskResult> = defineCommand({
     const { clock } = local.runtime.host
     const startMs = clock.now()
     const options = { timeoutMs: input.timeout, ...senderOptions(input, definition), ...marks }
-    const reply = await unlessAborted(signal, ref.ask(input.message, value, options))
+    const reply = await unlessAborted(signal, ref.ask(input.message, value, options).catch(throwAsReply))
     const tookMs = Math.round((clock.now() - startMs) * 1_000) / 1_000
     const shown = local.operator.plain(reply, 'whole')
     return {

@@ -67,8 +67,15 @@ export function threadOf(coordinator: ThreadCoordinator, { thread }: Home): Thre
   return coordinator.workerPool.serving.length === 0 ? { ...location, isOnly: true } : location
 }
 
+/** Whether a command has missed its actor, so that it has had no effect. */
 export function isUnknown(fault: unknown): boolean {
-  return Fault.is(fault) && fault.code === 'actor-unknown'
+  return Fault.is(fault) && fault.code === 'actor-unknown' && fault.details?.['isReply'] !== true
+}
+
+/** A handler can refuse with the same code, and must not be asked again. */
+export function throwAsReply(fault: unknown): never {
+  if (!Fault.is(fault) || fault.code !== 'actor-unknown') throw fault
+  throw Fault.from({ ...fault.toJSON(), details: { ...fault.details, isReply: true } })
 }
 
 /** Builds `actor-unknown` with a suggestion drawn from all threads and the cluster's named roots. */

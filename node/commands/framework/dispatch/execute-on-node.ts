@@ -1,7 +1,9 @@
 // Routes a command to the right threads, or to the node that hosts its actor, and merges the results.
 import { Fault } from '../../../../runtime/fault.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { entityKeyOf } from '../../../journal/walk.ts'
 import { actorUnknown } from './actor-lookup.ts'
-import { isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
+import { homeMsMax, isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
 import { runRemote } from './command-client.ts'
 import { askThread, gather, queryOf, servingThreads } from './gather.ts'
 import { isNode } from '../../../../transports/link/id-translation.ts'
@@ -17,6 +19,8 @@ import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordina
 import type { ThreadResult, ThreadLocation } from './location.ts'
 import type { AtHome, InAll, InThread, Routing } from './routing.ts'
 import type { Command } from '../define.ts'
+
+const lookUpAgainMs = 50
 
 interface Execution<I, D> {
   readonly node: CommandNode
@@ -119,16 +123,25 @@ async function inMainOf<I, D>(call: Execution<I, D>, path: string): Promise<D> {
 
 async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D> {
   const { node, context } = call
-  let home = await settledHome(node, where, context)
-  for (let triesLeft = 1; home !== undefined; triesLeft--) {
+  const { clock } = node.runtime.host
+  const untilMs = clock.now() + homeMsMax
+  // An entity always exists, so a miss means that its shard is moving, or that it has just passivated.
+  const awaitsEntity = (): boolean =>
+    where.wakes === true &&
+    context.isRemote !== true &&
+    clock.now() < untilMs &&
+    entityKeyOf(where.path) !== undefined &&
+    node.entityManager.register.find(where.path) !== undefined
+  for (let triesLeft = 1; ; triesLeft--) {
+    const home = await settledHome(node, where, context)
     try {
-      return await askHome(call, where, home)
+      if (home !== undefined) return await askHome(call, where, home)
     } catch (fault) {
-      const isElsewhere = triesLeft > 0 && shouldRetry(call, fault, home)
-      if (!isElsewhere && isUnknown(fault)) break
-      if (!isElsewhere) throw fault
-      home = await settledHome(node, where, context)
+      if (triesLeft > 0 && shouldRetry(call, fault, home as Home)) continue
+      if (!isUnknown(fault)) throw fault
     }
+    if (!awaitsEntity()) break
+    await pause(clock, lookUpAgainMs)
   }
   const parts = await queryFormerHosts(call, where)
   const former = parts.length > 0 ? where.former?.(parts) : undefined
@@ -203,7 +216,7 @@ function shouldRetry<I, D>(
 ): boolean {
   if (!Fault.is(fault)) return false
   if (fault.code === 'thread-lost' || fault.code === 'node-lost') return command.risk !== 'high'
-  if (fault.code !== 'actor-unknown') return false
+  if (!isUnknown(fault)) return false
   const { cluster } = node
   if (cluster !== undefined && context.isRemote !== true)
     return (
