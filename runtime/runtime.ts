@@ -10,6 +10,7 @@ import { DeadLetters } from './messaging/dead-letters.ts'
 import { defineActor } from './definition.ts'
 import { stopPermanently } from './lifecycle/termination.ts'
 import { HandlerLatencies } from './diagnostics/handler-latency.ts'
+import { estimateBytes } from './diagnostics/state-size.ts'
 import { EventLog } from './diagnostics/event-log.ts'
 import { STOPPED } from './lifecycle/exit.ts'
 import { afterActorCode } from './lifecycle/hook.ts'
@@ -98,7 +99,7 @@ export class Runtime {
       scheduler,
       registry: new Registry<Cell>(),
       refs: new RefTable(),
-      deadLetters: new DeadLetters(nowMs),
+      deadLetters: new DeadLetters(nowMs, estimateBytes),
       events: new EventLog(nowMs),
       asks: new AskCounters(),
       totals: new Totals(),

@@ -358,7 +358,8 @@ export class Apps {
     const { commands = [], roles = {} } = spec
     const names = [...this.commands, ...commands].map((command) => command.name)
     const taken = names.find((one, index) => names.indexOf(one) < index)
-    if (taken !== undefined) throw appInvalid(name, `the command "${taken}" is declared twice`)
+    if (taken !== undefined)
+      throw appInvalid(name, `the command "${taken}" is declared twice, by it or by another app`)
     const controller = new AbortController()
     const context = this.#createContext(app, controller.signal)
     for (const [role, roleSpec] of Object.entries(roles)) this.access.defineRole(role, roleSpec)

@@ -6,7 +6,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { isPlainObject } from '../../runtime/predicates.ts'
 import { memoryBudget, memoryRefusal } from '../platform/memory-budget.ts'
-import { estimateBytes } from '../platform/state-size.ts'
+import { estimateBytes } from '../../runtime/diagnostics/state-size.ts'
 import { originalOf } from '../features/live-views/lazy-copy.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 

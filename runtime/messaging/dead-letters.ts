@@ -6,6 +6,10 @@ import type { Envelope } from './envelope.ts'
 export const deadLettersKeptMax = 1_000
 /** Quarantined messages retained separately, so other dead letters cannot evict them. */
 export const quarantineKeptMax = 100
+/** Estimated bytes of the large payloads among a thread's retained dead letters. The oldest of those letters go first. */
+export const deadLetterBytesMax = 16_777_216
+/** Only the number of smaller letters is limited, so that a few large ones cannot evict them. */
+const largeBytesLeast = 8_192
 
 /** Why a message was not handled. */
 export type DeadReason =
@@ -45,10 +49,15 @@ export class DeadLetters {
   readonly #quarantine = new DeadLetterRing(quarantineKeptMax)
   readonly #counts = new Map<DeadReason, number>()
   readonly #nowMs: () => number
+  readonly #bytesOf: (payload: unknown) => number
+  /** The bytes of the large letters by their ids, the oldest first. */
+  readonly #large = new Map<number, number>()
+  #largeBytes = 0
   #total = 0
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, bytesOf: (payload: unknown) => number) {
     this.#nowMs = nowMs
+    this.#bytesOf = bytesOf
   }
 
   get total(): number {
@@ -65,6 +74,20 @@ export class DeadLetters {
     this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1)
     const ring = reason === 'message-poisoned' ? this.#quarantine : this.#kept
     ring.add({ id, reason, atMs: this.#nowMs(), envelope, fault })
+    if (ring === this.#kept) this.#limitBytes(id, this.#bytesOf(envelope.payload))
+  }
+
+  /** A client that retries a large message leaves a letter at each refusal. The newest letter always stays. */
+  #limitBytes(id: number, bytes: number): void {
+    if (bytes < largeBytesLeast) return
+    this.#largeBytes += bytes
+    for (const [oldest, itsBytes] of this.#large) {
+      if (this.#largeBytes <= deadLetterBytesMax) break
+      this.#kept.take(oldest)
+      this.#large.delete(oldest)
+      this.#largeBytes -= itsBytes
+    }
+    this.#large.set(id, bytes)
   }
 
   /** Retained dead letters, oldest first. */

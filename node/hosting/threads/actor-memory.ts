@@ -1,5 +1,5 @@
 // Estimates the memory that the actors of a thread hold.
-import { estimateBytes } from '../../platform/state-size.ts'
+import { estimateBytes } from '../../../runtime/diagnostics/state-size.ts'
 import { subtree } from '../../../runtime/migration/quiesce.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'

@@ -148,6 +148,7 @@ const generations = new WeakMap<Host, Generation>()
 function generationOf(host: Host): Generation {
   const [known, nowMs] = [generations.get(host), host.clock.now()]
   if (known !== undefined && nowMs < known.endMs && known.count < generationPositions) return known
+  if (known === undefined) host.rootExitListeners.push(forgetPositions)
   const next: Generation = {
     positions: new WeakMap(),
     previous: known?.positions,
@@ -156,6 +157,13 @@ function generationOf(host: Host): Generation {
   }
   generations.set(host, next)
   return next
+}
+
+/** A position holds its writer, and so a stored state. The log of events keeps the cell of an entity that has ended. */
+function forgetPositions(cell: Cell): void {
+  const generation = generations.get(cell.host)
+  generation?.positions.delete(cell)
+  generation?.previous?.delete(cell)
 }
 
 export function positionOf(cell: Cell, { client }: Pick<AskOrder, 'client'>): ClientPosition {

@@ -7,6 +7,7 @@ import {
   deadLettersKeptMax,
   quarantineKeptMax,
 } from '../../../runtime/messaging/dead-letters.ts'
+import { estimateBytes } from '../../../runtime/diagnostics/state-size.ts'
 import { Envelope } from '../../../runtime/messaging/envelope.ts'
 import type { Ref } from 'troupe'
 
@@ -16,7 +17,7 @@ const letter = (name: number | string): Envelope =>
 describe('the collection', () => {
   test('counts by reason, and keeps reason, time, envelope and fault', () => {
     let nowMs = 5
-    const letters = new DeadLetters(() => nowMs)
+    const letters = new DeadLetters(() => nowMs, estimateBytes)
     const fault = new Fault('a-b', 'message', { hint: 'Hint.' })
     letters.add('mailbox-full', letter('a'), undefined)
     nowMs = 7
@@ -34,7 +35,7 @@ describe('the collection', () => {
   })
 
   test('keeps the newest of a flood and counts all of it', () => {
-    const letters = new DeadLetters(() => 0)
+    const letters = new DeadLetters(() => 0, estimateBytes)
     for (let i = 0; i < deadLettersKeptMax + 500; i++) letters.add('mailbox-full', letter(i), undefined)
     const kept = letters.list()
     expect([letters.total, kept.length]).toEqual([deadLettersKeptMax + 500, deadLettersKeptMax])
@@ -46,7 +47,7 @@ describe('the collection', () => {
   })
 
   test('retains poison messages in a separate bounded buffer', () => {
-    const letters = new DeadLetters(() => 0)
+    const letters = new DeadLetters(() => 0, estimateBytes)
     for (let i = 0; i < quarantineKeptMax + 5; i++)
       letters.add('message-poisoned', letter(`p${i}`), undefined)
     for (let i = 0; i < deadLettersKeptMax * 2; i++) letters.add('mailbox-full', letter(i), undefined)
@@ -56,7 +57,7 @@ describe('the collection', () => {
   })
 
   test('take returns a dead letter only once', () => {
-    const letters = new DeadLetters(() => 0)
+    const letters = new DeadLetters(() => 0, estimateBytes)
     letters.add('mailbox-full', letter('a'), undefined)
     letters.add('message-poisoned', letter('b'), undefined)
     expect([letters.take(2)?.envelope.name, letters.take(2), letters.take(9)]).toEqual([
@@ -162,4 +163,22 @@ describe('replay', () => {
     expect(await successor.ask('seen')).toEqual([3])
     expect(node.runtime.host.asks).toMatchObject({ opened: 3, replied: 1, faulted: 2, late: 0 })
   })
+})
+
+test('large letters make room for each other, and evict no small one', () => {
+  const letters = new DeadLetters(() => 0, estimateBytes)
+  const add = (name: string, length: number) => {
+    const payload = { text: 'x'.repeat(length) }
+    letters.add(
+      'entities-full',
+      new Envelope({ path: 'doc' }, name, payload, undefined, undefined),
+      undefined,
+    )
+  }
+  const names = () => letters.list().map(({ envelope }) => envelope.name)
+  add('small', 100)
+  for (let attempt = 1; attempt <= 9; attempt++) add(`large ${attempt}`, 5_000_000)
+  expect(names()).toEqual(['small', 'large 7', 'large 8', 'large 9'])
+  add('huge', 20_000_000)
+  expect([names(), letters.total]).toEqual([['small', 'huge'], 11])
 })

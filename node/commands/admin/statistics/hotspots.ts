@@ -2,7 +2,7 @@
 import { describe } from '../../../../runtime/diagnostics/inspect.ts'
 import { TrafficMeter, countsOf } from './definition-traffic.ts'
 import { outagesOf } from './definition-outages.ts'
-import { estimateBytes } from '../../../platform/state-size.ts'
+import { estimateBytes } from '../../../../runtime/diagnostics/state-size.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { takeExhausted } from './exhausted-actors.ts'
 import { threadTimeoutMs } from './node-query.ts'

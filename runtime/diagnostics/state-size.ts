@@ -1,5 +1,5 @@
 // Estimates the memory that an actor's state holds, by sampling large collections. It calls no getters.
-import { isRef } from '../../runtime/messaging/ref.ts'
+import { isRef } from '../messaging/ref.ts'
 
 /** Values visited for one estimate of an actor's state. */
 const stateValuesMax = 4_096
