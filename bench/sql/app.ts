@@ -59,7 +59,7 @@ export const app: App = defineApp({
       },
     }),
     defineCommand({
-      name: 'register',
+      name: 'add customers',
       summary: "Store a clinic's customers.",
       role: 'user',
       parameters: { clinic: param.number('its number') },

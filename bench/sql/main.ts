@@ -124,13 +124,17 @@ async function oneNode(report: Report): Promise<void> {
   note('repeated', await cpuMsOf(servers, () => run(client, 'quarter')))
 
   const trivialMs = await cpuMsOf(servers, (turn) => run(client, 'trivial', turn + 1))
-  for (const count of [1, 1_000]) {
-    const write = (): Promise<unknown> => client.call('raise', { count })
-    const bothMs = await cpuMsOf(servers, async () => (await write(), await run(client, 'trivial')))
-    const writeMs = await cpuMsOf(servers, write)
-    await loaded(client)
-    note(`write-${count}`, writeMs)
-    note(`catch-up-${count}`, bothMs - writeMs - trivialMs)
+  for (const [count, rounds] of [
+    [1, 200],
+    [1_000, 8],
+  ] as const) {
+    let [writeMs, statementMs] = [0, 0]
+    for (let round = 0; round < rounds; round++) {
+      writeMs += await onceMs(servers, () => client.call('raise', { count }))
+      statementMs += await onceMs(servers, () => run(client, 'trivial'))
+    }
+    note(`write-${count}`, writeMs / rounds)
+    note(`catch-up-${count}`, statementMs / rounds - trivialMs)
   }
 }
 
@@ -177,7 +181,7 @@ async function imports(report: Report): Promise<void> {
     writeFileSync(file, customers.map(([key, state]) => JSON.stringify({ key, state })).join('\n'))
     const value = await onceMs(servers, async () => {
       if (metric === 'import') await client.call('import', { type: 'customer', file })
-      else for (const clinic of five) await client.call('register', { clinic })
+      else for (const clinic of five) await client.call('add customers', { clinic })
     })
     report({ peer: 'troupe', metric, value, unit: 'ms' })
     report({ peer: 'troupe', metric: `${metric}-memory`, value: servers.memoryMiB, unit: 'MiB' })
