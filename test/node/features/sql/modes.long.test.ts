@@ -10,9 +10,11 @@ import { openOracle } from './clinic-oracle.ts'
 
 const [sums, sumsPerRound] = [500, 5]
 const outageMsMost = 90_000
+/** Under constant transfers, each sum waits for the rest after the previous hold. */
+const patiently = { timeout: 1_800_000 }
 const hasPostgres = postgresBin() !== undefined
 
-test.skipIf(!hasPostgres).for(['one node', 'three nodes', 'PostgreSQL'])('on %s', async (mode) => {
+test.skipIf(!hasPostgres).for(['one node', 'three nodes', 'PostgreSQL'])('on %s', patiently, async (mode) => {
   await using server = await startPostgres()
   await using oracle = await openOracle(server.url, Number(process.env['TEST_SEED'] ?? 11))
   const store = mode === 'PostgreSQL' ? server.url : undefined
@@ -72,12 +74,16 @@ test.skipIf(!hasPostgres).for(['one node', 'three nodes', 'PostgreSQL'])('on %s'
         await restarting
         restarting = killAndRestart(names.at(round === 30 ? -1 : 0)!)
       }
-      for (let turn = 0; turn < 2; turn++) {
-        await oracle.write(clinic)
-        state.rows += await oracle.compare(clinic)
+      const compare = async (): Promise<void> => {
+        for (let turn = 0; turn < 2; turn++) {
+          await oracle.write(clinic)
+          state.rows += await oracle.compare(clinic)
+        }
       }
-      for (let turn = 0; turn < sumsPerRound; turn++)
-        for (const read of ['balance', 'indexed balance']) seen.push((await clinic.call(read, {}))[0].sum)
+      const add = async (read: string): Promise<void> => {
+        for (let turn = 0; turn < sumsPerRound; turn++) seen.push((await clinic.call(read, {}))[0].sum)
+      }
+      await Promise.all([compare(), add('balance'), add('indexed balance')])
     }
     await restarting
     return seen
