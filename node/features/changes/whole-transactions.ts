@@ -17,6 +17,8 @@ import type { WalkDeps } from './entity-walk.ts'
 /** A hold lasts for twice the last read, within these bounds. A slower read gets none. */
 const leaseMs = { least: 250, most: 1_000 }
 const retryMsMost = 100
+/** A decision that has waited for another reader's hold passes this reader's. The next hold then waits for it. */
+const holdsInRowMost = 3
 
 export interface WholeDeps extends WalkDeps {
   coordinator(): ThreadCoordinator | undefined
@@ -73,7 +75,7 @@ export async function readWhole(
   const { clock, random } = deps.host
   const untilMs = clock.now() + timeoutMs
   let hold: DecisionsRequest['hold']
-  let hasRested = false
+  let [hasRested, holdsInRow] = [false, 0]
   for (let failures = 0; ; failures++) {
     const attempt = await attemptRead(deps, types, read, hold)
     if (attempt.kind === 'whole') return attempt.counts
@@ -83,15 +85,16 @@ export async function readWhole(
         hint: 'Retry. If it lasts, run "troupe doctor". With staleMs, a query accepts a sum with half a transaction.',
       })
     }
-    // A hold follows an ordinary read at once, so that little is left to read under it.
-    const needsHold = hold === undefined && attempt.kind === 'moved' && attempt.tookMs < leaseMs.most
+    // A hold follows a read at once, so that little is left to read under it.
+    const needsHold = holdsInRow < holdsInRowMost && attempt.kind === 'moved' && attempt.tookMs < leaseMs.most
     hold =
-      needsHold && (hasRested || attempt.restMs === 0)
+      needsHold && (holdsInRow > 0 || hasRested || attempt.restMs === 0)
         ? {
             id: randomId(random),
             leaseMs: Math.min(leaseMs.most, Math.max(leaseMs.least, 2 * attempt.tookMs)),
           }
         : undefined
+    holdsInRow = hold === undefined ? 0 : holdsInRow + 1
     hasRested = needsHold && hold === undefined
     const restMs =
       hasRested && attempt.kind === 'moved' ? attempt.restMs : Math.min(2 ** failures, retryMsMost)

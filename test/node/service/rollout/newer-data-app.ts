@@ -1,6 +1,6 @@
 // An app whose second release, which WALLET_RELEASE selects, raises its type's version and stores cents.
 import { defineApp, defineEntity, defineRead } from 'troupe'
-import { anything } from '../../../support/schemas.ts'
+import { z } from 'zod'
 
 const unit = process.env['WALLET_RELEASE'] === '2' ? 100 : 1
 
@@ -17,7 +17,7 @@ export const app = defineApp({
     defineRead({
       name: 'balance',
       role: 'public',
-      input: anything,
+      input: z.object({ key: z.string() }),
       http: { method: 'GET', path: '/wallets/:key' },
       run: async ({ key }, { get }) => (await get(wallet, key))!.balance / unit,
     }),

@@ -14,7 +14,7 @@ test('reads through an old node see what the new release has written', async () 
   for (const key of ['ada', 'bo']) await old.entity('wallet', key).ask('add', 5)
   expect(await old.call('total')).toEqual([{ total: 10 }])
 
-  await old.call('move', { actor: 'wallet/ada', to: 'c', yes: true })
+  await old.call('cluster upgrade', { watch: 0, yes: true })
   await old.entity('wallet', 'ada').ask('add', 2)
   expect(await old.call('total')).toEqual([{ total: 12 }])
   expect(await cluster.post('commands/total', {}, 'a')).toEqual([{ total: 12 }])
