@@ -1,6 +1,7 @@
 // Checks an agent's definition, so that a misspelt or invalid option cannot remove a limit or an approval.
 import * as v from 'valibot'
 import { flag, object, parse, pathText, table } from '../../shared/schemas.ts'
+import { isRecord } from '../../shared/values.ts'
 import { invalid } from './input.ts'
 import type { Schema } from '../../shared/schemas.ts'
 import type { AgentSpec } from './types.ts'
@@ -19,7 +20,7 @@ const ownTool = object({
 })
 /** A tool of the AI SDK, or an instance of a class, has further fields. */
 const tool: Schema<unknown> = v.lazy((given) =>
-  Object(given).constructor === Object && 'run' in Object(given) ? ownTool : v.unknown(),
+  isRecord(given) && given.constructor === Object && 'run' in given ? ownTool : v.unknown(),
 )
 const server = object({
   tools: names,

@@ -28,7 +28,7 @@ export const readCommands: readonly AppCommand[] = [
       wordForms: param.flag('has no effect: every search finds other forms of Russian words'),
       ...paging,
     },
-    run: ({ words, type, wordForms: _, ...options }, context) =>
+    run: ({ words, type, wordForms: _wordForms, ...options }, context) =>
       deviceOf(context).graph.search(words, {
         ...options,
         scope: type,

@@ -58,7 +58,7 @@ export function stuckWorkOf(node: Node): Problem[] {
 export async function problemsOf(node: Node): Promise<Problem[]> {
   const stuck = stuckWorkOf(node)
   const unindexed = (await node.queries.backlogs())
-    .filter(({ failed = 0, isUnusable }) => failed > 0 || isUnusable === true)
+    .filter(({ failed, isUnusable }) => failed > 0 || isUnusable === true)
     .map(({ type, problem }) => ({ subject: type, text: `an entity of ${type} is not indexed: ${problem}` }))
   return [...stuck, ...unindexed]
 }
