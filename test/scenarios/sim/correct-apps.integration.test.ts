@@ -36,6 +36,8 @@ const patiently = { retry: { forMs: 120_000 } }
 test('a watch may be stale on a node that has not been upgraded', async () => {
   const statuses = new Set()
   await simulateApp(app, {
+    // The first seed leaves all watches on upgraded nodes, and the others do not.
+    from: 3,
     seeds: 3,
     newer: next,
     troubleMs: 3_000,
