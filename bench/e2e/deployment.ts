@@ -18,6 +18,8 @@ export interface DeploymentOptions {
   readonly nodes: number
   /** The URL of a PostgreSQL server. */
   readonly store?: string | undefined
+  /** Where the nodes keep their folders, if these outlast the servers. */
+  readonly folder?: string
   readonly flags?: readonly string[]
   readonly env?: NodeJS.ProcessEnv
 }
@@ -51,7 +53,7 @@ export async function deploy(servers: Servers, options: DeploymentOptions): Prom
     // All users share one address.
     const words = [
       `--app=${app}`,
-      `--data=${name}`,
+      `--data=${join(options.folder ?? '.', name)}`,
       `--http=127.0.0.1:${port}`,
       '--requests-per-second-max=1000000',
     ]

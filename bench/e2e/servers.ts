@@ -40,9 +40,15 @@ export class Servers implements AsyncDisposable {
     if (pid === undefined) throw new Error(`Cannot start ${command}`)
     this.#roots.push(pid)
     this.#cleanup.defer(async () => {
-      if (child.exitCode === null) for (const id of treeOf(pid)) process.kill(id, 'SIGKILL')
+      if (child.exitCode === null && this.#roots.includes(pid))
+        for (const id of treeOf(pid)) process.kill(id, 'SIGKILL')
       await closed
     })
+  }
+
+  /** Ends the server that was started last, as a crash does. Its CPU time no longer counts. */
+  killLast(): void {
+    for (const pid of this.#roots.splice(-1).flatMap(treeOf)) process.kill(pid, 'SIGKILL')
   }
 
   /** With PostgreSQL's default settings. @returns its URL */

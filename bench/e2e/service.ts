@@ -1,33 +1,25 @@
 // Starts the built package as a service, and measures the CPU time of one request at a time.
 import { connect } from '../../node/client/index.ts'
-import { freePort } from '../../test/support/programs.ts'
-import { cli, untilOk } from './deployment.ts'
+import { deploy } from './deployment.ts'
+import type { DeploymentOptions } from './deployment.ts'
 import type { Servers } from './servers.ts'
 
-export const token = 'bench-token-0123456789abcdef0123456789'
 /** The system counts CPU time in steps of 10 ms. */
 const measured = { cpuMs: 400, callsMost: 1_000 }
 
 export type Client = ReturnType<typeof connect>
 export type Work = (turn: number) => Promise<unknown>
 
+/** The client is that of the first node. */
 export async function serve(
   servers: Servers,
   app: string,
-  place: readonly string[] = ['--data', 'data'],
-  env: NodeJS.ProcessEnv = {},
-): Promise<{ readonly url: string; readonly client: Client }> {
-  const port = await freePort()
-  const address = `127.0.0.1:${port}`
-  const words = ['serve', '--app', app, ...place, '--http', address, '--requests-per-second-max', '1000000']
-  servers.start(process.execPath, [cli, ...words], {
-    ...env,
-    TROUPE_ADMIN_TOKEN: token,
-    NODE_OPTIONS: '',
-  })
-  const url = `http://${address}`
-  await untilOk(port, '/readyz')
-  return { url, client: servers.use(connect(url, { token })) }
+  options: Partial<DeploymentOptions> = {},
+): Promise<{ readonly url: string; readonly token: string; readonly client: Client }> {
+  const env = { ...options.env, NODE_OPTIONS: '' }
+  const { ports, adminToken: token } = await deploy(servers, { app, nodes: 1, ...options, env })
+  const url = `http://127.0.0.1:${ports[0]}`
+  return { url, token, client: servers.use(connect(url, { token })) }
 }
 
 /** After as long a warm-up. */

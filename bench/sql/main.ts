@@ -1,13 +1,10 @@
 // The suite `sql`: the CPU time of statements, loads and catch-ups, with the engine's process, beside PostgreSQL.
 // It uses the built package, and needs Linux. `CLINICS=10` gives ten times the data.
 import { deepEqual } from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { freePort } from '../../test/support/programs.ts'
-import { cli } from '../e2e/deployment.ts'
 import { cpuMsOf, serve } from '../e2e/service.ts'
 import { Servers } from '../e2e/servers.ts'
 import { clinicOf, statementsOf } from './clinic.ts'
@@ -17,7 +14,7 @@ import type { Report, Workloads } from '../standalone.ts'
 
 const app = join(import.meta.dirname, 'app.ts')
 const clinics = Array.from({ length: Number(process.env['CLINICS'] ?? 1) }, (_, at) => at)
-const withoutColumns = { WITHOUT_COLUMNS: '1' }
+const withoutColumns = { env: { WITHOUT_COLUMNS: '1' } }
 
 const run = (client: Client, name: string, turn = 0): Promise<unknown> =>
   client.call('statement', { name, turn })
@@ -32,22 +29,14 @@ async function loaded(client: Client): Promise<void> {
     }
 }
 
-async function onceMs(servers: Pick<Servers, 'cpuMs'>, work: () => Promise<unknown>): Promise<number> {
+async function onceMs(servers: Servers, work: () => Promise<unknown>): Promise<number> {
   const fromMs = servers.cpuMs
   await work()
   return servers.cpuMs - fromMs
 }
 
-function cpuOf(...all: Servers[]): Pick<Servers, 'cpuMs'> {
-  return {
-    get cpuMs() {
-      return all.reduce((sum, { cpuMs }) => sum + cpuMs, 0)
-    },
-  }
-}
-
 /** Waits until the failover and the new copies, which SQL does not cause, have ended. */
-async function untilQuiet(servers: Pick<Servers, 'cpuMs'>): Promise<void> {
+async function untilQuiet(servers: Servers): Promise<void> {
   await sleep(10_000)
   while ((await onceMs(servers, () => sleep(2_000))) > 200);
 }
@@ -96,17 +85,17 @@ async function oneNode(report: Report): Promise<void> {
   const note = (metric: string, value: number, peer = 'troupe', unit = 'ms'): void =>
     report({ peer, metric, value, unit })
   await using database = new Servers()
-  const place = ['--data', join(database.folder, 'data')]
+  const { folder } = database
   {
     await using writer = new Servers()
-    const { client } = await serve(writer, app, place, withoutColumns)
+    const { client } = await serve(writer, app, { folder, ...withoutColumns })
     const fill = async (): Promise<void> => {
       for (const clinic of clinics) await client.call('fill', { clinic })
     }
     note('write-entities', await onceMs(writer, fill))
   }
   await using servers = new Servers()
-  const { client } = await serve(servers, app, place)
+  const { client } = await serve(servers, app, { folder })
   note('first-load', await onceMs(servers, () => loaded(client)))
 
   const peer = await openPostgres(database)
@@ -140,34 +129,18 @@ async function oneNode(report: Report): Promise<void> {
 
 /** Only the asked node has an engine. The CPU time is that of all nodes. */
 async function threeNodes(report: Report): Promise<void> {
-  await using cleanup = new AsyncDisposableStack()
-  const nodes = [1, 2, 3].map(() => cleanup.use(new Servers()))
-  const [first, second, third] = nodes as [Servers, Servers, Servers]
-  const env = { TROUPE_PASSPHRASE_FILE: join(first.folder, 'passphrase') }
-  writeFileSync(env.TROUPE_PASSPHRASE_FILE, 'a passphrase for the benchmark', { mode: 0o600 })
-  const cluster = (...words: string[]): string =>
-    String(execFileSync(process.execPath, [cli, 'cluster', ...words], { env })).trim()
-  const clients: Client[] = []
-  for (const node of nodes) {
-    const folder = join(node.folder, 'node')
-    cluster(
-      ...(node === first ? ['init', folder] : ['join', folder, cluster('token', join(first.folder, 'node'))]),
-    )
-    const place = ['--cluster', folder, '--listen', `127.0.0.1:${await freePort()}`]
-    clients.push((await serve(node, app, place, { ...env, ...withoutColumns })).client)
-  }
-  const [client] = clients as [Client]
+  await using servers = new Servers()
+  const { client } = await serve(servers, app, { nodes: 3, ...withoutColumns })
   const note = (metric: string, value: number): void => report({ peer: 'troupe', metric, value, unit: 'ms' })
   await client.call('fill', { clinic: 0 })
   for (let at = 0; at < 25; at++) await client.entity('note', `n${at}`).ask('set', 'A short note')
-  note('first-load', await onceMs(cpuOf(...nodes), () => loaded(client)))
-  note('repeated', await cpuMsOf(cpuOf(...nodes), () => run(client, 'search')))
-  note('cached-query', await cpuMsOf(cpuOf(...nodes), () => client.call('notes', {})))
+  note('first-load', await onceMs(servers, () => loaded(client)))
+  note('repeated', await cpuMsOf(servers, () => run(client, 'search')))
+  note('cached-query', await cpuMsOf(servers, () => client.call('notes', {})))
 
-  await third[Symbol.asyncDispose]()
-  const survivors = cpuOf(first, second)
-  await untilQuiet(survivors)
-  note('after-failover', await onceMs(survivors, () => loaded(client)))
+  servers.killLast()
+  await untilQuiet(servers)
+  note('after-failover', await onceMs(servers, () => loaded(client)))
 }
 
 /** 100,000 customers, by `troupe import` and by asks within the process. */
@@ -175,7 +148,7 @@ async function imports(report: Report): Promise<void> {
   const five = [0, 1, 2, 3, 4]
   for (const metric of ['import', 'asks']) {
     await using servers = new Servers()
-    const { client } = await serve(servers, app, undefined, withoutColumns)
+    const { client } = await serve(servers, app, withoutColumns)
     const file = join(servers.folder, 'customers.jsonl')
     const customers = five.flatMap((clinic) => Array.from(clinicOf(clinic).customers))
     writeFileSync(file, customers.map(([key, state]) => JSON.stringify({ key, state })).join('\n'))

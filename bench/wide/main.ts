@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
 import { cli } from '../e2e/deployment.ts'
-import { cpuMsOf, serve, token } from '../e2e/service.ts'
+import { cpuMsOf, serve } from '../e2e/service.ts'
 import { Servers } from '../e2e/servers.ts'
 import { orderOf } from './app.ts'
 import type { Work } from '../e2e/service.ts'
@@ -59,7 +59,7 @@ const queries: Readonly<Record<string, readonly [query: object, sql: string]>> =
 async function ordersOf(size: number, report: Report): Promise<void> {
   await using servers = new Servers()
   await using database = new Servers()
-  const { url, client } = await serve(servers, app)
+  const { url, token, client } = await serve(servers, app)
   const peer = new pg.Client(await database.postgres({ max_parallel_workers_per_gather: '0' }))
   await peer.on('error', () => {}).connect()
   const note = (name: string, system: string, value: number): void =>
