@@ -62,63 +62,61 @@ export function GenerationDetails({ id, project }: { id: string; project: string
       {(record) => (
         <Stack>
           <Card title={record.request}>
-            <Stack>
-              <Row>
-                <Status status={record.status} />
-                {record.status === 'running' && record.working && <span>Working: {record.working}</span>}
-                <span className="muted">${record.spentUsd.toFixed(4)} spent</span>
-                {['running', 'ready'].includes(record.status) && (
-                  <Button danger onClick={() => call('pipeline reject', { id, project })}>
-                    {record.status === 'running' ? 'Stop' : 'Reject'}
-                  </Button>
+            <Row>
+              <Status status={record.status} />
+              {record.status === 'running' && record.working && <span>Working: {record.working}</span>}
+              <span className="muted">${record.spentUsd.toFixed(4)} spent</span>
+              {['running', 'ready'].includes(record.status) && (
+                <Button danger onClick={() => call('pipeline reject', { id, project })}>
+                  {record.status === 'running' ? 'Stop' : 'Reject'}
+                </Button>
+              )}
+            </Row>
+            {record.status === 'running' && record.waitingFor && (
+              <Notice tone="warn">
+                The model does not answer, and is being asked again. {record.waitingFor}
+              </Notice>
+            )}
+            {record.error && <Notice tone="bad">{forPage(record.error)}</Notice>}
+            {record.difference && <Difference text={record.difference} />}
+            {record.check?.warnings.map((warning) => (
+              <Notice key={warning} tone="warn">
+                {forPage(warning)}
+              </Notice>
+            ))}
+            {record.check?.effect && (
+              <Notice tone="info">
+                <strong>Effect on the current data:</strong> {record.check.effect}
+              </Notice>
+            )}
+            {record.check?.output && (
+              <Card title={`Sample of ${record.check.output.rowCount} rows`} flush>
+                <RowsTable
+                  label="Sample output"
+                  preview={{ ...record.check.output, rows: record.check.output.rows.slice(0, 10) }}
+                />
+              </Card>
+            )}
+            {['ready', 'approving'].includes(record.status) && (
+              <Form<{ name: string; title: string }>
+                inline
+                submit="Approve"
+                onSubmit={(values) => approve(project, id, record, values)}
+              >
+                <Field label="Title" name="title" placeholder={record.pipeline?.title ?? ''} />
+                {record.base?.version === undefined && (
+                  <Field label="Pipeline name" name="name" placeholder={record.pipeline?.name ?? ''} />
                 )}
-              </Row>
-              {record.status === 'running' && record.waitingFor && (
-                <Notice tone="warn">
-                  The model does not answer, and is being asked again. {record.waitingFor}
-                </Notice>
-              )}
-              {record.error && <Notice tone="bad">{forPage(record.error)}</Notice>}
-              {record.difference && <Difference text={record.difference} />}
-              {record.check?.warnings.map((warning) => (
-                <Notice key={warning} tone="warn">
-                  {forPage(warning)}
-                </Notice>
-              ))}
-              {record.check?.effect && (
-                <Notice tone="info">
-                  <strong>Effect on the current data:</strong> {record.check.effect}
-                </Notice>
-              )}
-              {record.check?.output && (
-                <Card title={`Sample of ${record.check.output.rowCount} rows`} flush>
-                  <RowsTable
-                    label="Sample output"
-                    preview={{ ...record.check.output, rows: record.check.output.rows.slice(0, 10) }}
-                  />
-                </Card>
-              )}
-              {['ready', 'approving'].includes(record.status) && (
-                <Form<{ name: string; title: string }>
-                  inline
-                  submit="Approve"
-                  onSubmit={(values) => approve(project, id, record, values)}
-                >
-                  <Field label="Title" name="title" placeholder={record.pipeline?.title ?? ''} />
-                  {record.base?.version === undefined && (
-                    <Field label="Pipeline name" name="name" placeholder={record.pipeline?.name ?? ''} />
-                  )}
-                </Form>
-              )}
-              {record.saved && (
-                <Notice tone="good">
-                  Saved as version {record.saved.version}.{' '}
-                  <Link page="pipelines" params={{ project, name: record.saved.name }}>
-                    Open {record.saved.name} to run it
-                  </Link>
-                </Notice>
-              )}
-            </Stack>
+              </Form>
+            )}
+            {record.saved && (
+              <Notice tone="good">
+                Saved as version {record.saved.version}.{' '}
+                <Link page="pipelines" params={{ project, name: record.saved.name }}>
+                  Open {record.saved.name} to run it
+                </Link>
+              </Notice>
+            )}
           </Card>
           {record.status === 'ready' && (
             <RevisionCard

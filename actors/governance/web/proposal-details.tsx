@@ -133,26 +133,24 @@ function Overview({ proposal }: { proposal: Proposal }): ReactElement {
   )
   return (
     <Card title="Proposal" actions={proposal.status === 'open' && withdraw}>
-      <Stack>
-        <Facts
-          items={{
-            Status: <StatusBadge proposal={proposal} />,
-            Result: proposal.reason,
-            ID: id,
-            Kind: proposal.kind,
-            Proposer: proposer,
-            Rule: proposal.rule,
-            Deadline: formatTime(proposal.deadlineMs),
-          }}
-        />
-        {execution?.error !== undefined && <Notice tone="bad">{execution.error}</Notice>}
-        {proposal.contracts.map(({ name, isSatisfied, reason, steps }) => (
-          <Notice key={name} tone={isSatisfied ? 'good' : 'warn'}>
-            Contract {name}: {isSatisfied ? 'satisfied' : reason} ({formatNumber(steps)} steps)
-          </Notice>
-        ))}
-        {data !== null && <Code>{JSON.stringify(data, undefined, 2)}</Code>}
-      </Stack>
+      <Facts
+        items={{
+          Status: <StatusBadge proposal={proposal} />,
+          Result: proposal.reason,
+          ID: id,
+          Kind: proposal.kind,
+          Proposer: proposer,
+          Rule: proposal.rule,
+          Deadline: formatTime(proposal.deadlineMs),
+        }}
+      />
+      {execution?.error !== undefined && <Notice tone="bad">{execution.error}</Notice>}
+      {proposal.contracts.map(({ name, isSatisfied, reason, steps }) => (
+        <Notice key={name} tone={isSatisfied ? 'good' : 'warn'}>
+          Contract {name}: {isSatisfied ? 'satisfied' : reason} ({formatNumber(steps)} steps)
+        </Notice>
+      ))}
+      {data !== null && <Code>{JSON.stringify(data, undefined, 2)}</Code>}
     </Card>
   )
 }
@@ -245,22 +243,20 @@ function Recount({ id }: { id: string }): ReactElement {
   const save = async () => download(`${id}.json`, JSON.stringify(await call('proposal export', { id })))
   return (
     <Card title="Verification">
-      <Stack>
-        <Row>
-          <Button onClick={async () => setNodes(await call('proposal recount', { id }))}>
-            Recount on every node
-          </Button>
-          <Button onClick={save}>Download record</Button>
-          <Link page="ledger" params={{ subject: id }}>
-            Ledger entries
-          </Link>
-        </Row>
-        {nodes.map(({ node, isVerified, result }) => (
-          <Notice key={node} tone={isVerified ? 'good' : 'bad'}>
-            {isVerified ? 'Verified' : 'Not verified'} on {node}: {result}
-          </Notice>
-        ))}
-      </Stack>
+      <Row>
+        <Button onClick={async () => setNodes(await call('proposal recount', { id }))}>
+          Recount on every node
+        </Button>
+        <Button onClick={save}>Download record</Button>
+        <Link page="ledger" params={{ subject: id }}>
+          Ledger entries
+        </Link>
+      </Row>
+      {nodes.map(({ node, isVerified, result }) => (
+        <Notice key={node} tone={isVerified ? 'good' : 'bad'}>
+          {isVerified ? 'Verified' : 'Not verified'} on {node}: {result}
+        </Notice>
+      ))}
     </Card>
   )
 }

@@ -194,32 +194,30 @@ function PolicyCheck({ policy }: { policy: string }): ReactElement {
   const [rows, setRows] = useState<(MessageDecision & { node: string; identity: string })[]>()
   return (
     <Card title="Who may send a message under this policy">
-      <Stack>
-        <Form<object>
-          inline
-          submit="Check"
-          onSubmit={async (values) => setRows(await call('message-policy check', { ...values, policy }))}
-        >
-          <Field label="Actor path" name="path" required />
-          <Field label="Message name" name="message" required />
-        </Form>
-        {rows !== undefined && (
-          <Table
-            label="Decisions"
-            rows={rows}
-            empty="This node is not in a cluster"
-            columns={[
-              { title: 'Node', cell: ({ node }) => node },
-              {
-                title: 'Effect',
-                cell: ({ effect }) => <Badge tone={effect === 'allow' ? 'good' : 'bad'}>{effect}</Badge>,
-              },
-              { title: 'Rule', cell: ({ rule }) => rule },
-              { title: 'Identity', cell: ({ identity }) => <span className="mono">{identity}</span> },
-            ]}
-          />
-        )}
-      </Stack>
+      <Form<object>
+        inline
+        submit="Check"
+        onSubmit={async (values) => setRows(await call('message-policy check', { ...values, policy }))}
+      >
+        <Field label="Actor path" name="path" required />
+        <Field label="Message name" name="message" required />
+      </Form>
+      {rows !== undefined && (
+        <Table
+          label="Decisions"
+          rows={rows}
+          empty="This node is not in a cluster"
+          columns={[
+            { title: 'Node', cell: ({ node }) => node },
+            {
+              title: 'Effect',
+              cell: ({ effect }) => <Badge tone={effect === 'allow' ? 'good' : 'bad'}>{effect}</Badge>,
+            },
+            { title: 'Rule', cell: ({ rule }) => rule },
+            { title: 'Identity', cell: ({ identity }) => <span className="mono">{identity}</span> },
+          ]}
+        />
+      )}
     </Card>
   )
 }

@@ -8,7 +8,6 @@ import {
   Grid,
   Loaded,
   Row,
-  Stack,
   Table,
   call,
   formatTime,
@@ -51,20 +50,18 @@ export function Agents(): ReactNode {
       </Loaded>
       <Grid>
         <Card title="Bundled agents">
-          <Stack>
-            <p className="muted">They can read and write notes, and nothing else.</p>
-            {Object.entries(bundled).map(([name, description]) => (
-              <Row key={name}>
-                <Button
-                  disabled={query.data?.some((agent) => agent.name === name) === true}
-                  onClick={() => call('graph agent install', { name })}
-                >
-                  Install {name}
-                </Button>
-                {description}
-              </Row>
-            ))}
-          </Stack>
+          <p className="muted">They can read and write notes, and nothing else.</p>
+          {Object.entries(bundled).map(([name, description]) => (
+            <Row key={name}>
+              <Button
+                disabled={query.data?.some((agent) => agent.name === name) === true}
+                onClick={() => call('graph agent install', { name })}
+              >
+                Install {name}
+              </Button>
+              {description}
+            </Row>
+          ))}
         </Card>
         <Card title="Your own agent">
           <Form submit="Install without permissions" reset onSubmit={install}>
@@ -101,53 +98,51 @@ function Agent({ agent }: { agent: AgentRecord }): ReactNode {
   )
   return (
     <Card title={name} actions={actions}>
-      <Stack>
-        <Row>
-          <Badge tone={status === 'active' ? 'good' : 'bad'}>{status}</Badge>
-          {manifest.description}
-        </Row>
-        <Grant key={JSON.stringify(agent.grant)} agent={agent} />
+      <Row>
+        <Badge tone={status === 'active' ? 'good' : 'bad'}>{status}</Badge>
+        {manifest.description}
+      </Row>
+      <Grant key={JSON.stringify(agent.grant)} agent={agent} />
+      <Table
+        label={`Changes by ${name}`}
+        rows={changes}
+        empty="No changes yet"
+        columns={[
+          { title: 'Time', cell: ({ atMs }) => formatTime(atMs) },
+          {
+            title: 'Changed',
+            cell: ({ nodes }) => (
+              <Row>
+                {nodes.map((id) => (
+                  <NoteLink key={id} id={id} />
+                ))}
+              </Row>
+            ),
+          },
+          {
+            title: 'Actions',
+            cell: ({ version }) => (
+              <Button success="Undone" onClick={() => call('graph undo', { version })}>
+                Undo
+              </Button>
+            ),
+          },
+        ]}
+      />
+      {events.length > 0 && (
         <Table
-          label={`Changes by ${name}`}
-          rows={changes}
-          empty="No changes yet"
+          label={`Log of ${name}`}
+          rows={events.toReversed()}
           columns={[
             { title: 'Time', cell: ({ atMs }) => formatTime(atMs) },
             {
-              title: 'Changed',
-              cell: ({ nodes }) => (
-                <Row>
-                  {nodes.map((id) => (
-                    <NoteLink key={id} id={id} />
-                  ))}
-                </Row>
-              ),
+              title: 'Event',
+              cell: ({ kind }) => <Badge tone={kind === 'log' ? 'neutral' : 'warn'}>{kind}</Badge>,
             },
-            {
-              title: 'Actions',
-              cell: ({ version }) => (
-                <Button success="Undone" onClick={() => call('graph undo', { version })}>
-                  Undo
-                </Button>
-              ),
-            },
+            { title: 'Detail', cell: ({ text }) => text },
           ]}
         />
-        {events.length > 0 && (
-          <Table
-            label={`Log of ${name}`}
-            rows={events.toReversed()}
-            columns={[
-              { title: 'Time', cell: ({ atMs }) => formatTime(atMs) },
-              {
-                title: 'Event',
-                cell: ({ kind }) => <Badge tone={kind === 'log' ? 'neutral' : 'warn'}>{kind}</Badge>,
-              },
-              { title: 'Detail', cell: ({ text }) => text },
-            ]}
-          />
-        )}
-      </Stack>
+      )}
     </Card>
   )
 }

@@ -49,19 +49,17 @@ function Chats({ chats }: { chats: Chat[] }): ReactNode {
       <Conversation key={chat.id} chat={chat} />
       <Stack>
         <Card title="Chats">
-          <Stack>
-            {chats.map(({ id, name }) => {
-              const status = peers.find((peer) => peer.id === id)?.status ?? 'group'
-              return (
-                <Row key={id}>
-                  <Link page="graph" params={{ tab: 'chat', chat: id }}>
-                    {name}
-                  </Link>
-                  <Badge tone={status === 'online' ? 'good' : 'neutral'}>{status}</Badge>
-                </Row>
-              )
-            })}
-          </Stack>
+          {chats.map(({ id, name }) => {
+            const status = peers.find((peer) => peer.id === id)?.status ?? 'group'
+            return (
+              <Row key={id}>
+                <Link page="graph" params={{ tab: 'chat', chat: id }}>
+                  {name}
+                </Link>
+                <Badge tone={status === 'online' ? 'good' : 'neutral'}>{status}</Badge>
+              </Row>
+            )
+          })}
         </Card>
         <Card title="New group">
           <Form submit="Create group" reset onSubmit={createGroup}>

@@ -10,7 +10,6 @@ import {
   Loaded,
   Notice,
   Row,
-  Stack,
   Table,
   call,
   useCommand,
@@ -141,26 +140,24 @@ function Invite(): ReactNode {
     setInvitation(await call<typeof invitation>('graph invite', { contact }))
   return (
     <Card title="Create a code">
-      <Stack>
-        <Row>
-          <Button onClick={() => invite(false)}>Invite a device</Button>
-          <Button onClick={() => invite(true)}>Invite a contact</Button>
-        </Row>
-        {invitation && (
-          <Field
-            label="Pairing code"
-            rows={4}
-            readOnly
-            value={invitation.code}
-            hint="Works once, within 10 minutes. A paired device can add further devices."
-          />
-        )}
-        {invitation?.isLocalOnly && (
-          <Notice tone="warn">
-            To pair with another machine, first add a relay or start with --set graph.listen=0.0.0.0:7410.
-          </Notice>
-        )}
-      </Stack>
+      <Row>
+        <Button onClick={() => invite(false)}>Invite a device</Button>
+        <Button onClick={() => invite(true)}>Invite a contact</Button>
+      </Row>
+      {invitation && (
+        <Field
+          label="Pairing code"
+          rows={4}
+          readOnly
+          value={invitation.code}
+          hint="Works once, within 10 minutes. A paired device can add further devices."
+        />
+      )}
+      {invitation?.isLocalOnly && (
+        <Notice tone="warn">
+          To pair with another machine, first add a relay or start with --set graph.listen=0.0.0.0:7410.
+        </Notice>
+      )}
     </Card>
   )
 }

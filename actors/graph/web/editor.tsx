@@ -1,6 +1,6 @@
 // The note editor: text, title, tags and properties, saved as they change.
 import { Suspense, lazy, useEffect, useState, useSyncExternalStore } from 'react'
-import { Button, Card, Field, Loading, Notice, Row, Stack } from 'troupe/inspector'
+import { Button, Card, Field, Loading, Notice, Row } from 'troupe/inspector'
 import { splitList } from './parts.tsx'
 import { ParsedField, PropertyForm } from './properties.tsx'
 import { Pictures } from './attachments.tsx'
@@ -52,46 +52,41 @@ export function NoteEditor({ draft, note, isMissing, onClose }: EditorProps): Re
   )
   return (
     <Card title={id} actions={actions}>
-      <Stack>
-        {isEdited && problem !== undefined && (
-          <Notice tone="warn">
-            <Row>
-              {problem}.{' '}
-              {isUnstored
-                ? 'Keep this page open: the browser cannot store the draft.'
-                : 'This browser keeps the draft.'}
-              <Button confirm="Discard the unsaved changes?" onClick={() => draft.discard()}>
-                Discard
-              </Button>
-            </Row>
-          </Notice>
-        )}
-        {isMissing && (
-          <Notice tone="warn">This note was deleted or renamed elsewhere. Edit it to keep it.</Notice>
-        )}
-        {note !== undefined && note.conflicts.length > 0 && (
-          <Notice tone="warn">
-            This note has a conflict. Edit the marked lines, or choose a version after Done.
-          </Notice>
-        )}
-        <Suspense fallback={<Loading />}>
-          <TextEditor draft={draft} />
-        </Suspense>
-        {note && <Pictures note={note} />}
-        <Field label="Title" value={values.title} onChange={(title) => draft.change({ title })} />
-        <ParsedField
-          label="Tags"
-          hint="Separated by commas."
-          value={values.tags}
-          format={(tags) => tags.join(', ')}
-          parse={(text) => [...new Set(splitList(text).map((tag) => tag.replace(/^#(?=.)/, '')))].toSorted()}
-          onChange={(tags) => draft.change({ tags })}
-        />
-        <PropertyForm
-          properties={values.properties}
-          onChange={(properties) => draft.change({ properties })}
-        />
-      </Stack>
+      {isEdited && problem !== undefined && (
+        <Notice tone="warn">
+          <Row>
+            {problem}.{' '}
+            {isUnstored
+              ? 'Keep this page open: the browser cannot store the draft.'
+              : 'This browser keeps the draft.'}
+            <Button confirm="Discard the unsaved changes?" onClick={() => draft.discard()}>
+              Discard
+            </Button>
+          </Row>
+        </Notice>
+      )}
+      {isMissing && (
+        <Notice tone="warn">This note was deleted or renamed elsewhere. Edit it to keep it.</Notice>
+      )}
+      {note !== undefined && note.conflicts.length > 0 && (
+        <Notice tone="warn">
+          This note has a conflict. Edit the marked lines, or choose a version after Done.
+        </Notice>
+      )}
+      <Suspense fallback={<Loading />}>
+        <TextEditor draft={draft} />
+      </Suspense>
+      {note && <Pictures note={note} />}
+      <Field label="Title" value={values.title} onChange={(title) => draft.change({ title })} />
+      <ParsedField
+        label="Tags"
+        hint="Separated by commas."
+        value={values.tags}
+        format={(tags) => tags.join(', ')}
+        parse={(text) => [...new Set(splitList(text).map((tag) => tag.replace(/^#(?=.)/, '')))].toSorted()}
+        onChange={(tags) => draft.change({ tags })}
+      />
+      <PropertyForm properties={values.properties} onChange={(properties) => draft.change({ properties })} />
     </Card>
   )
 }

@@ -1,5 +1,5 @@
 // Forms for the passphrase and the recovery code.
-import { Card, Code, Dialog, Field, Form, Grid, Stack, call } from 'troupe/inspector'
+import { Card, Code, Dialog, Field, Form, Grid, call } from 'troupe/inspector'
 import { earlierBackupsWarning } from '../keys/warnings.ts'
 import type { ReactNode } from 'react'
 
@@ -47,11 +47,9 @@ export function PassphraseForm({
 export function RecoveryCode({ code, onClose }: { code: string; onClose: () => void }): ReactNode {
   return (
     <Dialog title="Your recovery code" onClose={onClose}>
-      <Stack>
-        <p>Keep it away from this device. It is shown once and replaces any earlier code.</p>
-        <Code>{code}</Code>
-        <p>{earlierBackupsWarning}</p>
-      </Stack>
+      <p>Keep it away from this device. It is shown once and replaces any earlier code.</p>
+      <Code>{code}</Code>
+      <p>{earlierBackupsWarning}</p>
     </Dialog>
   )
 }

@@ -12,7 +12,6 @@ import {
   Loaded,
   Notice,
   Row,
-  Stack,
   call,
   navigate,
 } from 'troupe/inspector'
@@ -129,18 +128,16 @@ function NoteDetails({
   return (
     <>
       <Card title={note.title || id} actions={actions}>
-        <Stack>
-          <NoteConflicts note={note} />
-          {note.redirected?.map((link) => (
-            <Notice key={link.target} tone="warn">
-              Since this note was last changed, {redirectText(link)}.
-            </Notice>
-          ))}
-          <Markdown note={note} />
-          <Pictures note={note} besides={note.text} />
-          <Tags tags={[...note.tags, ...note.inlineTags]} />
-          <Facts items={{ ID: id, Type: note.type, ...Object.fromEntries(properties) }} />
-        </Stack>
+        <NoteConflicts note={note} />
+        {note.redirected?.map((link) => (
+          <Notice key={link.target} tone="warn">
+            Since this note was last changed, {redirectText(link)}.
+          </Notice>
+        ))}
+        <Markdown note={note} />
+        <Pictures note={note} besides={note.text} />
+        <Tags tags={[...note.tags, ...note.inlineTags]} />
+        <Facts items={{ ID: id, Type: note.type, ...Object.fromEntries(properties) }} />
       </Card>
       <Mentions id={id} />
       <Grid min={240}>
@@ -151,17 +148,15 @@ function NoteDetails({
         />
         <Edges title="Links" edges={note.edges} end="to" />
         <Card title="Attachments">
-          <Stack>
-            <NoteFiles note={note} />
-            <Form<{ file: File }>
-              submit="Attach"
-              requires="graph-editor"
-              reset
-              onSubmit={({ file }) => attach(id, file)}
-            >
-              <Field label="File" name="file" type="file" required />
-            </Form>
-          </Stack>
+          <NoteFiles note={note} />
+          <Form<{ file: File }>
+            submit="Attach"
+            requires="graph-editor"
+            reset
+            onSubmit={({ file }) => attach(id, file)}
+          >
+            <Field label="File" name="file" type="file" required />
+          </Form>
         </Card>
       </Grid>
     </>
@@ -217,14 +212,12 @@ function Mentions({ id }: { id: string }): ReactNode {
   if (data.length === 0) return undefined
   return (
     <Card title="Backlinks">
-      <Stack>
-        {data.map(({ id: from, title, lines }) => (
-          <div key={from}>
-            <NoteLink id={from}>{title || from}</NoteLink>
-            <div className="note-plain muted">{lines.join('\n')}</div>
-          </div>
-        ))}
-      </Stack>
+      {data.map(({ id: from, title, lines }) => (
+        <div key={from}>
+          <NoteLink id={from}>{title || from}</NoteLink>
+          <div className="note-plain muted">{lines.join('\n')}</div>
+        </div>
+      ))}
     </Card>
   )
 }

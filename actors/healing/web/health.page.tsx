@@ -5,7 +5,6 @@ import {
   Link,
   Loaded,
   Page,
-  Stack,
   Table,
   formatPercent,
   formatTime,
@@ -88,12 +87,10 @@ function Series({ node }: { node: string }): ReactNode {
   const series = useCommand<SeriesReport>('healing series', { node, name }, live)
   return (
     <Card title={`History of ${node}`}>
-      <Stack>
-        <Field label="Series" options={names.data ?? [name]} value={name} onChange={setName} />
-        <Loaded query={series}>
-          {(data) => <SeriesChart name={name} data={data} forecast={data.forecast} />}
-        </Loaded>
-      </Stack>
+      <Field label="Series" options={names.data ?? [name]} value={name} onChange={setName} />
+      <Loaded query={series}>
+        {(data) => <SeriesChart name={name} data={data} forecast={data.forecast} />}
+      </Loaded>
     </Card>
   )
 }

@@ -197,23 +197,21 @@ function Knowledge({ id }: { id: string }): ReactNode {
       title="Runbooks and similar incidents"
       actions={<Button onClick={summarize}>Summarize with the model</Button>}
     >
-      <Stack>
-        {summary !== undefined && <Notice tone="info">{summary}</Notice>}
-        {query.data?.citations.length === 0 && <Empty title="Nothing similar is on record" />}
-        <Loaded query={query}>
-          {({ citations }) =>
-            citations.map(({ id: source, title, excerpt }) => (
-              <div key={source}>
-                <Link page="incidents" params={paramsOf(source)}>
-                  {source}
-                </Link>{' '}
-                {title}
-                <Code>{excerpt}</Code>
-              </div>
-            ))
-          }
-        </Loaded>
-      </Stack>
+      {summary !== undefined && <Notice tone="info">{summary}</Notice>}
+      {query.data?.citations.length === 0 && <Empty title="Nothing similar is on record" />}
+      <Loaded query={query}>
+        {({ citations }) =>
+          citations.map(({ id: source, title, excerpt }) => (
+            <div key={source}>
+              <Link page="incidents" params={paramsOf(source)}>
+                {source}
+              </Link>{' '}
+              {title}
+              <Code>{excerpt}</Code>
+            </div>
+          ))
+        }
+      </Loaded>
     </Card>
   )
 }

@@ -9,7 +9,6 @@ import {
   Loading,
   Notice,
   Row,
-  Stack,
   call,
   download,
   useCommand,
@@ -47,35 +46,31 @@ function VerifiedStatus({ status }: { status: LedgerStatus }): ReactNode {
     }
     return (
       <Card title="Integrity">
-        <Stack>
-          {reports}
-          <Notice tone="bad">
-            This browser cannot verify the ledger: {verdict.problem}. This is expected only after a restore,
-            or if a new cluster now uses this address.
-          </Notice>
-          <Row>
-            <Button onClick={() => save(knownCheckpoint())}>Save the known checkpoint</Button>
-            <Button danger onClick={forget}>
-              Trust the present ledger
-            </Button>
-          </Row>
-        </Stack>
+        {reports}
+        <Notice tone="bad">
+          This browser cannot verify the ledger: {verdict.problem}. This is expected only after a restore, or
+          if a new cluster now uses this address.
+        </Notice>
+        <Row>
+          <Button onClick={() => save(knownCheckpoint())}>Save the known checkpoint</Button>
+          <Button danger onClick={forget}>
+            Trust the present ledger
+          </Button>
+        </Row>
       </Card>
     )
   }
   const { verified, checkpoint, knownSize } = verdict
   return (
     <Card title="Integrity" actions={<Button onClick={() => save(checkpoint)}>Save checkpoint</Button>}>
-      <Stack>
-        {reports}
-        <Notice tone={verified.witnesses.length > 0 ? 'good' : 'warn'}>
-          Signatures verified in this browser.{' '}
-          {knownSize === undefined
-            ? 'Later visits are checked against this checkpoint.'
-            : 'Nothing was changed or removed since the last check.'}
-        </Notice>
-        <CheckpointFacts verified={verified} />
-      </Stack>
+      {reports}
+      <Notice tone={verified.witnesses.length > 0 ? 'good' : 'warn'}>
+        Signatures verified in this browser.{' '}
+        {knownSize === undefined
+          ? 'Later visits are checked against this checkpoint.'
+          : 'Nothing was changed or removed since the last check.'}
+      </Notice>
+      <CheckpointFacts verified={verified} />
     </Card>
   )
 }

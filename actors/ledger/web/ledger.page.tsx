@@ -1,6 +1,6 @@
 // The ledger's page: integrity, entries, export and verification of a file.
 import { useState } from 'react'
-import { Button, Card, Field, Form, Notice, Page, Stack, Tabs, client, download } from 'troupe/inspector'
+import { Button, Card, Field, Form, Notice, Page, Tabs, client, download } from 'troupe/inspector'
 import { readLines } from '../verify/lines.ts'
 import { verifyCheckpoint, verifyFile } from '../verify/verifier.ts'
 import { Entries } from './entries.tsx'
@@ -44,21 +44,19 @@ function VerifyFile(): ReactNode {
   }
   return (
     <Card>
-      <Stack>
-        <Form submit="Verify" onSubmit={verify}>
-          <Field label="Export or proof" name="file" type="file" hint="The file is not uploaded." required />
-        </Form>
-        {result && (
-          <>
-            <Notice tone={result.isOwn ? 'good' : 'warn'}>
-              {result.isOwn
-                ? 'The file is intact and signed by this ledger.'
-                : 'The file is signed by an unknown key.'}
-            </Notice>
-            <CheckpointFacts verified={result.verified} />
-          </>
-        )}
-      </Stack>
+      <Form submit="Verify" onSubmit={verify}>
+        <Field label="Export or proof" name="file" type="file" hint="The file is not uploaded." required />
+      </Form>
+      {result && (
+        <>
+          <Notice tone={result.isOwn ? 'good' : 'warn'}>
+            {result.isOwn
+              ? 'The file is intact and signed by this ledger.'
+              : 'The file is signed by an unknown key.'}
+          </Notice>
+          <CheckpointFacts verified={result.verified} />
+        </>
+      )}
     </Card>
   )
 }

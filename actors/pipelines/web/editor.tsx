@@ -96,27 +96,25 @@ export function PipelineEditor({
   return (
     <Stack>
       <Card title="Definition" actions={actions}>
-        <Stack>
-          <Editor
-            label="Definition"
-            language="yaml"
-            height={380}
-            value={text}
-            onChange={(next) => change(next === initial ? null : { text: next, baseVersion })}
-          />
-          <ErrorNotice error={error} />
-          {validation?.issues.map((issue) => (
-            <Notice key={formatIssue(issue)} tone={issue.severity === 'error' ? 'bad' : 'warn'}>
-              {forPage(formatIssue(issue))}
-            </Notice>
-          ))}
-          {validation?.isValid === true && settled === text && (
-            <Notice tone="good">The pipeline is valid.</Notice>
-          )}
-          <Form inline submit="Save version" success="Saved" onSubmit={save}>
-            <Field label="What has changed" name="message" />
-          </Form>
-        </Stack>
+        <Editor
+          label="Definition"
+          language="yaml"
+          height={380}
+          value={text}
+          onChange={(next) => change(next === initial ? null : { text: next, baseVersion })}
+        />
+        <ErrorNotice error={error} />
+        {validation?.issues.map((issue) => (
+          <Notice key={formatIssue(issue)} tone={issue.severity === 'error' ? 'bad' : 'warn'}>
+            {forPage(formatIssue(issue))}
+          </Notice>
+        ))}
+        {validation?.isValid === true && settled === text && (
+          <Notice tone="good">The pipeline is valid.</Notice>
+        )}
+        <Form inline submit="Save version" success="Saved" onSubmit={save}>
+          <Field label="What has changed" name="message" />
+        </Form>
       </Card>
       {dryRun && <DryRunResult result={dryRun} />}
       {validation?.pipeline && (

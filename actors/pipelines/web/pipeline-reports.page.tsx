@@ -75,23 +75,20 @@ function Result({
   const title = report.results.length > 1 ? task : 'Result'
   return (
     <Card title={title}>
-      <Stack>
-        {!isWhole && <p className="muted">These are the rows that the last update has added or changed.</p>}
-        <Downloads project={project} {...address} label="the result" />
-        {preview && 'error' in preview && <Notice tone="bad">{preview.error.message}</Notice>}
-        {preview && 'rows' in preview && (
-          <>
-            <ResultChart preview={preview} />
-            {preview.hasMore && (
-              <p className="muted">
-                The first {formatNumber(preview.rows.length)} of {formatNumber(rows)} rows. A download has
-                all.
-              </p>
-            )}
-            <RowsTable label={title} preview={preview} />
-          </>
-        )}
-      </Stack>
+      {!isWhole && <p className="muted">These are the rows that the last update has added or changed.</p>}
+      <Downloads project={project} {...address} label="the result" />
+      {preview && 'error' in preview && <Notice tone="bad">{preview.error.message}</Notice>}
+      {preview && 'rows' in preview && (
+        <>
+          <ResultChart preview={preview} />
+          {preview.hasMore && (
+            <p className="muted">
+              The first {formatNumber(preview.rows.length)} of {formatNumber(rows)} rows. A download has all.
+            </p>
+          )}
+          <RowsTable label={title} preview={preview} />
+        </>
+      )}
     </Card>
   )
 }

@@ -214,32 +214,28 @@ function Triggers({ project, can, details }: DetailProps): ReactNode {
           </Button>
         }
       >
-        <Stack>
-          <Facts
-            items={{
-              Cron: pipeline.schedule?.cron ?? 'none',
-              'Time zone': scheduleZoneOf(pipeline),
-              'Next run': nextRun ? formatTime(nextRun) : 'none',
-            }}
-          />
-          {can('editor') && <ScheduleForm project={project} details={details} />}
-        </Stack>
+        <Facts
+          items={{
+            Cron: pipeline.schedule?.cron ?? 'none',
+            'Time zone': scheduleZoneOf(pipeline),
+            'Next run': nextRun ? formatTime(nextRun) : 'none',
+          }}
+        />
+        {can('editor') && <ScheduleForm project={project} details={details} />}
       </Card>
       <Card title="Webhook">
-        <Stack>
-          <p className="muted">Another system can start a run with a secret, which is shown only once.</p>
-          {webhook.secret && (
-            <Code>{`curl -X POST ${location.origin}${webhook.path} \\\n  -H 'X-Webhook-Secret: ${webhook.secret}'`}</Code>
-          )}
-          <Row>
-            <Button disabled={!can('editor')} onClick={() => changeWebhook(false)}>
-              {hasWebhook ? 'Replace secret' : 'Create secret'}
-            </Button>
-            <Button disabled={!can('editor') || !hasWebhook} onClick={() => changeWebhook(true)}>
-              Disable
-            </Button>
-          </Row>
-        </Stack>
+        <p className="muted">Another system can start a run with a secret, which is shown only once.</p>
+        {webhook.secret && (
+          <Code>{`curl -X POST ${location.origin}${webhook.path} \\\n  -H 'X-Webhook-Secret: ${webhook.secret}'`}</Code>
+        )}
+        <Row>
+          <Button disabled={!can('editor')} onClick={() => changeWebhook(false)}>
+            {hasWebhook ? 'Replace secret' : 'Create secret'}
+          </Button>
+          <Button disabled={!can('editor') || !hasWebhook} onClick={() => changeWebhook(true)}>
+            Disable
+          </Button>
+        </Row>
       </Card>
       {can('runner') && (
         <Card title="Backfill">
@@ -256,20 +252,18 @@ function Triggers({ project, can, details }: DetailProps): ReactNode {
       )}
       {can('editor') && (
         <Card title="Cursors">
-          <Stack>
-            <p className="muted">
-              A source with a cursor reads only new rows. Each run is also compared with the last one.
-            </p>
-            <Row>
-              <Button
-                confirm="Forget what earlier runs have read? A sink that appends then repeats its rows, unless you empty its target."
-                success="The next run reads everything"
-                onClick={() => call('pipeline reset', { project, name })}
-              >
-                Read everything again
-              </Button>
-            </Row>
-          </Stack>
+          <p className="muted">
+            A source with a cursor reads only new rows. Each run is also compared with the last one.
+          </p>
+          <Row>
+            <Button
+              confirm="Forget what earlier runs have read? A sink that appends then repeats its rows, unless you empty its target."
+              success="The next run reads everything"
+              onClick={() => call('pipeline reset', { project, name })}
+            >
+              Read everything again
+            </Button>
+          </Row>
         </Card>
       )}
       {can('runner') && pipeline.params && (

@@ -15,7 +15,6 @@ import {
   Loaded,
   Notice,
   Page,
-  Stack,
   Stat,
   Stats,
   Table,
@@ -83,55 +82,53 @@ function Replica({ view, can }: Pick<ProjectProps, 'can'> & { view: ReplicaView 
   )
   return (
     <Card title={`${name}: ${view.source} → ${view.target}`} actions={remove}>
-      <Stack>
-        <Stats>
-          <Stat label="State" value={state} tone={toneOf(state)} hint={`on ${view.node}`} />
-          <Stat label="Lag" value={formatDuration(view.lagMs)} />
-          <Stat label="Retained WAL" value={retainedBytes === undefined ? '–' : formatBytes(retainedBytes)} />
-          <Stat label="Changes applied" value={formatNumber(view.changes)} />
-        </Stats>
-        {view.fault && <Notice tone="bad">{view.fault}</Notice>}
-        {view.alerts.length > 0 && <Notice tone="warn">This replica {view.alerts.join(', and ')}.</Notice>}
-        <Table
-          label={`Tables of ${name}`}
-          rows={view.tables}
-          rowKey={(table) => table.name}
-          empty="No tables yet"
-          columns={[
-            { title: 'Table', cell: (table) => table.name },
-            { title: 'State', cell: (table) => <Status value={table.state} /> },
-            { title: 'Lag', cell: ({ lagMs }) => (lagMs === undefined ? '–' : formatDuration(lagMs)) },
-            {
-              title: 'Verification',
-              cell: ({ verified }) =>
-                verified && (
-                  <>
-                    <Status value={verified.isEqual ? 'equal' : 'different'} /> {formatTime(verified.atMs)}
-                  </>
-                ),
-            },
-            {
-              title: 'Action',
-              cell: (table) => (
-                <Button
-                  disabled={!can('runner') || table.state === 'copying'}
-                  onClick={() => call('pipeline replica resync', { project, name, table: table.name })}
-                >
-                  Resynchronize
-                </Button>
+      <Stats>
+        <Stat label="State" value={state} tone={toneOf(state)} hint={`on ${view.node}`} />
+        <Stat label="Lag" value={formatDuration(view.lagMs)} />
+        <Stat label="Retained WAL" value={retainedBytes === undefined ? '–' : formatBytes(retainedBytes)} />
+        <Stat label="Changes applied" value={formatNumber(view.changes)} />
+      </Stats>
+      {view.fault && <Notice tone="bad">{view.fault}</Notice>}
+      {view.alerts.length > 0 && <Notice tone="warn">This replica {view.alerts.join(', and ')}.</Notice>}
+      <Table
+        label={`Tables of ${name}`}
+        rows={view.tables}
+        rowKey={(table) => table.name}
+        empty="No tables yet"
+        columns={[
+          { title: 'Table', cell: (table) => table.name },
+          { title: 'State', cell: (table) => <Status value={table.state} /> },
+          { title: 'Lag', cell: ({ lagMs }) => (lagMs === undefined ? '–' : formatDuration(lagMs)) },
+          {
+            title: 'Verification',
+            cell: ({ verified }) =>
+              verified && (
+                <>
+                  <Status value={verified.isEqual ? 'equal' : 'different'} /> {formatTime(verified.atMs)}
+                </>
               ),
-            },
-          ]}
-        />
-        {view.tables.map(
-          ({ name: table, cause }) =>
-            cause && (
-              <Notice key={table} tone="bad">
-                {table} is paused: {cause}
-              </Notice>
+          },
+          {
+            title: 'Action',
+            cell: (table) => (
+              <Button
+                disabled={!can('runner') || table.state === 'copying'}
+                onClick={() => call('pipeline replica resync', { project, name, table: table.name })}
+              >
+                Resynchronize
+              </Button>
             ),
-        )}
-      </Stack>
+          },
+        ]}
+      />
+      {view.tables.map(
+        ({ name: table, cause }) =>
+          cause && (
+            <Notice key={table} tone="bad">
+              {table} is paused: {cause}
+            </Notice>
+          ),
+      )}
     </Card>
   )
 }

@@ -1,6 +1,6 @@
 // The top of a pipeline's page: the result of its last successful run, and the files that it reads.
 import { useEffect, useState } from 'react'
-import { Button, Card, Field, Form, formatNumber, formatTime, Notice, Stack, Table } from 'troupe/inspector'
+import { Button, Card, Field, Form, formatNumber, formatTime, Notice, Table } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
 import { fitsPattern } from '../definition/file-names.ts'
 import { Downloads, ReplacedVersions, urlOf, useFiles, useUpload } from './files.tsx'
@@ -90,19 +90,17 @@ function Result({
       title={title}
       actions={<span className="muted">as of {formatTime(run.endedMs ?? run.logicalMs)}</span>}
     >
-      <Stack>
-        <Downloads project={run.project} {...address} label="the whole target" />
-        {!isWanted && <Button onClick={() => setWanted(true)}>Show the rows</Button>}
-        {result && 'error' in result && <p className="muted">{result.error.message}</p>}
-        {result && 'rows' in result && (
-          <div {...scrolling} aria-label={`Rows of ${task}`}>
-            {result.hasMore && (
-              <p className="muted">The first {formatNumber(result.rows.length)} rows. A download has all.</p>
-            )}
-            <RowsTable label={title} preview={result} />
-          </div>
-        )}
-      </Stack>
+      <Downloads project={run.project} {...address} label="the whole target" />
+      {!isWanted && <Button onClick={() => setWanted(true)}>Show the rows</Button>}
+      {result && 'error' in result && <p className="muted">{result.error.message}</p>}
+      {result && 'rows' in result && (
+        <div {...scrolling} aria-label={`Rows of ${task}`}>
+          {result.hasMore && (
+            <p className="muted">The first {formatNumber(result.rows.length)} rows. A download has all.</p>
+          )}
+          <RowsTable label={title} preview={result} />
+        </div>
+      )}
     </Card>
   )
 }
@@ -132,52 +130,50 @@ export function InputFiles({ onChanged, ...props }: Props & { onChanged: () => P
   }
   return (
     <Card title="Files">
-      <Stack>
-        {warning && <Notice tone="warn">{warning}</Notice>}
-        <Form reset submit="Upload and run" onSubmit={add}>
-          <Field
-            label="Add a file"
-            type="file"
-            multiple
-            required
-            hint={`Named like ${expected}. To correct a file, upload it under the same name.`}
-            onInput={({ target }) => choose([...((target as HTMLInputElement).files ?? [])])}
-          />
-          {progress}
-        </Form>
-        <div {...scrolling} aria-label="List of files" style={{ ...scrolling.style, maxHeight: 240 }}>
-          <Table
-            label="Input files"
-            rows={files.filter(({ path }) => patterns.some((pattern) => fitsPattern(path, pattern)))}
-            rowKey={({ path }) => path}
-            empty="No files yet"
-            columns={[
-              { title: 'Name', cell: ({ path }) => <a href={urlOf(project, { path })}>{path}</a> },
-              { title: 'Changed', cell: ({ modified }) => formatTime(modified) },
-              {
-                title: 'Last successful run',
-                cell: ({ path, previous }) =>
-                  read.size > 0 && (read.has(nameOf(path)) && !previous ? 'read' : 'not read'),
-              },
-              {
-                title: 'Replaced versions',
-                cell: (file) => <ReplacedVersions project={project} file={file} />,
-              },
-              {
-                title: 'Actions',
-                cell: ({ path }) => (
-                  <Button
-                    confirm={`Delete ${path}? Its rows leave every report that is computed from it.`}
-                    onClick={() => call('pipeline file delete', { project, path })}
-                  >
-                    Remove
-                  </Button>
-                ),
-              },
-            ]}
-          />
-        </div>
-      </Stack>
+      {warning && <Notice tone="warn">{warning}</Notice>}
+      <Form reset submit="Upload and run" onSubmit={add}>
+        <Field
+          label="Add a file"
+          type="file"
+          multiple
+          required
+          hint={`Named like ${expected}. To correct a file, upload it under the same name.`}
+          onInput={({ target }) => choose([...((target as HTMLInputElement).files ?? [])])}
+        />
+        {progress}
+      </Form>
+      <div {...scrolling} aria-label="List of files" style={{ ...scrolling.style, maxHeight: 240 }}>
+        <Table
+          label="Input files"
+          rows={files.filter(({ path }) => patterns.some((pattern) => fitsPattern(path, pattern)))}
+          rowKey={({ path }) => path}
+          empty="No files yet"
+          columns={[
+            { title: 'Name', cell: ({ path }) => <a href={urlOf(project, { path })}>{path}</a> },
+            { title: 'Changed', cell: ({ modified }) => formatTime(modified) },
+            {
+              title: 'Last successful run',
+              cell: ({ path, previous }) =>
+                read.size > 0 && (read.has(nameOf(path)) && !previous ? 'read' : 'not read'),
+            },
+            {
+              title: 'Replaced versions',
+              cell: (file) => <ReplacedVersions project={project} file={file} />,
+            },
+            {
+              title: 'Actions',
+              cell: ({ path }) => (
+                <Button
+                  confirm={`Delete ${path}? Its rows leave every report that is computed from it.`}
+                  onClick={() => call('pipeline file delete', { project, path })}
+                >
+                  Remove
+                </Button>
+              ),
+            },
+          ]}
+        />
+      </div>
     </Card>
   )
 }

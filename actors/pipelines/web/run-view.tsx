@@ -140,10 +140,8 @@ function Run({
         <summary>Tasks and their rows</summary>
         <Stack>
           <Card title="Tasks" actions={action}>
-            <Stack>
-              <RunDag run={run} selected={task?.name} onSelect={select} />
-              <p className="muted">Critical path: {run.criticalPath.join(' → ')}</p>
-            </Stack>
+            <RunDag run={run} selected={task?.name} onSelect={select} />
+            <p className="muted">Critical path: {run.criticalPath.join(' → ')}</p>
           </Card>
           <VerificationCard run={run} canVerify={isLatest && run.status === 'succeeded' && can('editor')} />
           {task && (
@@ -207,19 +205,17 @@ function Task({ run, task, can }: Access & { run: RunView; task: TaskView }): Re
   return (
     <>
       <Card title={`Task ${task.name}`} actions={<Status value={task.status} />}>
-        <Stack>
-          <p className="muted">
-            {task.node === undefined
-              ? 'Not started'
-              : `Attempt ${task.attempt} on ${task.node}, ${formatDuration(task.durationMs)}`}
-          </p>
-          {task.fault && <Notice tone="bad">{task.fault.message}</Notice>}
-          {showsRows && task.rows !== undefined && (
-            <Downloads {...address} rows="output" label="this run's rows" />
-          )}
-          {showsRows && task.rejected > 0 && <Downloads {...address} rows="rejected" label="the rejects" />}
-          {lines.length > 0 && <Code>{lines.join('\n')}</Code>}
-        </Stack>
+        <p className="muted">
+          {task.node === undefined
+            ? 'Not started'
+            : `Attempt ${task.attempt} on ${task.node}, ${formatDuration(task.durationMs)}`}
+        </p>
+        {task.fault && <Notice tone="bad">{task.fault.message}</Notice>}
+        {showsRows && task.rows !== undefined && (
+          <Downloads {...address} rows="output" label="this run's rows" />
+        )}
+        {showsRows && task.rejected > 0 && <Downloads {...address} rows="rejected" label="the rejects" />}
+        {lines.length > 0 && <Code>{lines.join('\n')}</Code>}
       </Card>
       {showsRows && task.rejected > 0 && (
         <TaskRows title="Rejected rows" total={task.rejected} input={{ ...input, rejected: true }} />

@@ -1,5 +1,5 @@
 // The result of comparing a run's sinks with its sources.
-import { Button, Card, formatNumber, formatTime, Notice, Stack, Table } from 'troupe/inspector'
+import { Button, Card, formatNumber, formatTime, Notice, Table } from 'troupe/inspector'
 import { call } from './commands.ts'
 import type { ReactNode } from 'react'
 import type { RunView } from '../orchestration/pipeline-client.ts'
@@ -19,16 +19,14 @@ export function VerificationCard({ run, canVerify }: { run: RunView; canVerify: 
   if (verification === undefined && !canVerify) return null
   return (
     <Card title="Verification" actions={actions}>
-      <Stack>
-        <p className="muted">
-          {verification === undefined
-            ? 'Compares the tables that this pipeline writes with all rows of its sources.'
-            : `Compared with the sources at ${formatTime(verification.atMs)}`}
-        </p>
-        {verification?.sinks.map((sink) => (
-          <Sink key={sink.task} sink={sink} />
-        ))}
-      </Stack>
+      <p className="muted">
+        {verification === undefined
+          ? 'Compares the tables that this pipeline writes with all rows of its sources.'
+          : `Compared with the sources at ${formatTime(verification.atMs)}`}
+      </p>
+      {verification?.sinks.map((sink) => (
+        <Sink key={sink.task} sink={sink} />
+      ))}
     </Card>
   )
 }
