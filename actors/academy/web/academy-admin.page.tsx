@@ -12,8 +12,10 @@ import {
   Stat,
   Stats,
   Table,
+  TableCard,
   call,
   formatTime,
+  mapResult,
   useCommand,
 } from 'troupe/inspector'
 import type { ReactNode } from 'react'
@@ -47,28 +49,23 @@ export default function AcademyAdmin(): ReactNode {
           </Stats>
         )}
       </Loaded>
-      <Card title="Open reports" flush>
-        <Loaded query={reports}>
-          {(rows) => (
-            <Table
-              label="Reports"
-              rows={rows}
-              rowKey={(row) => row.id}
-              empty="No open reports"
-              columns={[
-                { title: 'Time', cell: (row) => formatTime(row.atMs) },
-                { title: 'From', cell: (row) => row.reporter },
-                { title: 'About', cell: (row) => `${row.subject} (${row.owner || 'shared'})` },
-                { title: 'Reason', cell: (row) => row.reason },
-                {
-                  title: 'Actions',
-                  cell: ({ id }) => <Button onClick={() => call('academy resolve', { id })}>Resolve</Button>,
-                },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Open reports"
+        label="Reports"
+        rows={reports}
+        rowKey={(row) => row.id}
+        empty="No open reports"
+        columns={[
+          { title: 'Time', cell: (row) => formatTime(row.atMs) },
+          { title: 'From', cell: (row) => row.reporter },
+          { title: 'About', cell: (row) => `${row.subject} (${row.owner || 'shared'})` },
+          { title: 'Reason', cell: (row) => row.reason },
+          {
+            title: 'Actions',
+            cell: ({ id }) => <Button onClick={() => call('academy resolve', { id })}>Resolve</Button>,
+          },
+        ]}
+      />
       <Learners />
     </Page>
   )
@@ -106,23 +103,19 @@ function Learners(): ReactNode {
   )
   return (
     <Card title="Learners" flush>
-      <Loaded query={users}>
-        {(rows) => (
-          <Table
-            label="Learners"
-            rows={rows.filter(({ name }) => name !== 'admin' && name !== 'system')}
-            rowKey={(row) => row.name}
-            empty="Nobody has registered yet"
-            columns={[
-              { title: 'Name', cell: (row) => row.name },
-              { title: 'Lessons', cell: (row) => row.lessons, numeric: true },
-              { title: 'Avatars', cell: (row) => row.avatars, numeric: true },
-              { title: 'Credits', cell: (row) => row.balance.toFixed(2), numeric: true },
-              { title: 'Actions', cell: actions },
-            ]}
-          />
-        )}
-      </Loaded>
+      <Table
+        label="Learners"
+        rows={mapResult(users, (rows) => rows.filter(({ name }) => name !== 'admin' && name !== 'system'))}
+        rowKey={(row) => row.name}
+        empty="Nobody has registered yet"
+        columns={[
+          { title: 'Name', cell: (row) => row.name },
+          { title: 'Lessons', cell: (row) => row.lessons, numeric: true },
+          { title: 'Avatars', cell: (row) => row.avatars, numeric: true },
+          { title: 'Credits', cell: (row) => row.balance.toFixed(2), numeric: true },
+          { title: 'Actions', cell: actions },
+        ]}
+      />
       {dialog !== undefined && (
         <Dialog title={dialog.name} onClose={() => setDialog(undefined)}>
           <Form submit={titles[dialog.verb]} onSubmit={submit}>

@@ -10,7 +10,7 @@ import {
   Notice,
   Page,
   Row,
-  Table,
+  TableCard,
   Tabs,
   call,
   t,
@@ -110,37 +110,33 @@ function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
         {t('Join code')}: <strong className="mono">{code}</strong>. {t('Learners can also open')}{' '}
         <span className="mono">{link}</span>
       </Notice>
-      <Card title={t('Learners in {name}', { name })} actions={actions} flush>
-        <Loaded query={learners}>
-          {(rows) => (
-            <Table
-              label={t('Learners')}
-              rows={rows}
-              rowKey={(row) => row.name}
-              empty={t('No learner has joined yet')}
-              columns={[
-                {
-                  title: t('Name'),
-                  cell: (row) => (row.isMuted ? t('{name} (muted)', { name: row.name }) : row.name),
-                },
-                { title: t('Passed'), cell: (row) => row.passed, numeric: true },
-                { title: t('On lesson'), cell: ({ lesson }) => lesson !== null && titleOf(lesson) },
-                { title: t('Attempts'), cell: (row) => row.attempts, numeric: true },
-                { title: t('Last active'), cell: ({ atMs }) => atMs !== null && formatTime(atMs) },
-                { title: t('Last error'), cell: (row) => plainError(row.error ?? row.avatarError ?? '') },
-                {
-                  title: t('Code'),
-                  cell: (row) => <Button onClick={() => watch(row.name)}>{t('Show code')}</Button>,
-                },
-                {
-                  title: t('Account'),
-                  cell: (row) => <Button onClick={() => manage(row)}>{t('Manage')}</Button>,
-                },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title={t('Learners in {name}', { name })}
+        actions={actions}
+        label={t('Learners')}
+        rows={learners}
+        rowKey={(row) => row.name}
+        empty={t('No learner has joined yet')}
+        columns={[
+          {
+            title: t('Name'),
+            cell: (row) => (row.isMuted ? t('{name} (muted)', { name: row.name }) : row.name),
+          },
+          { title: t('Passed'), cell: (row) => row.passed, numeric: true },
+          { title: t('On lesson'), cell: ({ lesson }) => lesson !== null && titleOf(lesson) },
+          { title: t('Attempts'), cell: (row) => row.attempts, numeric: true },
+          { title: t('Last active'), cell: ({ atMs }) => atMs !== null && formatTime(atMs) },
+          { title: t('Last error'), cell: (row) => plainError(row.error ?? row.avatarError ?? '') },
+          {
+            title: t('Code'),
+            cell: (row) => <Button onClick={() => watch(row.name)}>{t('Show code')}</Button>,
+          },
+          {
+            title: t('Account'),
+            cell: (row) => <Button onClick={() => manage(row)}>{t('Manage')}</Button>,
+          },
+        ]}
+      />
       {managed && <PupilDialog pupil={managed} onClose={() => manage(undefined)} />}
       {learner && (
         <Card

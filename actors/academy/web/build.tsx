@@ -7,11 +7,11 @@ import {
   Field,
   Form,
   Grid,
-  Loaded,
   Notice,
   Row,
-  Table,
+  TableCard,
   call,
+  mapResult,
   t,
   useCommand,
   useSession,
@@ -127,23 +127,20 @@ export function Build(): ReactNode {
             />
           </Form>
         </Card>
-        <Card title={t('Your entities')} flush>
-          <Loaded query={entities}>
-            {(rows) => (
-              <Table
-                label={t('Entities')}
-                rows={rows.filter(({ owner }) => owner === caller.id || can('admin'))}
-                rowKey={(row) => row.id}
-                empty={t('No entities yet')}
-                columns={[
-                  { title: t('ID'), cell: (row) => row.id },
-                  { title: t('Type'), cell: (row) => row.type },
-                  { title: t('Actions'), cell: actions },
-                ]}
-              />
-            )}
-          </Loaded>
-        </Card>
+        <TableCard
+          title={t('Your entities')}
+          label={t('Entities')}
+          rows={mapResult(entities, (rows) =>
+            rows.filter(({ owner }) => owner === caller.id || can('admin')),
+          )}
+          rowKey={(row) => row.id}
+          empty={t('No entities yet')}
+          columns={[
+            { title: t('ID'), cell: (row) => row.id },
+            { title: t('Type'), cell: (row) => row.type },
+            { title: t('Actions'), cell: actions },
+          ]}
+        />
       </Grid>
       <Library />
     </>
@@ -170,23 +167,18 @@ function Library(): ReactNode {
     </Row>
   )
   return (
-    <Card title={t('Common library')} flush>
-      <Loaded query={library}>
-        {(rows) => (
-          <Table
-            label={t('Library')}
-            rows={rows}
-            rowKey={(row) => row.id}
-            empty={t('Nothing is published yet')}
-            columns={[
-              { title: t('Version'), cell: (row) => row.id },
-              { title: t('Type'), cell: (row) => row.type },
-              { title: t('Description'), cell: (row) => row.description },
-              { title: t('Actions'), cell: actions },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Card>
+    <TableCard
+      title={t('Common library')}
+      label={t('Library')}
+      rows={library}
+      rowKey={(row) => row.id}
+      empty={t('Nothing is published yet')}
+      columns={[
+        { title: t('Version'), cell: (row) => row.id },
+        { title: t('Type'), cell: (row) => row.type },
+        { title: t('Description'), cell: (row) => row.description },
+        { title: t('Actions'), cell: actions },
+      ]}
+    />
   )
 }

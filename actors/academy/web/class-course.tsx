@@ -1,5 +1,5 @@
 // Lets a teacher choose, order and hide the lessons of a class.
-import { Button, Card, Loaded, Row, Table, call, t, useCommand } from 'troupe/inspector'
+import { Button, Row, TableCard, call, t, useCommand } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { CourseRow } from '../commands/class-commands.ts'
 
@@ -52,22 +52,18 @@ export function ClassCourse({ name }: { name: string }): ReactNode {
     </Row>
   )
   return (
-    <Card title={t('Course of {name}', { name })} actions={actions} flush>
-      <Loaded query={course}>
-        {(rows) => (
-          <Table
-            label={t('Course')}
-            rows={rows}
-            rowKey={(row) => row.id}
-            columns={[
-              { title: t('Place'), cell: ({ id }) => shown.indexOf(id) + 1 || t('hidden') },
-              { title: t('Lesson'), cell: (row) => t(row.title) },
-              { title: t('ID'), cell: (row) => row.id },
-              { title: t('Actions'), cell: rowActions },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Card>
+    <TableCard
+      title={t('Course of {name}', { name })}
+      actions={actions}
+      label={t('Course')}
+      rows={course}
+      rowKey={(row) => row.id}
+      columns={[
+        { title: t('Place'), cell: ({ id }) => shown.indexOf(id) + 1 || t('hidden') },
+        { title: t('Lesson'), cell: (row) => t(row.title) },
+        { title: t('ID'), cell: (row) => row.id },
+        { title: t('Actions'), cell: rowActions },
+      ]}
+    />
   )
 }

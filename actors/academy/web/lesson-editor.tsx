@@ -7,10 +7,9 @@ import {
   Field,
   Form,
   Grid,
-  Loaded,
   Notice,
   Row,
-  Table,
+  TableCard,
   call,
   t,
   useCommand,
@@ -101,22 +100,17 @@ export function LessonEditor(): ReactNode {
           <Field label={t('Lesson ID')} value={id} onChange={setId} required />
         </Form>
       </Card>
-      <Card title={t('Lessons for your courses')} flush>
-        <Loaded query={lessons}>
-          {(rows) => (
-            <Table
-              label={t('Lessons')}
-              rows={rows}
-              rowKey={(row) => row.id}
-              columns={[
-                { title: t('ID'), cell: (row) => row.id },
-                { title: t('Title'), cell: (row) => t(row.title) },
-                { title: t('Actions'), cell: actions },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title={t('Lessons for your courses')}
+        label={t('Lessons')}
+        rows={lessons}
+        rowKey={(row) => row.id}
+        columns={[
+          { title: t('ID'), cell: (row) => row.id },
+          { title: t('Title'), cell: (row) => t(row.title) },
+          { title: t('Actions'), cell: actions },
+        ]}
+      />
     </Grid>
   )
 }

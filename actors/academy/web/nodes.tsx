@@ -9,9 +9,8 @@ import {
   Facts,
   Field,
   Form,
-  Loaded,
   Stack,
-  Table,
+  TableCard,
   call,
   formatTime,
   t,
@@ -28,42 +27,37 @@ export function Nodes(): ReactNode {
   const { can } = useSession()
   return (
     <>
-      <Card title={t('Registry')} flush>
-        <Loaded query={nodes}>
-          {(rows) => (
-            <Table
-              label={t('Nodes')}
-              rows={rows}
-              rowKey={(row) => row.id}
-              columns={[
-                { title: t('Name'), cell: (row) => row.name },
-                { title: t('Kind'), cell: (row) => row.kind },
-                { title: t('Owner'), cell: (row) => row.owner || t('the academy') },
-                {
-                  title: t('Last seen'),
-                  cell: (row) =>
-                    row.isOnline ? <Badge tone="good">{t('online')}</Badge> : formatTime(row.lastSeen),
-                },
-                {
-                  title: t('Admits'),
-                  cell: (row) =>
-                    row.admits === 'everyone' ? t('everyone') : [t('its owner'), ...row.users].join(', '),
-                },
-                {
-                  title: t('Avatars'),
-                  cell: (row) => t('{used} of {limit}', { used: row.avatars, limit: row.capacity }),
-                  numeric: true,
-                },
-                { title: t('Credits an hour'), cell: (row) => row.price, numeric: true },
-                {
-                  title: t('Actions'),
-                  cell: (row) => <Button onClick={() => select(row)}>{t('Details')}</Button>,
-                },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title={t('Registry')}
+        label={t('Nodes')}
+        rows={nodes}
+        rowKey={(row) => row.id}
+        columns={[
+          { title: t('Name'), cell: (row) => row.name },
+          { title: t('Kind'), cell: (row) => row.kind },
+          { title: t('Owner'), cell: (row) => row.owner || t('the academy') },
+          {
+            title: t('Last seen'),
+            cell: (row) =>
+              row.isOnline ? <Badge tone="good">{t('online')}</Badge> : formatTime(row.lastSeen),
+          },
+          {
+            title: t('Admits'),
+            cell: (row) =>
+              row.admits === 'everyone' ? t('everyone') : [t('its owner'), ...row.users].join(', '),
+          },
+          {
+            title: t('Avatars'),
+            cell: (row) => t('{used} of {limit}', { used: row.avatars, limit: row.capacity }),
+            numeric: true,
+          },
+          { title: t('Credits an hour'), cell: (row) => row.price, numeric: true },
+          {
+            title: t('Actions'),
+            cell: (row) => <Button onClick={() => select(row)}>{t('Details')}</Button>,
+          },
+        ]}
+      />
       <Card title={t('Add your computer')}>
         {can('developer') ? <Invite /> : <p>{t('Ask an administrator for the developer role.')}</p>}
       </Card>

@@ -6,7 +6,7 @@ import {
   Loaded,
   Stat,
   Stats,
-  Table,
+  TableCard,
   formatBytes,
   formatDuration,
   formatNumber,
@@ -75,43 +75,40 @@ export function Usage(): ReactNode {
               </Card>
             ))}
           </Grid>
-          <Card title={t('By user and node')} flush>
-            <Table
-              label={t('Usage')}
-              rows={totals.data ?? []}
-              rowKey={(row) => row.id}
-              empty={t('No usage yet')}
-              columns={[
-                { title: t('User'), cell: (row) => row.user },
-                {
-                  title: t('Node'),
-                  cell: (row) => (row.isOffline ? t('{node} (uploaded)', { node: row.node }) : row.node),
-                },
-                { title: t('Events'), cell: (row) => formatNumber(row.events), numeric: true },
-                ...resources().map(({ key, title, format }) => ({
-                  title,
-                  cell: (row: UsageRecord) => format(row[key]),
-                  numeric: true,
-                })),
-              ]}
-            />
-          </Card>
-          <Card title={t('Statement')} flush>
-            <Table
-              label={t('Statement')}
-              rows={entries}
-              empty={t('No entries yet')}
-              columns={[
-                { title: t('Time'), cell: (row) => formatTime(row.atMs) },
-                { title: t('For'), cell: (row) => memoText(row.memo, t, titleOf) },
-                {
-                  title: t('Other account'),
-                  cell: ({ other }) => (other === '(treasury)' ? t('(treasury)') : other),
-                },
-                { title: t('Credits'), cell: (row) => row.amount.toFixed(3), numeric: true },
-              ]}
-            />
-          </Card>
+          <TableCard
+            title={t('By user and node')}
+            label={t('Usage')}
+            rows={totals.data ?? []}
+            rowKey={(row) => row.id}
+            empty={t('No usage yet')}
+            columns={[
+              { title: t('User'), cell: (row) => row.user },
+              {
+                title: t('Node'),
+                cell: (row) => (row.isOffline ? t('{node} (uploaded)', { node: row.node }) : row.node),
+              },
+              { title: t('Events'), cell: (row) => formatNumber(row.events), numeric: true },
+              ...resources().map(({ key, title, format }) => ({
+                title,
+                cell: (row: UsageRecord) => format(row[key]),
+                numeric: true,
+              })),
+            ]}
+          />
+          <TableCard
+            title={t('Statement')}
+            rows={entries}
+            empty={t('No entries yet')}
+            columns={[
+              { title: t('Time'), cell: (row) => formatTime(row.atMs) },
+              { title: t('For'), cell: (row) => memoText(row.memo, t, titleOf) },
+              {
+                title: t('Other account'),
+                cell: ({ other }) => (other === '(treasury)' ? t('(treasury)') : other),
+              },
+              { title: t('Credits'), cell: (row) => row.amount.toFixed(3), numeric: true },
+            ]}
+          />
         </>
       )}
     </Loaded>

@@ -7,7 +7,7 @@ import {
   Graph,
   Grid,
   Loaded,
-  Table,
+  TableCard,
   call,
   t,
   useCommand,
@@ -88,24 +88,22 @@ function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
           <Graph label={t('Nodes and their avatars')} layout="circle" nodes={hosts} edges={[]} />
         </Card>
       </Grid>
-      <Card title={t('Avatars')} flush>
-        <Table
-          label={t('Avatars')}
-          rows={avatars}
-          rowKey={(row) => row.name}
-          empty={t('No avatars yet')}
-          columns={[
-            { title: t('Name'), cell: (row) => row.name },
-            { title: t('Owner'), cell: (row) => row.owner },
-            { title: t('Location'), cell: (row) => withTranslation(row.location, t) },
-            { title: t('Node'), cell: (row) => row.node },
-            {
-              title: t('Status'),
-              cell: ({ status }) => <Badge tone={status === 'running' ? 'good' : 'warn'}>{t(status)}</Badge>,
-            },
-          ]}
-        />
-      </Card>
+      <TableCard
+        title={t('Avatars')}
+        rows={avatars}
+        rowKey={(row) => row.name}
+        empty={t('No avatars yet')}
+        columns={[
+          { title: t('Name'), cell: (row) => row.name },
+          { title: t('Owner'), cell: (row) => row.owner },
+          { title: t('Location'), cell: (row) => withTranslation(row.location, t) },
+          { title: t('Node'), cell: (row) => row.node },
+          {
+            title: t('Status'),
+            cell: ({ status }) => <Badge tone={status === 'running' ? 'good' : 'warn'}>{t(status)}</Badge>,
+          },
+        ]}
+      />
     </>
   )
 }

@@ -8,11 +8,10 @@ import {
   Form,
   Grid,
   Link,
-  Loaded,
   Notice,
   Page,
   Stack,
-  Table,
+  TableCard,
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
@@ -154,29 +153,23 @@ function Requests({ project }: { project: string }) {
             {progress}
           </Form>
         </Card>
-        <Card title="Recent requests" flush>
-          <Loaded query={requests}>
-            {(rows) => (
-              <Table
-                label="Recent requests"
-                rows={rows}
-                rowKey={(row) => row.id}
-                empty="No requests yet"
-                columns={[
-                  {
-                    title: 'Request',
-                    cell: ({ id, request }) => (
-                      <Link page="agents" params={{ project, id }}>
-                        {request.slice(0, 80)}
-                      </Link>
-                    ),
-                  },
-                  { title: 'Status', cell: ({ status }) => <Status status={status} /> },
-                ]}
-              />
-            )}
-          </Loaded>
-        </Card>
+        <TableCard
+          title="Recent requests"
+          rows={requests}
+          rowKey={(row) => row.id}
+          empty="No requests yet"
+          columns={[
+            {
+              title: 'Request',
+              cell: ({ id, request }) => (
+                <Link page="agents" params={{ project, id }}>
+                  {request.slice(0, 80)}
+                </Link>
+              ),
+            },
+            { title: 'Status', cell: ({ status }) => <Status status={status} /> },
+          ]}
+        />
       </Grid>
     </Stack>
   )

@@ -13,7 +13,7 @@ import {
   Page,
   Row,
   Stack,
-  Table,
+  TableCard,
   client,
   useCommand,
   useUrlState,
@@ -56,31 +56,26 @@ function Conversations() {
           options={[{ value: '', label: 'any' }, ...Object.keys(tones)]}
         />
       </Row>
-      <Card title="The latest 100" flush>
-        <Loaded query={query}>
-          {(rows) => (
-            <Table
-              label="Conversations"
-              rows={rows}
-              empty="No conversations"
-              columns={[
-                {
-                  title: 'Agent',
-                  cell: ({ agent, key }) => (
-                    <Link page="conversations" params={{ agent, key }}>
-                      {agent} / {key}
-                    </Link>
-                  ),
-                },
-                { title: 'Status', cell: (row) => <Badge tone={tones[row.status]}>{row.status}</Badge> },
-                { title: 'Cause', cell: (row) => row.cause },
-                { title: 'Turns', cell: (row) => row.turns, numeric: true },
-                { title: 'Cost', cell: (row) => formatUsd(row.spentUsd), numeric: true },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="The latest 100"
+        label="Conversations"
+        rows={query}
+        empty="No conversations"
+        columns={[
+          {
+            title: 'Agent',
+            cell: ({ agent, key }) => (
+              <Link page="conversations" params={{ agent, key }}>
+                {agent} / {key}
+              </Link>
+            ),
+          },
+          { title: 'Status', cell: (row) => <Badge tone={tones[row.status]}>{row.status}</Badge> },
+          { title: 'Cause', cell: (row) => row.cause },
+          { title: 'Turns', cell: (row) => row.turns, numeric: true },
+          { title: 'Cost', cell: (row) => formatUsd(row.spentUsd), numeric: true },
+        ]}
+      />
     </Stack>
   )
 }

@@ -2,7 +2,6 @@
 import {
   Badge,
   Button,
-  Card,
   Code,
   Loaded,
   Notice,
@@ -10,7 +9,7 @@ import {
   Stack,
   Stat,
   Stats,
-  Table,
+  TableCard,
   Tabs,
   call,
   formatBytes,
@@ -95,51 +94,47 @@ function Traffic({ totals, p50Ms, p95Ms, cache, targets }: GatewayStatus) {
           {cache.embeddingFailures} semantic lookups failed. Check gateway.cache.embedder.
         </Notice>
       )}
-      <Card title="Providers" flush>
-        <Table
-          label="Providers"
-          rows={targets}
-          empty="No providers"
-          columns={[
-            { title: 'Alias', cell: (row) => row.alias },
-            { title: 'Target', cell: (row) => `${row.provider} / ${row.model}` },
-            {
-              title: 'Circuit',
-              cell: (row) => <Badge tone={row.circuit === 'closed' ? 'good' : 'bad'}>{row.circuit}</Badge>,
-            },
-            { title: 'Calls', cell: (row) => row.requests, numeric: true },
-            { title: 'Failures', cell: (row) => row.failures, numeric: true },
-            { title: 'First byte', cell: (row) => formatDuration(row.latencyMs), numeric: true },
-            { title: 'Last error', cell: (row) => row.lastError },
-          ]}
-        />
-      </Card>
-      <Card title="Recent requests" flush>
-        <Table
-          label="Recent requests"
-          rows={requests.data ?? []}
-          empty="No requests yet"
-          columns={[
-            { title: 'Time', cell: (row) => formatTime(row.atMs) },
-            { title: 'Key', cell: (row) => row.key },
-            { title: 'Model', cell: (row) => row.model },
-            {
-              title: 'Served by',
-              cell: (row) => (row.cache === 'miss' ? row.provider : `${row.cache} cache`),
-            },
-            {
-              title: 'Outcome',
-              cell: (row) => <Badge tone={row.outcome === 'ok' ? 'good' : 'warn'}>{row.outcome}</Badge>,
-            },
-            { title: 'Latency', cell: (row) => formatDuration(row.latencyMs), numeric: true },
-            {
-              title: 'Cost',
-              cell: (row) => `${formatUsd(row.costUsd)}${row.isEstimate ? ' (estimated)' : ''}`,
-              numeric: true,
-            },
-          ]}
-        />
-      </Card>
+      <TableCard
+        title="Providers"
+        rows={targets}
+        empty="No providers"
+        columns={[
+          { title: 'Alias', cell: (row) => row.alias },
+          { title: 'Target', cell: (row) => `${row.provider} / ${row.model}` },
+          {
+            title: 'Circuit',
+            cell: (row) => <Badge tone={row.circuit === 'closed' ? 'good' : 'bad'}>{row.circuit}</Badge>,
+          },
+          { title: 'Calls', cell: (row) => row.requests, numeric: true },
+          { title: 'Failures', cell: (row) => row.failures, numeric: true },
+          { title: 'First byte', cell: (row) => formatDuration(row.latencyMs), numeric: true },
+          { title: 'Last error', cell: (row) => row.lastError },
+        ]}
+      />
+      <TableCard
+        title="Recent requests"
+        rows={requests.data ?? []}
+        empty="No requests yet"
+        columns={[
+          { title: 'Time', cell: (row) => formatTime(row.atMs) },
+          { title: 'Key', cell: (row) => row.key },
+          { title: 'Model', cell: (row) => row.model },
+          {
+            title: 'Served by',
+            cell: (row) => (row.cache === 'miss' ? row.provider : `${row.cache} cache`),
+          },
+          {
+            title: 'Outcome',
+            cell: (row) => <Badge tone={row.outcome === 'ok' ? 'good' : 'warn'}>{row.outcome}</Badge>,
+          },
+          { title: 'Latency', cell: (row) => formatDuration(row.latencyMs), numeric: true },
+          {
+            title: 'Cost',
+            cell: (row) => `${formatUsd(row.costUsd)}${row.isEstimate ? ' (estimated)' : ''}`,
+            numeric: true,
+          },
+        ]}
+      />
     </Stack>
   )
 }

@@ -8,9 +8,8 @@ import {
   Dialog,
   Field,
   Form,
-  Loaded,
   Stack,
-  Table,
+  TableCard,
   call,
   useCommand,
 } from 'troupe/inspector'
@@ -22,33 +21,28 @@ export function Keys() {
   const [secret, setSecret] = useState('')
   return (
     <Stack>
-      <Card title="Spend by key, across the cluster" flush>
-        <Loaded query={keys}>
-          {(rows) => (
-            <Table
-              label="Keys"
-              rows={rows}
-              rowKey={(key) => key.name}
-              columns={[
-                { title: 'Name', cell: (key) => key.name },
-                { title: 'Requests', cell: (key) => key.requests, numeric: true },
-                { title: 'Spent', cell: (key) => formatUsd(key.spentUsd), numeric: true },
-                { title: 'Reserved', cell: (key) => formatUsd(key.reservedUsd), numeric: true },
-                {
-                  title: 'Budget',
-                  cell: (key) =>
-                    typeof key.budgetUsd === 'number'
-                      ? `${formatUsd(key.budgetUsd)} (${key.period ?? 'total'})`
-                      : 'No limit',
-                },
-                { title: 'Per minute', cell: (key) => key.requestsPerMinute ?? 'No limit' },
-                { title: 'Cache', cell: (key) => key.cache },
-                { title: 'Actions', cell: actions },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Spend by key, across the cluster"
+        label="Keys"
+        rows={keys}
+        rowKey={(key) => key.name}
+        columns={[
+          { title: 'Name', cell: (key) => key.name },
+          { title: 'Requests', cell: (key) => key.requests, numeric: true },
+          { title: 'Spent', cell: (key) => formatUsd(key.spentUsd), numeric: true },
+          { title: 'Reserved', cell: (key) => formatUsd(key.reservedUsd), numeric: true },
+          {
+            title: 'Budget',
+            cell: (key) =>
+              typeof key.budgetUsd === 'number'
+                ? `${formatUsd(key.budgetUsd)} (${key.period ?? 'total'})`
+                : 'No limit',
+          },
+          { title: 'Per minute', cell: (key) => key.requestsPerMinute ?? 'No limit' },
+          { title: 'Cache', cell: (key) => key.cache },
+          { title: 'Actions', cell: actions },
+        ]}
+      />
       <Card title="New key">
         <Form<Record<string, unknown>>
           inline

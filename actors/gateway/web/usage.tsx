@@ -2,6 +2,7 @@
 import { useState } from 'react'
 import {
   Button,
+  TableCard,
   call,
   Card,
   Chart,
@@ -11,7 +12,6 @@ import {
   Stack,
   Stat,
   Stats,
-  Table,
   download,
   useCommand,
 } from 'troupe/inspector'
@@ -71,30 +71,25 @@ export function Usage() {
                 formatX={(atMs) => dayOf(atMs + dayMs / 2)}
               />
             </Card>
-            <Card
+            <TableCard
               title="Usage"
-              flush
               actions={
                 <Button onClick={() => exportUsage({ from: days[0], to: days.at(-1) })}>Export CSV</Button>
               }
-            >
-              <Table
-                label="Usage"
-                rows={rows.toReversed()}
-                empty="No usage in these days"
-                columns={[
-                  { title: 'Day', cell: (row) => row.day },
-                  { title: 'Key', cell: (row) => row.key },
-                  { title: 'Model', cell: (row) => row.model },
-                  { title: 'Provider', cell: (row) => row.provider },
-                  { title: 'Requests', cell: (row) => row.requests, numeric: true },
-                  { title: 'Input tokens', cell: (row) => row.inputTokens, numeric: true },
-                  { title: 'Output tokens', cell: (row) => row.outputTokens, numeric: true },
-                  { title: 'Spent', cell: (row) => formatUsd(row.spentUsd), numeric: true },
-                  { title: 'Of it estimated', cell: (row) => formatUsd(row.estimatedUsd), numeric: true },
-                ]}
-              />
-            </Card>
+              rows={rows.toReversed()}
+              empty="No usage in these days"
+              columns={[
+                { title: 'Day', cell: (row) => row.day },
+                { title: 'Key', cell: (row) => row.key },
+                { title: 'Model', cell: (row) => row.model },
+                { title: 'Provider', cell: (row) => row.provider },
+                { title: 'Requests', cell: (row) => row.requests, numeric: true },
+                { title: 'Input tokens', cell: (row) => row.inputTokens, numeric: true },
+                { title: 'Output tokens', cell: (row) => row.outputTokens, numeric: true },
+                { title: 'Spent', cell: (row) => formatUsd(row.spentUsd), numeric: true },
+                { title: 'Of it estimated', cell: (row) => formatUsd(row.estimatedUsd), numeric: true },
+              ]}
+            />
           </Stack>
         )}
       </Loaded>

@@ -17,7 +17,7 @@ import {
   Stack,
   Stat,
   Stats,
-  Table,
+  TableCard,
   call,
   download,
   formatNumber,
@@ -214,27 +214,25 @@ function VoteForm({
 function Ballots({ proposal: { electorate, ballots } }: { proposal: Proposal }): ReactElement {
   const rows = electorate.map((name) => ({ name, ballot: ballots.find(({ voter }) => voter === name) }))
   return (
-    <Card title="Ballots" flush>
-      <Table
-        label="Ballots"
-        rows={rows}
-        rowKey={({ name }) => name}
-        columns={[
-          { title: 'Voter', cell: ({ name }) => name },
-          {
-            title: 'Choice',
-            cell: ({ ballot }) =>
-              ballot === undefined ? (
-                <span className="muted">no ballot</span>
-              ) : (
-                <Badge tone={choiceTones[ballot.choice]}>{ballot.choice}</Badge>
-              ),
-          },
-          { title: 'Votes', cell: ({ ballot }) => ballot?.votes, numeric: true },
-          { title: 'Reason', cell: ({ ballot }) => ballot?.reason },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Ballots"
+      rows={rows}
+      rowKey={({ name }) => name}
+      columns={[
+        { title: 'Voter', cell: ({ name }) => name },
+        {
+          title: 'Choice',
+          cell: ({ ballot }) =>
+            ballot === undefined ? (
+              <span className="muted">no ballot</span>
+            ) : (
+              <Badge tone={choiceTones[ballot.choice]}>{ballot.choice}</Badge>
+            ),
+        },
+        { title: 'Votes', cell: ({ ballot }) => ballot?.votes, numeric: true },
+        { title: 'Reason', cell: ({ ballot }) => ballot?.reason },
+      ]}
+    />
   )
 }
 

@@ -2,12 +2,10 @@
 import { useState } from 'react'
 import {
   Button,
-  Card,
   Field,
   Link,
-  Loaded,
   Page,
-  Table,
+  TableCard,
   Tabs,
   formatTime,
   useCommand,
@@ -54,38 +52,30 @@ function ProposalList(): ReactElement {
   const proposals = useCommand<ProposalSummary[]>('proposal ls', filter, { refreshMs: 2_000 })
   const options = ['all', 'open', 'passed', 'rejected', 'expired', 'withdrawn']
   return (
-    <Card
+    <TableCard
       title="Newest first"
-      flush
       actions={<Field label="Status" options={options} value={status} onChange={setStatus} />}
-    >
-      <Loaded query={proposals}>
-        {(rows) => (
-          <Table
-            label="Proposals"
-            rows={rows}
-            rowKey={({ id }) => id}
-            empty="No proposals"
-            columns={[
-              {
-                title: 'Title',
-                cell: ({ id, title }) => (
-                  <Link page="proposals" params={{ id }}>
-                    {title}
-                  </Link>
-                ),
-              },
-              { title: 'Status', cell: (row) => <StatusBadge proposal={row} /> },
-              { title: 'Kind', cell: ({ kind }) => kind },
-              { title: 'Rule', cell: ({ rule }) => rule },
-              { title: 'Yes', cell: ({ tally }) => tally.yes, numeric: true },
-              { title: 'No', cell: ({ tally }) => tally.no, numeric: true },
-              { title: 'Voted', cell: ({ tally }) => `${tally.cast} of ${tally.eligible}` },
-              { title: 'Deadline', cell: ({ deadlineMs }) => formatTime(deadlineMs) },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Card>
+      label="Proposals"
+      rows={proposals}
+      rowKey={({ id }) => id}
+      empty="No proposals"
+      columns={[
+        {
+          title: 'Title',
+          cell: ({ id, title }) => (
+            <Link page="proposals" params={{ id }}>
+              {title}
+            </Link>
+          ),
+        },
+        { title: 'Status', cell: (row) => <StatusBadge proposal={row} /> },
+        { title: 'Kind', cell: ({ kind }) => kind },
+        { title: 'Rule', cell: ({ rule }) => rule },
+        { title: 'Yes', cell: ({ tally }) => tally.yes, numeric: true },
+        { title: 'No', cell: ({ tally }) => tally.no, numeric: true },
+        { title: 'Voted', cell: ({ tally }) => `${tally.cast} of ${tally.eligible}` },
+        { title: 'Deadline', cell: ({ deadlineMs }) => formatTime(deadlineMs) },
+      ]}
+    />
   )
 }

@@ -11,6 +11,7 @@ import {
   Loaded,
   Stack,
   Table,
+  TableCard,
   call,
   navigate,
   useCommand,
@@ -43,43 +44,37 @@ export function Voters(): ReactElement {
   const voters = useCommand<VoterInfo[]>('voter ls', {}, refresh)
   return (
     <Stack>
-      <Card title="Voters" flush>
-        <Loaded query={voters}>
-          {(rows) => (
-            <Table
-              label="Voters"
-              rows={rows}
-              rowKey={({ name }) => name}
-              columns={[
-                { title: 'Name', cell: ({ name }) => name },
-                {
-                  title: 'Type',
-                  cell: ({ policy }) =>
-                    policy === undefined ? (
-                      'person'
-                    ) : (
-                      <details>
-                        <summary>policy</summary>
-                        <Code>{policy}</Code>
-                      </details>
-                    ),
-                },
-                {
-                  title: 'Key',
-                  cell: ({ key }) => (
-                    <span className="mono" title={key}>
-                      {key.slice(0, 16)}
-                    </span>
-                  ),
-                },
-                { title: 'Key held by', cell: ({ hasOwnKey }) => (hasOwnKey ? 'the voter' : 'the cluster') },
-                { title: 'Credits', cell: ({ credits }) => credits, numeric: true },
-                { title: 'Actions', cell: ({ name }) => <RemoveButton command="voter remove" name={name} /> },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Voters"
+        rows={voters}
+        rowKey={({ name }) => name}
+        columns={[
+          { title: 'Name', cell: ({ name }) => name },
+          {
+            title: 'Type',
+            cell: ({ policy }) =>
+              policy === undefined ? (
+                'person'
+              ) : (
+                <details>
+                  <summary>policy</summary>
+                  <Code>{policy}</Code>
+                </details>
+              ),
+          },
+          {
+            title: 'Key',
+            cell: ({ key }) => (
+              <span className="mono" title={key}>
+                {key.slice(0, 16)}
+              </span>
+            ),
+          },
+          { title: 'Key held by', cell: ({ hasOwnKey }) => (hasOwnKey ? 'the voter' : 'the cluster') },
+          { title: 'Credits', cell: ({ credits }) => credits, numeric: true },
+          { title: 'Actions', cell: ({ name }) => <RemoveButton command="voter remove" name={name} /> },
+        ]}
+      />
       <Card title="Add a voter">
         <Form<object>
           submit="Propose voter"
@@ -113,27 +108,21 @@ export function Contracts(): ReactElement {
   const contracts = useCommand<Contract[]>('contract ls', {}, refresh)
   return (
     <Stack>
-      <Card title="Contracts" flush>
-        <Loaded query={contracts}>
-          {(rows) => (
-            <Table
-              label="Contracts"
-              rows={rows}
-              rowKey={({ name }) => name}
-              empty="No contracts"
-              columns={[
-                { title: 'Name', cell: ({ name }) => name },
-                { title: 'Kinds', cell: ({ kinds }) => kinds.join(', ') },
-                { title: 'Source', cell: ({ source }) => <Code>{source}</Code> },
-                {
-                  title: 'Actions',
-                  cell: ({ name }) => <RemoveButton command="contract remove" name={name} />,
-                },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Contracts"
+        rows={contracts}
+        rowKey={({ name }) => name}
+        empty="No contracts"
+        columns={[
+          { title: 'Name', cell: ({ name }) => name },
+          { title: 'Kinds', cell: ({ kinds }) => kinds.join(', ') },
+          { title: 'Source', cell: ({ source }) => <Code>{source}</Code> },
+          {
+            title: 'Actions',
+            cell: ({ name }) => <RemoveButton command="contract remove" name={name} />,
+          },
+        ]}
+      />
       <Card title="Add or replace a contract">
         <Form<{ name: string; kind: string }>
           submit="Propose contract"

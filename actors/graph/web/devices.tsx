@@ -7,10 +7,9 @@ import {
   Field,
   Form,
   Grid,
-  Loaded,
   Notice,
   Row,
-  Table,
+  TableCard,
   call,
   useCommand,
 } from 'troupe/inspector'
@@ -73,39 +72,31 @@ export function Devices({
   const peers = useCommand<PeerStatus[]>('graph devices', {}, { refreshMs: 1_000 })
   return (
     <>
-      <Card
+      <TableCard
         title="Devices and contacts"
-        flush
         actions={
           <Button onClick={() => call('graph sync', { action: isPaused ? 'resume' : 'pause' })}>
             {isPaused ? 'Resume sync' : 'Pause sync'}
           </Button>
         }
-      >
-        <Loaded query={peers}>
-          {(rows) => (
-            <Table
-              label="Peers"
-              rows={rows}
-              columns={[
-                { title: 'Name', cell: ({ name }) => name },
-                { title: 'Kind', cell: ({ kind }) => kind },
-                { title: 'ID', cell: ({ id }) => <span className="mono">{id.slice(0, 16)}</span> },
-                {
-                  title: 'Status',
-                  cell: ({ status, problem }) => (
-                    <>
-                      <Badge tone={tones[status]}>{status}</Badge> <span className="muted">{problem}</span>
-                    </>
-                  ),
-                },
-                { title: 'Added by', cell: origin },
-                { title: 'Actions', cell: removeButton },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+        label="Peers"
+        rows={peers}
+        columns={[
+          { title: 'Name', cell: ({ name }) => name },
+          { title: 'Kind', cell: ({ kind }) => kind },
+          { title: 'ID', cell: ({ id }) => <span className="mono">{id.slice(0, 16)}</span> },
+          {
+            title: 'Status',
+            cell: ({ status, problem }) => (
+              <>
+                <Badge tone={tones[status]}>{status}</Badge> <span className="muted">{problem}</span>
+              </>
+            ),
+          },
+          { title: 'Added by', cell: origin },
+          { title: 'Actions', cell: removeButton },
+        ]}
+      />
       <Grid min={300}>
         <Invite />
         <Card title="Enter a code">

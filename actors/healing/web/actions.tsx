@@ -6,7 +6,7 @@ import {
   Grid,
   Loaded,
   Stack,
-  Table,
+  TableCard,
   call,
   navigate,
   parseJson,
@@ -32,19 +32,17 @@ export function Actions(): ReactNode {
     <Loaded query={query}>
       {(rows) => (
         <Grid>
-          <Card title="Actions" flush>
-            <Table
-              label="Actions"
-              rows={rows}
-              rowKey={({ name }) => name}
-              columns={[
-                { title: 'Name', cell: ({ name }) => name },
-                { title: 'Usual risk', cell: ({ risk }) => risk },
-                { title: 'Attempts', cell: ({ attempts }) => attempts, numeric: true },
-                { title: 'Succeeded', cell: ({ succeeded }) => succeeded, numeric: true },
-              ]}
-            />
-          </Card>
+          <TableCard
+            title="Actions"
+            rows={rows}
+            rowKey={({ name }) => name}
+            columns={[
+              { title: 'Name', cell: ({ name }) => name },
+              { title: 'Usual risk', cell: ({ risk }) => risk },
+              { title: 'Attempts', cell: ({ attempts }) => attempts, numeric: true },
+              { title: 'Succeeded', cell: ({ succeeded }) => succeeded, numeric: true },
+            ]}
+          />
           <Stack>
             <Card title="Request an action">
               <Form<{ action: string; args: string }>

@@ -5,9 +5,10 @@ import {
   Link,
   Loaded,
   Page,
-  Table,
+  TableCard,
   formatPercent,
   formatTime,
+  mapResult,
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
@@ -39,33 +40,27 @@ export default function Health(): ReactNode {
       title="Health"
       description="The recent history of each node, with anomaly scores and load forecasts."
     >
-      <Card title="Nodes" flush>
-        <Loaded query={status}>
-          {({ nodes }) => (
-            <Table
-              label="Nodes"
-              rows={nodes}
-              rowKey={({ node }) => node}
-              isSelected={({ node }) => node === selected}
-              empty="Waiting for the first sample"
-              columns={[
-                {
-                  title: 'Node',
-                  cell: ({ node }) => (
-                    <Link page="health" params={{ node }}>
-                      {node}
-                    </Link>
-                  ),
-                },
-                { title: 'Load', cell: ({ load }) => formatPercent(load), numeric: true },
-                { title: 'Forecast', cell: ({ loadForecast }) => formatPercent(loadForecast), numeric: true },
-                ...gaugeColumns,
-                { title: 'Symptoms', cell: symptomsOf },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Nodes"
+        rows={mapResult(status, ({ nodes }) => nodes)}
+        rowKey={({ node }) => node}
+        isSelected={({ node }) => node === selected}
+        empty="Waiting for the first sample"
+        columns={[
+          {
+            title: 'Node',
+            cell: ({ node }) => (
+              <Link page="health" params={{ node }}>
+                {node}
+              </Link>
+            ),
+          },
+          { title: 'Load', cell: ({ load }) => formatPercent(load), numeric: true },
+          { title: 'Forecast', cell: ({ loadForecast }) => formatPercent(loadForecast), numeric: true },
+          ...gaugeColumns,
+          { title: 'Symptoms', cell: symptomsOf },
+        ]}
+      />
       {selected !== '' && (
         <>
           <Series node={selected} />
@@ -98,29 +93,24 @@ function Series({ node }: { node: string }): ReactNode {
 function Anomalies({ node }: { node: string }): ReactNode {
   const query = useCommand<(Omit<Anomaly, 'atMs'> & { at: string })[]>('healing anomalies', { node }, live)
   return (
-    <Card title="Latest anomalies" flush>
-      <Loaded query={query}>
-        {(rows) => (
-          <Table
-            label="Anomalies"
-            rows={rows}
-            empty="No anomalies so far"
-            columns={[
-              { title: 'Time', cell: ({ at }) => formatTime(at) },
-              {
-                title: 'Series',
-                cell: ({ series }) => (
-                  <Link page="health" params={{ node, series }}>
-                    {series}
-                  </Link>
-                ),
-              },
-              { title: 'Value', cell: ({ series, value }) => formatOf(series)(value), numeric: true },
-              { title: 'Score', cell: ({ score }) => formatPercent(score), numeric: true },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Card>
+    <TableCard
+      title="Latest anomalies"
+      label="Anomalies"
+      rows={query}
+      empty="No anomalies so far"
+      columns={[
+        { title: 'Time', cell: ({ at }) => formatTime(at) },
+        {
+          title: 'Series',
+          cell: ({ series }) => (
+            <Link page="health" params={{ node, series }}>
+              {series}
+            </Link>
+          ),
+        },
+        { title: 'Value', cell: ({ series, value }) => formatOf(series)(value), numeric: true },
+        { title: 'Score', cell: ({ score }) => formatPercent(score), numeric: true },
+      ]}
+    />
   )
 }

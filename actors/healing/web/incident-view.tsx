@@ -15,7 +15,7 @@ import {
   Page,
   Row,
   Stack,
-  Table,
+  TableCard,
   call,
   formatDuration,
   formatPercent,
@@ -112,32 +112,31 @@ function Diagnosis({ incident: { status, cause, effects, openedMs, closedMs } }:
 
 function Options({ incident: { options, attempts } }: Props): ReactNode {
   return (
-    <Card title="Options, best first" flush>
-      <Table
-        label="Options"
-        rows={options}
-        rowKey={({ title }) => title}
-        empty="No action applies"
-        isSelected={({ title }) => title === attempts.at(-1)?.option.title}
-        columns={[
-          {
-            title: 'Action',
-            cell: ({ title, declaration }) => (
-              <>
-                {title}
-                {declaration !== undefined && <div className="muted">Automatic with {declaration}</div>}
-              </>
-            ),
-          },
-          {
-            title: 'Risk',
-            cell: ({ risk }) => <Badge tone={risk === 'low' ? 'good' : 'warn'}>{risk}</Badge>,
-          },
-          { title: 'Cost', cell: ({ cost }) => cost, numeric: true },
-          { title: 'Chance', cell: ({ success }) => formatPercent(success), numeric: true },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Options, best first"
+      label="Options"
+      rows={options}
+      rowKey={({ title }) => title}
+      empty="No action applies"
+      isSelected={({ title }) => title === attempts.at(-1)?.option.title}
+      columns={[
+        {
+          title: 'Action',
+          cell: ({ title, declaration }) => (
+            <>
+              {title}
+              {declaration !== undefined && <div className="muted">Automatic with {declaration}</div>}
+            </>
+          ),
+        },
+        {
+          title: 'Risk',
+          cell: ({ risk }) => <Badge tone={risk === 'low' ? 'good' : 'warn'}>{risk}</Badge>,
+        },
+        { title: 'Cost', cell: ({ cost }) => cost, numeric: true },
+        { title: 'Chance', cell: ({ success }) => formatPercent(success), numeric: true },
+      ]}
+    />
   )
 }
 
@@ -145,18 +144,16 @@ function Profile({ incident: { profile } }: Props): ReactNode {
   if (profile === undefined) return null
   const title = profile.kind === 'cpu' ? 'CPU profile' : 'Memory allocated and kept'
   return (
-    <Card title={title} flush>
-      <Table
-        label={title}
-        rows={shownFunctions(profile)}
-        empty="Nothing was sampled"
-        columns={[
-          { title: 'Function', cell: ({ name }) => name },
-          { title: 'Location', cell: ({ location }) => location },
-          { title: 'Share', cell: ({ share }) => formatPercent(share), numeric: true },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title={title}
+      rows={shownFunctions(profile)}
+      empty="Nothing was sampled"
+      columns={[
+        { title: 'Function', cell: ({ name }) => name },
+        { title: 'Location', cell: ({ location }) => location },
+        { title: 'Share', cell: ({ share }) => formatPercent(share), numeric: true },
+      ]}
+    />
   )
 }
 
@@ -170,18 +167,16 @@ function Timeline({ incident: { timeline, ledger } }: Props): ReactNode {
       'pending'
     )
   return (
-    <Card title="Timeline" flush>
-      <Table
-        label="Timeline"
-        rows={[...timeline.entries()]}
-        columns={[
-          { title: 'Time', cell: ([, { atMs }]) => formatTime(atMs) },
-          { title: 'Event', cell: ([, { event }]) => <StatusBadge status={event} /> },
-          { title: 'Details', cell: ([, { text }]) => text },
-          { title: 'Ledger', cell: ([index]) => ledgerLink(index) },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Timeline"
+      rows={[...timeline.entries()]}
+      columns={[
+        { title: 'Time', cell: ([, { atMs }]) => formatTime(atMs) },
+        { title: 'Event', cell: ([, { event }]) => <StatusBadge status={event} /> },
+        { title: 'Details', cell: ([, { text }]) => text },
+        { title: 'Ledger', cell: ([index]) => ledgerLink(index) },
+      ]}
+    />
   )
 }
 

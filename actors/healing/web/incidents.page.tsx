@@ -78,31 +78,27 @@ function IncidentList(): ReactNode {
   const query = useCommand<IncidentRow[]>('healing incidents', { limit: 500 }, { refreshMs: 2_000 })
   return (
     <Card flush>
-      <Loaded query={query}>
-        {(rows) => (
-          <Table
-            label="Incidents"
-            rows={rows}
-            rowKey={({ id }) => String(id)}
-            empty="No incidents so far"
-            columns={[
-              { title: 'No.', cell: ({ id }) => id, numeric: true },
-              { title: 'Opened', cell: ({ opened }) => formatTime(opened) },
-              { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
-              { title: 'Kind', cell: ({ kind }) => kind },
-              {
-                title: 'Summary',
-                cell: ({ id, summary }) => (
-                  <Link page="incidents" params={{ id: String(id) }}>
-                    {summary}
-                  </Link>
-                ),
-              },
-              { title: 'Last action', cell: ({ action }) => action },
-            ]}
-          />
-        )}
-      </Loaded>
+      <Table
+        label="Incidents"
+        rows={query}
+        rowKey={({ id }) => String(id)}
+        empty="No incidents so far"
+        columns={[
+          { title: 'No.', cell: ({ id }) => id, numeric: true },
+          { title: 'Opened', cell: ({ opened }) => formatTime(opened) },
+          { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
+          { title: 'Kind', cell: ({ kind }) => kind },
+          {
+            title: 'Summary',
+            cell: ({ id, summary }) => (
+              <Link page="incidents" params={{ id: String(id) }}>
+                {summary}
+              </Link>
+            ),
+          },
+          { title: 'Last action', cell: ({ action }) => action },
+        ]}
+      />
     </Card>
   )
 }

@@ -9,7 +9,7 @@ import {
   Grid,
   Link,
   Loaded,
-  Table,
+  TableCard,
   call,
   useCommand,
   useUrlState,
@@ -24,42 +24,36 @@ export function Runbooks(): ReactNode {
   const shown = useCommand<Runbook>('healing runbook show', selected === '' ? null : { name: selected })
   return (
     <Grid>
-      <Card title="Runbooks" flush>
-        <Loaded query={list}>
-          {(rows) => (
-            <Table
-              label="Runbooks"
-              rows={rows}
-              rowKey={({ name }) => name}
-              empty="No runbooks yet"
-              columns={[
-                {
-                  title: 'Name',
-                  cell: ({ name }) => (
-                    <Link page="incidents" params={{ tab: 'runbooks', runbook: name }}>
-                      {name}
-                    </Link>
-                  ),
-                },
-                { title: 'Title', cell: ({ title }) => title },
-                {
-                  title: 'Actions',
-                  cell: ({ name }) => (
-                    <Button
-                      danger
-                      requires="operate"
-                      confirm={`Remove ${name}?`}
-                      onClick={() => call('healing runbook remove', { name })}
-                    >
-                      Remove
-                    </Button>
-                  ),
-                },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Runbooks"
+        rows={list}
+        rowKey={({ name }) => name}
+        empty="No runbooks yet"
+        columns={[
+          {
+            title: 'Name',
+            cell: ({ name }) => (
+              <Link page="incidents" params={{ tab: 'runbooks', runbook: name }}>
+                {name}
+              </Link>
+            ),
+          },
+          { title: 'Title', cell: ({ title }) => title },
+          {
+            title: 'Actions',
+            cell: ({ name }) => (
+              <Button
+                danger
+                requires="operate"
+                confirm={`Remove ${name}?`}
+                onClick={() => call('healing runbook remove', { name })}
+              >
+                Remove
+              </Button>
+            ),
+          },
+        ]}
+      />
       <Card title="Add a runbook">
         <Form<{ name: string; file: string }>
           submit="Save"

@@ -1,16 +1,5 @@
 // Stores and deletes secrets.
-import {
-  Button,
-  Card,
-  Field,
-  Form,
-  Loaded,
-  Stack,
-  Table,
-  call,
-  formatTime,
-  useCommand,
-} from 'troupe/inspector'
+import { Button, Card, Field, Form, Stack, Table, call, formatTime, useCommand } from 'troupe/inspector'
 import { checkName, ReplaceField } from '../../shared/web/taken-name.tsx'
 import type { ReactNode } from 'react'
 import type { Column } from 'troupe/inspector'
@@ -57,17 +46,13 @@ export function Secrets(): ReactNode {
         </Form>
       </Card>
       <Card flush>
-        <Loaded query={secrets}>
-          {(rows) => (
-            <Table
-              label="Secrets"
-              rows={rows}
-              rowKey={({ name }) => name}
-              columns={columns}
-              empty="No secrets yet"
-            />
-          )}
-        </Loaded>
+        <Table
+          label="Secrets"
+          rows={secrets}
+          rowKey={({ name }) => name}
+          columns={columns}
+          empty="No secrets yet"
+        />
       </Card>
     </Stack>
   )

@@ -6,7 +6,6 @@ import {
   Dialog,
   Field,
   Form,
-  Loaded,
   Stack,
   Table,
   call,
@@ -60,17 +59,13 @@ export function Tokens(): ReactNode {
         </Form>
       </Card>
       <Card flush>
-        <Loaded query={tokens}>
-          {(rows) => (
-            <Table
-              label={t('Tokens')}
-              rows={rows}
-              rowKey={({ id }) => id}
-              columns={columns()}
-              empty={t('No tokens yet')}
-            />
-          )}
-        </Loaded>
+        <Table
+          label={t('Tokens')}
+          rows={tokens}
+          rowKey={({ id }) => id}
+          columns={columns()}
+          empty={t('No tokens yet')}
+        />
       </Card>
       {created && (
         <Dialog title={t('Token created')} onClose={() => setCreated(undefined)}>

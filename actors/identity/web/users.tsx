@@ -7,7 +7,6 @@ import {
   Field,
   Form,
   Link,
-  Loaded,
   Row,
   Stack,
   Table,
@@ -84,16 +83,12 @@ export function Users(): ReactNode {
         <p>These are the {shownMax} oldest accounts. Search to find others.</p>
       )}
       <Card flush>
-        <Loaded query={users}>
-          {(rows) => (
-            <Table
-              label="Users"
-              rows={rows}
-              columns={columns}
-              empty={search === '' ? 'No users yet' : 'No user matches'}
-            />
-          )}
-        </Loaded>
+        <Table
+          label="Users"
+          rows={users}
+          columns={columns}
+          empty={search === '' ? 'No users yet' : 'No user matches'}
+        />
       </Card>
       {user && (
         <Dialog title={user.name} onClose={() => select('')}>

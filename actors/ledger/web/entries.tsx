@@ -9,7 +9,6 @@ import {
   Field,
   Form,
   Link,
-  Loaded,
   Loading,
   Notice,
   Row,
@@ -79,17 +78,13 @@ export function Entries(): ReactNode {
         <Field label="Subject" name="subject" defaultValue={subject} />
       </Form>
       <Card flush>
-        <Loaded query={entries}>
-          {(rows) => (
-            <Table
-              label="Entries"
-              rows={rows}
-              rowKey={({ index }) => String(index)}
-              columns={columns}
-              empty="No entries"
-            />
-          )}
-        </Loaded>
+        <Table
+          label="Entries"
+          rows={entries}
+          rowKey={({ index }) => String(index)}
+          columns={columns}
+          empty="No entries"
+        />
       </Card>
       <Row>
         <Button disabled={before === ''} onClick={() => setBefore('')}>

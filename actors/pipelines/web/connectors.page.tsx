@@ -11,7 +11,7 @@ import {
   Page,
   parseJson,
   Row,
-  Table,
+  TableCard,
   useUrlState,
 } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
@@ -75,30 +75,24 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
         </>
       }
     >
-      <Card title="Connections" flush>
-        <Loaded query={query}>
-          {(rows) => (
-            <Table
-              label="Connections"
-              rows={rows}
-              rowKey={({ name }) => name}
-              empty="No connections yet. Files and SQLite databases need none."
-              columns={[
-                { title: 'Name', cell: ({ name }) => name },
-                { title: 'Connector', cell: ({ connector }) => connector },
-                {
-                  title: 'Settings',
-                  cell: ({ options }) =>
-                    Object.entries(options)
-                      .map(([name, value]) => `${name}: ${String(value)}`)
-                      .join(', '),
-                },
-                { title: 'Actions', cell: actionsOf },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <TableCard
+        title="Connections"
+        rows={query}
+        rowKey={({ name }) => name}
+        empty="No connections yet. Files and SQLite databases need none."
+        columns={[
+          { title: 'Name', cell: ({ name }) => name },
+          { title: 'Connector', cell: ({ connector }) => connector },
+          {
+            title: 'Settings',
+            cell: ({ options }) =>
+              Object.entries(options)
+                .map(([name, value]) => `${name}: ${String(value)}`)
+                .join(', '),
+          },
+          { title: 'Actions', cell: actionsOf },
+        ]}
+      />
       {can('editor') && (
         <Card title="Uploads and results" flush>
           <FileTable project={project} />

@@ -153,24 +153,20 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
   return (
     <Grid>
       <Card flush>
-        <Loaded query={query}>
-          {(rows) => (
-            <Table
-              label="Versions"
-              rows={rows}
-              isSelected={({ version }) => version === at}
-              columns={[
-                {
-                  title: 'Version',
-                  cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button>,
-                },
-                { title: 'Saved', cell: ({ saved }) => formatTime(saved) },
-                { title: 'Author', cell: ({ author }) => author },
-                { title: 'Change', cell: ({ message }) => message },
-              ]}
-            />
-          )}
-        </Loaded>
+        <Table
+          label="Versions"
+          rows={query}
+          isSelected={({ version }) => version === at}
+          columns={[
+            {
+              title: 'Version',
+              cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button>,
+            },
+            { title: 'Saved', cell: ({ saved }) => formatTime(saved) },
+            { title: 'Author', cell: ({ author }) => author },
+            { title: 'Change', cell: ({ message }) => message },
+          ]}
+        />
       </Card>
       <Card
         title={`Version ${at}`}

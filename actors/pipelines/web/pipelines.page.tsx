@@ -7,6 +7,7 @@ import {
   Graph,
   Link,
   Loaded,
+  mapResult,
   navigate,
   Page,
   Stat,
@@ -90,31 +91,27 @@ function Dashboard({ project, can, picker }: ProjectProps): ReactNode {
         <Stat label="Need attention" value={alerts} tone={alerts > 0 ? 'bad' : 'good'} />
       </Stats>
       <Card flush>
-        <Loaded query={query}>
-          {(rows) => (
-            <Table
-              label="Pipelines"
-              rows={[...live, ...rows.filter(({ state }) => state === 'deleted')]}
-              rowKey={({ name }) => name}
-              empty="This project has no pipelines yet"
-              columns={[
-                {
-                  title: 'Name',
-                  cell: ({ name, title }) => (
-                    <Link page="pipelines" params={{ project, name }}>
-                      {title ?? name}
-                    </Link>
-                  ),
-                },
-                { title: 'State', cell: ({ state }) => <Status value={state} /> },
-                { title: 'Last run', cell: ({ status }) => status && <Status value={status} /> },
-                { title: 'Schedule', cell: ({ schedule }) => schedule ?? 'manual' },
-                { title: 'Next run', cell: ({ nextRun }) => nextRun && formatTime(nextRun) },
-                { title: 'Alert', cell: ({ alert }) => alert?.slice(0, 120) },
-              ]}
-            />
-          )}
-        </Loaded>
+        <Table
+          label="Pipelines"
+          rows={mapResult(query, (rows) => [...live, ...rows.filter(({ state }) => state === 'deleted')])}
+          rowKey={({ name }) => name}
+          empty="This project has no pipelines yet"
+          columns={[
+            {
+              title: 'Name',
+              cell: ({ name, title }) => (
+                <Link page="pipelines" params={{ project, name }}>
+                  {title ?? name}
+                </Link>
+              ),
+            },
+            { title: 'State', cell: ({ state }) => <Status value={state} /> },
+            { title: 'Last run', cell: ({ status }) => status && <Status value={status} /> },
+            { title: 'Schedule', cell: ({ schedule }) => schedule ?? 'manual' },
+            { title: 'Next run', cell: ({ nextRun }) => nextRun && formatTime(nextRun) },
+            { title: 'Alert', cell: ({ alert }) => alert?.slice(0, 120) },
+          ]}
+        />
       </Card>
       <Card title="Lineage" flush>
         <Lineage project={project} />

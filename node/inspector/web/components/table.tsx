@@ -1,9 +1,11 @@
-// A sortable table, shown in pages.
+// A sortable table, shown in pages, and a card that holds one.
 import { useState } from 'react'
 import { Button } from './button.tsx'
-import { Empty } from './states.tsx'
+import { Card } from './layout.tsx'
+import { Empty, Loaded } from './states.tsx'
 import { formatNumber } from '../data/format.ts'
 import type { ReactNode } from 'react'
+import type { Result } from '../data/queries.ts'
 
 export interface Column<R> {
   /** Empty for a column of buttons. */
@@ -15,23 +17,40 @@ export interface Column<R> {
 
 interface TableProps<R> {
   readonly label: string
-  readonly rows: readonly R[]
+  /** With a query, the table also shows that it is loading or has failed. */
+  readonly rows: readonly R[] | Result<readonly R[]>
   readonly columns: readonly Column<R>[]
   readonly rowKey?: (row: R) => string | number
   readonly empty?: ReactNode
   readonly isSelected?: (row: R) => boolean
 }
 
+type TableCardProps<R> = Omit<TableProps<R>, 'label'> & { title: string; label?: string; actions?: ReactNode }
+
 const pageSize = 50
 
-export function Table<R>({
+export function Table<R>({ rows, ...table }: TableProps<R>): ReactNode {
+  const query = 'data' in rows ? rows : { data: rows, error: undefined }
+  return <Loaded query={query}>{(loaded) => <LoadedTable rows={loaded} {...table} />}</Loaded>
+}
+
+/** The title is also the table's label, unless it has its own. */
+export function TableCard<R>({ title, actions, label = title, ...table }: TableCardProps<R>): ReactNode {
+  return (
+    <Card title={title} actions={actions} flush>
+      <Table label={label} {...table} />
+    </Card>
+  )
+}
+
+function LoadedTable<R>({
   label,
   rows,
   columns,
   rowKey,
   empty = 'Nothing to show',
   isSelected,
-}: TableProps<R>): ReactNode {
+}: TableProps<R> & { rows: readonly R[] }): ReactNode {
   const [order, setOrder] = useState({ column: -1, sign: 1 })
   const [wantedPage, setPage] = useState(0)
   if (rows.length === 0) return <Empty title={empty} />

@@ -37,6 +37,10 @@ export function refreshAll(): void {
   revision.set(revision.get() + 1)
 }
 
+export function mapResult<T, U>({ data, error }: Result<T>, map: (data: T) => U): Result<U> {
+  return { data: data === undefined ? undefined : map(data), error }
+}
+
 /** Runs a command, again when its input changes or after `refreshMs`. A null input skips it. */
 export function useCommand<T>(
   name: string,

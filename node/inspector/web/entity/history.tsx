@@ -14,7 +14,6 @@ import {
   Loaded,
   Loading,
   Notice,
-  Table,
   useCommand,
   useUrlState,
 } from '../index.ts'
@@ -22,6 +21,7 @@ import { shorten } from '../data/format.ts'
 import { useThrottled } from '../data/throttle.ts'
 import { isTruncated, stateChanges } from './state-changes.ts'
 import { CallerLink } from './caller-link.tsx'
+import { TableCard } from '../components/table.tsx'
 import type { ReactNode } from 'react'
 import type { JournalActor } from '../../../commands/built-in/journal/ls.ts'
 import type { ReplayStep } from '../../../commands/built-in/journal/replay.ts'
@@ -97,40 +97,38 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
         <Loading />
       ) : (
         <>
-          <Card title="Changes" flush>
-            <Table
-              label="Changes"
-              rows={rows.toReversed()}
-              isSelected={({ seq }) => seq === step?.seq}
-              empty="No changes in this range"
-              columns={[
-                {
-                  title: 'Record',
-                  cell: ({ seq }) => (
-                    <Link page="journal" params={{ actor, at: seq }}>
-                      {seq}
-                    </Link>
+          <TableCard
+            title="Changes"
+            rows={rows.toReversed()}
+            isSelected={({ seq }) => seq === step?.seq}
+            empty="No changes in this range"
+            columns={[
+              {
+                title: 'Record',
+                cell: ({ seq }) => (
+                  <Link page="journal" params={{ actor, at: seq }}>
+                    {seq}
+                  </Link>
+                ),
+              },
+              { title: 'Time', cell: (record) => <time>{formatTime(record.at)}</time> },
+              { title: 'Message', cell: ({ message }) => message },
+              {
+                title: 'Caller',
+                cell: ({ caller }) =>
+                  caller === null ? (
+                    <span className="muted">the app or its console</span>
+                  ) : (
+                    caller && <CallerLink caller={caller} />
                   ),
-                },
-                { title: 'Time', cell: (record) => <time>{formatTime(record.at)}</time> },
-                { title: 'Message', cell: ({ message }) => message },
-                {
-                  title: 'Caller',
-                  cell: ({ caller }) =>
-                    caller === null ? (
-                      <span className="muted">the app or its console</span>
-                    ) : (
-                      caller && <CallerLink caller={caller} />
-                    ),
-                },
-                ...(rows.some(({ event }) => event) ? [eventColumn] : []),
-                {
-                  title: 'Difference',
-                  cell: ({ before, state }) => <Difference before={before} state={state} />,
-                },
-              ]}
-            />
-          </Card>
+              },
+              ...(rows.some(({ event }) => event) ? [eventColumn] : []),
+              {
+                title: 'Difference',
+                cell: ({ before, state }) => <Difference before={before} state={state} />,
+              },
+            ]}
+          />
           <Card title={`State after record ${step?.seq ?? at}`}>
             {step ? <JsonView value={step.state} /> : <Empty title="This record does not change the state" />}
             {step !== undefined && step.seq < lastSeq && <RevertButton actor={actor} seq={step.seq} />}

@@ -1,18 +1,8 @@
 // A table of log entries, whose actors, callers and traces are links.
-import {
-  ActorLink,
-  Badge,
-  Card,
-  Code,
-  formatTime,
-  JsonView,
-  Link,
-  Loaded,
-  Table,
-  useCommand,
-} from '../index.ts'
+import { ActorLink, Badge, Code, formatTime, JsonView, Link, Loaded, useCommand } from '../index.ts'
 import { shorten } from '../data/format.ts'
 import { CallerLink } from './caller-link.tsx'
+import { TableCard } from '../components/table.tsx'
 import type { ReactNode } from 'react'
 import type { LogView } from '../../logs/cluster-log.ts'
 import type { LogEntry } from '../../logs/log-store.ts'
@@ -31,25 +21,24 @@ export function LogEntries({ entries }: { entries: readonly LogEntry[] }): React
     Array.from(same, (entry, index) => ({ ...entry, key: `${moment} ${same.length - index}` })),
   )
   return (
-    <Card flush title="Latest log entries">
-      <Table
-        label="Log entries"
-        rows={rows}
-        rowKey={({ key }) => key}
-        empty="No recent log entry matches"
-        columns={[
-          { title: 'Time', cell: ({ time }) => <time>{formatTime(time)}</time> },
-          { title: 'Level', cell: ({ level }) => <Badge tone={tones[level]}>{level}</Badge> },
-          { title: 'Node', cell: ({ node }) => node },
-          { title: 'Source', cell: ({ path }) => (path.includes('/') ? <ActorLink path={path} /> : path) },
-          {
-            title: 'Caller',
-            cell: ({ caller }) => caller && <CallerLink caller={caller} />,
-          },
-          { title: 'Message', cell: (entry) => <EntryText entry={entry} /> },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Latest log entries"
+      label="Log entries"
+      rows={rows}
+      rowKey={({ key }) => key}
+      empty="No recent log entry matches"
+      columns={[
+        { title: 'Time', cell: ({ time }) => <time>{formatTime(time)}</time> },
+        { title: 'Level', cell: ({ level }) => <Badge tone={tones[level]}>{level}</Badge> },
+        { title: 'Node', cell: ({ node }) => node },
+        { title: 'Source', cell: ({ path }) => (path.includes('/') ? <ActorLink path={path} /> : path) },
+        {
+          title: 'Caller',
+          cell: ({ caller }) => caller && <CallerLink caller={caller} />,
+        },
+        { title: 'Message', cell: (entry) => <EntryText entry={entry} /> },
+      ]}
+    />
   )
 }
 

@@ -14,7 +14,6 @@ import {
   Page,
   Stat,
   Stats,
-  Table,
   toast,
   useCommand,
 } from '../index.ts'
@@ -22,6 +21,7 @@ import { HealthNotice, nodeState, UpgradeNotice } from './status.tsx'
 import { ActorMap } from './actor-map.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
+import { TableCard } from '../components/table.tsx'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { DrainOutcome } from '../../../commands/node-admin.ts'
 import type { GraphEdge, GraphNode } from '../index.ts'
@@ -161,57 +161,55 @@ type MemberRow = Pick<NodeReport, 'name' | 'rttMs' | 'statistics'> &
 function Members({ nodes, lost, council }: ClusterView): ReactNode {
   const former = lost.map((loss): MemberRow => ({ name: loss.name, rttMs: null, statistics: null, loss }))
   return (
-    <Card title="Nodes" flush>
-      <Table<MemberRow>
-        label="Nodes"
-        rows={[...nodes, ...former].toSorted((a, b) => a.name.localeCompare(b.name))}
-        rowKey={({ name }) => name}
-        columns={[
-          {
-            title: 'Node',
-            cell: ({ name }) => (
-              <Link page="actors" params={{ node: name }}>
-                {name}
-              </Link>
+    <TableCard<MemberRow>
+      title="Nodes"
+      rows={[...nodes, ...former].toSorted((a, b) => a.name.localeCompare(b.name))}
+      rowKey={({ name }) => name}
+      columns={[
+        {
+          title: 'Node',
+          cell: ({ name }) => (
+            <Link page="actors" params={{ node: name }}>
+              {name}
+            </Link>
+          ),
+        },
+        {
+          title: 'Status',
+          cell: (node) =>
+            node.loss ? (
+              <>
+                <Badge tone="bad">lost</Badge>{' '}
+                <small className="muted">
+                  at {formatTime(node.loss.atMs)}: {node.loss.why}
+                </small>
+              </>
+            ) : (
+              <>
+                <Badge tone={nodeState(node).tone}>{nodeState(node).text}</Badge>{' '}
+                <small className="muted">
+                  {(node.statistics?.impairment ?? node.statistics?.slowness)?.message}
+                </small>
+              </>
             ),
-          },
-          {
-            title: 'Status',
-            cell: (node) =>
-              node.loss ? (
-                <>
-                  <Badge tone="bad">lost</Badge>{' '}
-                  <small className="muted">
-                    at {formatTime(node.loss.atMs)}: {node.loss.why}
-                  </small>
-                </>
-              ) : (
-                <>
-                  <Badge tone={nodeState(node).tone}>{nodeState(node).text}</Badge>{' '}
-                  <small className="muted">
-                    {(node.statistics?.impairment ?? node.statistics?.slowness)?.message}
-                  </small>
-                </>
-              ),
-          },
-          { title: 'Links', numeric: true, cell: ({ statistics }) => statistics?.peers.length },
-          { title: 'Actors', numeric: true, cell: ({ statistics }) => statistics?.actors },
-          { title: 'Threads', numeric: true, cell: ({ statistics }) => statistics?.threads.length },
-          {
-            title: 'Memory',
-            numeric: true,
-            cell: ({ statistics }) => statistics && formatBytes(statistics.rssBytes),
-          },
-          { title: 'Response', numeric: true, cell: ({ rttMs }) => rttMs !== null && formatDuration(rttMs) },
-          {
-            title: 'Uptime',
-            numeric: true,
-            cell: ({ statistics }) => statistics && formatDuration(statistics.uptimeMs),
-          },
-          { title: '', numeric: true, cell: (node) => council && !node.loss && <Drain {...node} /> },
-        ]}
-      />
-    </Card>
+        },
+        { title: 'Links', numeric: true, cell: ({ statistics }) => statistics?.peers.length },
+        { title: 'Actors', numeric: true, cell: ({ statistics }) => statistics?.actors },
+        { title: 'Threads', numeric: true, cell: ({ statistics }) => statistics?.threads.length },
+        {
+          title: 'Memory',
+          numeric: true,
+          cell: ({ statistics }) => statistics && formatBytes(statistics.rssBytes),
+        },
+        { title: 'Response', numeric: true, cell: ({ rttMs }) => rttMs !== null && formatDuration(rttMs) },
+        {
+          title: 'Uptime',
+          numeric: true,
+          cell: ({ statistics }) => statistics && formatDuration(statistics.uptimeMs),
+        },
+        { title: '', numeric: true, cell: (node) => council && !node.loss && <Drain {...node} /> },
+      ]}
+    />
   )
 }
 
@@ -246,42 +244,40 @@ function Routes({ routes }: { readonly routes: readonly RouteLine[] }): ReactNod
       (a, b) => Number(a.state === 'direct') - Number(b.state === 'direct') || a.node.localeCompare(b.node),
     )
   return (
-    <Card title="Routes" flush>
-      <Table
-        label="Routes"
-        rows={rows}
-        rowKey={({ node, to }) => `${node} ${to}`}
-        empty="No indirect routes"
-        columns={[
-          { title: 'From', cell: ({ node }) => node },
-          { title: 'To', cell: ({ to }) => to },
-          {
-            title: 'Path',
-            cell: ({ state, via }) => (
-              <Badge tone={state === 'down' ? 'bad' : state === 'routed' ? 'warn' : 'good'}>
-                {state === 'routed' ? `via ${via.join(', ')}` : state}
-              </Badge>
-            ),
-          },
-          {
-            title: 'Round trip',
-            numeric: true,
-            cell: ({ rttMs }) => rttMs !== null && formatDuration(rttMs),
-          },
-          { title: 'Loss', numeric: true, cell: ({ loss }) => loss !== null && `${Math.round(loss * 100)}%` },
-          {
-            title: 'Direct link',
-            cell: ({ state, directRttMs }) =>
-              directRttMs === null
-                ? 'down'
-                : state === 'routed'
-                  ? `up, ${formatDuration(directRttMs)}`
-                  : 'in use',
-          },
-          { title: 'Switches', numeric: true, cell: ({ switches }) => switches },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Routes"
+      rows={rows}
+      rowKey={({ node, to }) => `${node} ${to}`}
+      empty="No indirect routes"
+      columns={[
+        { title: 'From', cell: ({ node }) => node },
+        { title: 'To', cell: ({ to }) => to },
+        {
+          title: 'Path',
+          cell: ({ state, via }) => (
+            <Badge tone={state === 'down' ? 'bad' : state === 'routed' ? 'warn' : 'good'}>
+              {state === 'routed' ? `via ${via.join(', ')}` : state}
+            </Badge>
+          ),
+        },
+        {
+          title: 'Round trip',
+          numeric: true,
+          cell: ({ rttMs }) => rttMs !== null && formatDuration(rttMs),
+        },
+        { title: 'Loss', numeric: true, cell: ({ loss }) => loss !== null && `${Math.round(loss * 100)}%` },
+        {
+          title: 'Direct link',
+          cell: ({ state, directRttMs }) =>
+            directRttMs === null
+              ? 'down'
+              : state === 'routed'
+                ? `up, ${formatDuration(directRttMs)}`
+                : 'in use',
+        },
+        { title: 'Switches', numeric: true, cell: ({ switches }) => switches },
+      ]}
+    />
   )
 }
 
@@ -290,22 +286,20 @@ function Traffic({ nodes }: ClusterView): ReactNode {
     Object.entries(statistics?.receivedBytes ?? {}).map(([from, bytes]) => ({ from, to, bytes })),
   )
   return (
-    <Card title="Busiest links" flush>
-      <Table
-        label="Busiest links"
-        rows={rows.toSorted((a, b) => b.bytes - a.bytes).slice(0, 20)}
-        empty="There is no other node"
-        columns={[
-          { title: 'From', cell: ({ from }) => from },
-          { title: 'To', cell: ({ to }) => to },
-          {
-            title: 'Payload since the connection opened',
-            numeric: true,
-            cell: ({ bytes }) => formatBytes(bytes),
-          },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Busiest links"
+      rows={rows.toSorted((a, b) => b.bytes - a.bytes).slice(0, 20)}
+      empty="There is no other node"
+      columns={[
+        { title: 'From', cell: ({ from }) => from },
+        { title: 'To', cell: ({ to }) => to },
+        {
+          title: 'Payload since the connection opened',
+          numeric: true,
+          cell: ({ bytes }) => formatBytes(bytes),
+        },
+      ]}
+    />
   )
 }
 
@@ -314,32 +308,30 @@ function Replicas({ nodes }: ClusterView): ReactNode {
     (statistics?.replicas ?? []).map((replica) => ({ name, replica })),
   )
   return (
-    <Card title="Journal replicas" flush>
-      <Table
-        label="Journal replicas"
-        rows={rows}
-        empty="No journal is replicated"
-        columns={[
-          { title: 'Journal of', cell: ({ name }) => name },
-          { title: 'Replica on', cell: ({ replica }) => replica.node },
-          {
-            title: 'State',
-            cell: ({ replica }) =>
-              replica.inSync < replica.assigned ? (
-                <Badge tone="warn">catching up</Badge>
-              ) : (
-                <Badge tone="good">in sync</Badge>
-              ),
-          },
-          {
-            title: 'Roots and shards in sync',
-            numeric: true,
-            cell: ({ replica }) => `${replica.inSync} of ${replica.assigned}`,
-          },
-          { title: 'Actors with pending writes', numeric: true, cell: ({ replica }) => replica.behind },
-          { title: 'Lag', numeric: true, cell: ({ replica }) => formatDuration(replica.lateMs) },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Journal replicas"
+      rows={rows}
+      empty="No journal is replicated"
+      columns={[
+        { title: 'Journal of', cell: ({ name }) => name },
+        { title: 'Replica on', cell: ({ replica }) => replica.node },
+        {
+          title: 'State',
+          cell: ({ replica }) =>
+            replica.inSync < replica.assigned ? (
+              <Badge tone="warn">catching up</Badge>
+            ) : (
+              <Badge tone="good">in sync</Badge>
+            ),
+        },
+        {
+          title: 'Roots and shards in sync',
+          numeric: true,
+          cell: ({ replica }) => `${replica.inSync} of ${replica.assigned}`,
+        },
+        { title: 'Actors with pending writes', numeric: true, cell: ({ replica }) => replica.behind },
+        { title: 'Lag', numeric: true, cell: ({ replica }) => formatDuration(replica.lateMs) },
+      ]}
+    />
   )
 }

@@ -1,5 +1,5 @@
 // The history of any durable actor, also of one that has ended and so has no page of its own.
-import { Card, Field, formatTime, Link, Loaded, Page, Table, useCommand, useUrlState } from '../index.ts'
+import { Card, Field, formatTime, Link, Page, Table, useCommand, useUrlState } from '../index.ts'
 import { useThrottled } from '../data/throttle.ts'
 import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { History } from '../entity/history.tsx'
@@ -41,33 +41,29 @@ function DurableActors(): ReactNode {
         hint="* matches within a segment and ** across segments. The first 200 matches are listed."
       />
       <Card flush>
-        <Loaded query={query}>
-          {(actors) => (
-            <Table
-              label="Durable actors"
-              rows={actors}
-              rowKey={({ path }) => path}
-              empty="No actor has records"
-              columns={[
-                {
-                  title: 'Actor',
-                  cell: ({ path }) => (
-                    <Link page="journal" params={{ actor: path }}>
-                      {readablePath(path)}
-                    </Link>
-                  ),
-                },
-                { title: 'Last record', numeric: true, cell: ({ seq }) => seq },
-                {
-                  title: 'Written',
-                  numeric: true,
-                  cell: ({ at }) => <time>{formatTime(at)}</time>,
-                  sortBy: ({ at }) => at,
-                },
-              ]}
-            />
-          )}
-        </Loaded>
+        <Table
+          label="Durable actors"
+          rows={query}
+          rowKey={({ path }) => path}
+          empty="No actor has records"
+          columns={[
+            {
+              title: 'Actor',
+              cell: ({ path }) => (
+                <Link page="journal" params={{ actor: path }}>
+                  {readablePath(path)}
+                </Link>
+              ),
+            },
+            { title: 'Last record', numeric: true, cell: ({ seq }) => seq },
+            {
+              title: 'Written',
+              numeric: true,
+              cell: ({ at }) => <time>{formatTime(at)}</time>,
+              sortBy: ({ at }) => at,
+            },
+          ]}
+        />
       </Card>
     </Page>
   )

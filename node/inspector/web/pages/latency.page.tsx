@@ -11,10 +11,10 @@ import {
   Loaded,
   Notice,
   Page,
-  Table,
   useCommand,
   useUrlState,
 } from '../index.ts'
+import { TableCard } from '../components/table.tsx'
 import type { Column } from '../index.ts'
 import type { LatencySummary } from '../../latency-history.ts'
 import type { LatencyView } from '../../latency-monitor.ts'
@@ -96,55 +96,46 @@ export default function Latency(): ReactNode {
               />
               <History view={view} title="Error rate" series={{ errors: errorShare }} format={formatShare} />
             </Grid>
-            <Card
+            <TableCard
               title="By definition"
-              flush
               actions={
                 view.points[0] && <small className="muted">since {formatTime(view.points[0].atMs)}</small>
               }
-            >
-              <Table
-                label="Latency by definition"
-                rows={view.definitions.toSorted((a, b) => (b.p99Ms ?? 0) - (a.p99Ms ?? 0))}
-                rowKey={(row) => row.definition}
-                isSelected={(row) => row.definition === definition}
-                empty="No message was handled in this range"
-                columns={columnsOf({ range, internals })}
-              />
-            </Card>
-            <Card
+              label="Latency by definition"
+              rows={view.definitions.toSorted((a, b) => (b.p99Ms ?? 0) - (a.p99Ms ?? 0))}
+              rowKey={(row) => row.definition}
+              isSelected={(row) => row.definition === definition}
+              empty="No message was handled in this range"
+              columns={columnsOf({ range, internals })}
+            />
+            <TableCard
               title="Slowest operations since the nodes started"
               actions={<small className="muted">Percentiles are estimated from histogram buckets</small>}
-              flush
-            >
-              <Table
-                label="Slowest operations"
-                rows={view.slowest}
-                rowKey={({ operation }) => operation}
-                empty="No operation was timed"
-                columns={[
-                  { title: 'Operation', cell: ({ operation }) => operation },
-                  { title: 'p50', cell: ({ p50Ms }) => formatDuration(p50Ms ?? 0), numeric: true },
-                  { title: 'p95', cell: ({ p95Ms }) => formatDuration(p95Ms ?? 0), numeric: true },
-                  { title: 'p99', cell: ({ p99Ms }) => formatDuration(p99Ms ?? 0), numeric: true },
-                  { title: 'Count', cell: ({ count }) => formatNumber(count), numeric: true },
-                ]}
-              />
-            </Card>
-            <Card title="Failures since the nodes started" flush>
-              <Table
-                label="Failures by operation"
-                rows={view.failures}
-                rowKey={({ subject, operation, code }) => `${subject} ${operation} ${code}`}
-                empty={definition ? `No operation of ${definition} has failed` : 'No operation has failed'}
-                columns={[
-                  { title: 'Operation', cell: ({ subject, operation }) => `${subject} ${operation}` },
-                  { title: 'Fault', cell: ({ code }) => code },
-                  { title: 'Kind', cell: ({ isError }) => (isError ? 'error' : 'refusal') },
-                  { title: 'Count', cell: ({ count }) => formatNumber(count), numeric: true },
-                ]}
-              />
-            </Card>
+              label="Slowest operations"
+              rows={view.slowest}
+              rowKey={({ operation }) => operation}
+              empty="No operation was timed"
+              columns={[
+                { title: 'Operation', cell: ({ operation }) => operation },
+                { title: 'p50', cell: ({ p50Ms }) => formatDuration(p50Ms ?? 0), numeric: true },
+                { title: 'p95', cell: ({ p95Ms }) => formatDuration(p95Ms ?? 0), numeric: true },
+                { title: 'p99', cell: ({ p99Ms }) => formatDuration(p99Ms ?? 0), numeric: true },
+                { title: 'Count', cell: ({ count }) => formatNumber(count), numeric: true },
+              ]}
+            />
+            <TableCard
+              title="Failures since the nodes started"
+              label="Failures by operation"
+              rows={view.failures}
+              rowKey={({ subject, operation, code }) => `${subject} ${operation} ${code}`}
+              empty={definition ? `No operation of ${definition} has failed` : 'No operation has failed'}
+              columns={[
+                { title: 'Operation', cell: ({ subject, operation }) => `${subject} ${operation}` },
+                { title: 'Fault', cell: ({ code }) => code },
+                { title: 'Kind', cell: ({ isError }) => (isError ? 'error' : 'refusal') },
+                { title: 'Count', cell: ({ count }) => formatNumber(count), numeric: true },
+              ]}
+            />
           </>
         )}
       </Loaded>

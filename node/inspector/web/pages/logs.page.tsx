@@ -1,7 +1,6 @@
 // The cluster's errors by throwing line, its stuck work, and its recent log entries.
 import {
   Button,
-  Card,
   Field,
   formatNumber,
   formatTime,
@@ -9,13 +8,13 @@ import {
   Loaded,
   Notice,
   Page,
-  Table,
   useCommand,
   useUrlState,
 } from '../index.ts'
 import { useThrottled } from '../data/throttle.ts'
 import { EntryText, LogEntries } from '../entity/log-entries.tsx'
 import { StuckWork } from '../entity/stuck-work.tsx'
+import { TableCard } from '../components/table.tsx'
 import type { ReactNode } from 'react'
 import type { LogView } from '../../logs/cluster-log.ts'
 
@@ -61,8 +60,7 @@ export default function Logs(): ReactNode {
                 The logs of {incomplete.join(', ')} are missing: there was no response.
               </Notice>
             )}
-            <Card
-              flush
+            <TableCard
               title="Errors by line"
               actions={
                 isFiltered &&
@@ -72,46 +70,42 @@ export default function Logs(): ReactNode {
                   </small>
                 )
               }
-            >
-              <Table
-                label="Errors by line"
-                rows={groups}
-                rowKey={({ folder = '', line }) => folder + line}
-                empty={isFiltered ? 'No error matches the filters' : 'No errors are recorded'}
-                columns={[
-                  {
-                    title: 'Line',
-                    cell: ({ folder, line }) => (
-                      <Link page="logs" params={{ line }}>
-                        {folder}
-                        {line}
-                      </Link>
-                    ),
-                  },
-                  {
-                    title: 'Latest error',
-                    cell: ({ last }) =>
-                      last ? <EntryText entry={{ ...last, line: undefined }} /> : 'erased or hidden',
-                  },
-                  {
-                    title: 'Total count',
-                    numeric: true,
-                    cell: ({ count }) => formatNumber(count),
-                    sortBy: ({ count }) => -count,
-                  },
-                  {
-                    title: 'First',
-                    cell: ({ firstMs, firstRelease }) => (
-                      <>
-                        <time>{formatTime(firstMs)}</time>
-                        <div className="muted">{firstRelease}</div>
-                      </>
-                    ),
-                  },
-                  { title: 'Last', cell: ({ lastMs }) => <time>{formatTime(lastMs)}</time> },
-                ]}
-              />
-            </Card>
+              rows={groups}
+              rowKey={({ folder = '', line }) => folder + line}
+              empty={isFiltered ? 'No error matches the filters' : 'No errors are recorded'}
+              columns={[
+                {
+                  title: 'Line',
+                  cell: ({ folder, line }) => (
+                    <Link page="logs" params={{ line }}>
+                      {folder}
+                      {line}
+                    </Link>
+                  ),
+                },
+                {
+                  title: 'Latest error',
+                  cell: ({ last }) =>
+                    last ? <EntryText entry={{ ...last, line: undefined }} /> : 'erased or hidden',
+                },
+                {
+                  title: 'Total count',
+                  numeric: true,
+                  cell: ({ count }) => formatNumber(count),
+                  sortBy: ({ count }) => -count,
+                },
+                {
+                  title: 'First',
+                  cell: ({ firstMs, firstRelease }) => (
+                    <>
+                      <time>{formatTime(firstMs)}</time>
+                      <div className="muted">{firstRelease}</div>
+                    </>
+                  ),
+                },
+                { title: 'Last', cell: ({ lastMs }) => <time>{formatTime(lastMs)}</time> },
+              ]}
+            />
             <StuckWork path={filters.path.value?.replace(/\/$/, '')} />
             <LogEntries entries={entries} />
           </>

@@ -14,15 +14,15 @@ import {
   Page,
   Stat,
   Stats,
-  Table,
 } from '../index.ts'
 import { HealthNotice, StatusBadge, UpgradeNotice } from './status.tsx'
 import { plural } from '../data/format.ts'
-import { useFeed } from '../data/queries.ts'
+import { mapResult, useFeed } from '../data/queries.ts'
 import { CallerLink } from '../entity/caller-link.tsx'
 import { StuckWork } from '../entity/stuck-work.tsx'
 import { FailureNotice, LongestMailboxes } from './trouble.tsx'
 import { HeldNotice } from './held-notice.tsx'
+import { TableCard } from '../components/table.tsx'
 import type { AppHealth } from '../../app-health.ts'
 import type { ActorWindow } from '../../actor-window.ts'
 import type { ClusterView, NodeSample } from '../../cluster-monitor.ts'
@@ -84,34 +84,31 @@ function Busiest({
 }): ReactNode {
   if (rows.length === 0) return null
   return (
-    <Card title={title} flush>
-      <Table
-        label={title}
-        rows={rows}
-        rowKey={([name]) => name}
-        columns={[
-          { title: 'Name', cell: ([name]) => link(name) },
-          { title: 'Per second', numeric: true, cell: ([, rate]) => formatNumber(rate) },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title={title}
+      rows={rows}
+      rowKey={([name]) => name}
+      columns={[
+        { title: 'Name', cell: ([name]) => link(name) },
+        { title: 'Per second', numeric: true, cell: ([, rate]) => formatNumber(rate) },
+      ]}
+    />
   )
 }
 
 function Slowest({ rows = [] }: { rows: AppHealth['slowest'] | undefined }): ReactNode {
   if (rows.length === 0) return null
   return (
-    <Card title="Slowest operations" flush actions={<Link page="latency">View all</Link>}>
-      <Table
-        label="Slowest operations"
-        rows={rows}
-        rowKey={({ operation }) => operation}
-        columns={[
-          { title: 'Operation', cell: ({ operation }) => operation },
-          { title: 'p95', numeric: true, cell: ({ p95Ms }) => formatDuration(p95Ms ?? 0) },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Slowest operations"
+      actions={<Link page="latency">View all</Link>}
+      rows={rows}
+      rowKey={({ operation }) => operation}
+      columns={[
+        { title: 'Operation', cell: ({ operation }) => operation },
+        { title: 'p95', numeric: true, cell: ({ p95Ms }) => formatDuration(p95Ms ?? 0) },
+      ]}
+    />
   )
 }
 
@@ -174,32 +171,23 @@ function NodeChart({ view: { history, markers }, title, field, format }: NodeCha
 function Restarts(): ReactNode {
   const top = useFeed<ActorWindow>('inspector actors', { sort: 'restarts', limit: 5 })
   return (
-    <Card
+    <TableCard
       title="Most restarted actors"
-      flush
       actions={
         <Link page="actors" params={{ sort: 'restarts' }}>
           View all
         </Link>
       }
-    >
-      <Loaded query={top}>
-        {({ actors }) => (
-          <Table
-            label="Most restarted actors"
-            rows={actors.filter(({ restarts }) => restarts > 0)}
-            rowKey={({ path }) => path}
-            empty="No running actor has restarted"
-            columns={[
-              { title: 'Actor', cell: ({ path }) => <ActorLink path={path} /> },
-              { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
-              { title: 'Node', cell: ({ node }) => node },
-              { title: 'Restarts', cell: ({ restarts }) => restarts, numeric: true },
-              { title: 'Last fault', cell: ({ lastFault }) => lastFault?.message },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Card>
+      rows={mapResult(top, ({ actors }) => actors.filter(({ restarts }) => restarts > 0))}
+      rowKey={({ path }) => path}
+      empty="No running actor has restarted"
+      columns={[
+        { title: 'Actor', cell: ({ path }) => <ActorLink path={path} /> },
+        { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
+        { title: 'Node', cell: ({ node }) => node },
+        { title: 'Restarts', cell: ({ restarts }) => restarts, numeric: true },
+        { title: 'Last fault', cell: ({ lastFault }) => lastFault?.message },
+      ]}
+    />
   )
 }

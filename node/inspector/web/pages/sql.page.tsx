@@ -1,8 +1,9 @@
 // SQL over the stored entities: the tables, a statement, and its result.
 import { useState } from 'react'
-import { Button, call, Card, download, Field, Form, Loaded, Page, Table, useCommand } from '../index.ts'
+import { Button, call, download, Field, Form, Loaded, Page, useCommand } from '../index.ts'
 import { fieldText } from '../../../commands/framework/format/field-text.ts'
 import { plural } from '../data/format.ts'
+import { TableCard } from '../components/table.tsx'
 import type { ReactNode } from 'react'
 
 interface Answer<Row = Record<string, unknown>> {
@@ -29,18 +30,16 @@ export default function Sql(): ReactNode {
       {answer && <Result {...answer} />}
       <Loaded query={tables}>
         {({ rows }) => (
-          <Card title="Tables" flush>
-            <Table
-              label="Tables"
-              rows={rows}
-              rowKey={({ table }) => table}
-              empty="There is no durable entity type"
-              columns={[
-                { title: 'Table', cell: ({ table }) => table },
-                { title: 'Columns', cell: ({ columns }) => columns },
-              ]}
-            />
-          </Card>
+          <TableCard
+            title="Tables"
+            rows={rows}
+            rowKey={({ table }) => table}
+            empty="There is no durable entity type"
+            columns={[
+              { title: 'Table', cell: ({ table }) => table },
+              { title: 'Columns', cell: ({ columns }) => columns },
+            ]}
+          />
         )}
       </Loaded>
     </Page>
@@ -51,21 +50,17 @@ function Result({ columns, rows }: Answer): ReactNode {
   const save = (): void => download('result.jsonl', rows.map((row) => `${JSON.stringify(row)}\n`).join(''))
   const cut = rows.length > shownRowsMost ? `, of which ${shownRowsMost} are shown` : ''
   return (
-    <Card
+    <TableCard
       title={`${plural(rows.length, 'row')}${cut}`}
       actions={<Button onClick={save}>Download</Button>}
-      flush
-    >
-      <Table
-        label="Result"
-        rows={[...rows.slice(0, shownRowsMost).entries()]}
-        rowKey={([at]) => String(at)}
-        empty="No rows"
-        columns={columns.map((title) => ({
-          title,
-          cell: ([, row]: [number, Answer['rows'][number]]) => fieldText(row[title]),
-        }))}
-      />
-    </Card>
+      label="Result"
+      rows={[...rows.slice(0, shownRowsMost).entries()]}
+      rowKey={([at]) => String(at)}
+      empty="No rows"
+      columns={columns.map((title) => ({
+        title,
+        cell: ([, row]: [number, Answer['rows'][number]]) => fieldText(row[title]),
+      }))}
+    />
   )
 }

@@ -13,12 +13,12 @@ import {
   formatDuration,
   formatTime,
   Page,
-  Table,
   useStream,
   useUrlState,
 } from '../index.ts'
 import { plural } from '../data/format.ts'
 import { SequenceDiagram } from './sequence-diagram.tsx'
+import { TableCard } from '../components/table.tsx'
 import type { MessageSpan } from '../../../commands/admin/tracing/span-recorder.ts'
 import type { ReactNode } from 'react'
 
@@ -81,29 +81,27 @@ function Recording({ actor }: { actor: string }): ReactNode {
         <Field label="Recorded trace" options={options} value={spans[0]?.traceId} onChange={select} />
         <SequenceDiagram spans={spans} />
       </Card>
-      <Card title="Messages" flush>
-        <Table
-          label="Messages"
-          rows={spans}
-          rowKey={({ id }) => id}
-          columns={[
-            { title: 'Message', cell: ({ message }) => message },
-            { title: 'From', cell: ({ from }) => from || 'caller' },
-            { title: 'To', cell: ({ to }) => <ActorLink path={to} /> },
-            { title: 'Node', cell: ({ node }) => node },
-            {
-              title: 'Outcome',
-              cell: (span) => <Badge tone={span.error ? 'bad' : 'good'}>{span.error || 'handled'}</Badge>,
-            },
-            {
-              title: 'Handler time',
-              numeric: true,
-              cell: ({ tookMs }) => formatDuration(tookMs),
-              sortBy: ({ tookMs }) => tookMs,
-            },
-          ]}
-        />
-      </Card>
+      <TableCard
+        title="Messages"
+        rows={spans}
+        rowKey={({ id }) => id}
+        columns={[
+          { title: 'Message', cell: ({ message }) => message },
+          { title: 'From', cell: ({ from }) => from || 'caller' },
+          { title: 'To', cell: ({ to }) => <ActorLink path={to} /> },
+          { title: 'Node', cell: ({ node }) => node },
+          {
+            title: 'Outcome',
+            cell: (span) => <Badge tone={span.error ? 'bad' : 'good'}>{span.error || 'handled'}</Badge>,
+          },
+          {
+            title: 'Handler time',
+            numeric: true,
+            cell: ({ tookMs }) => formatDuration(tookMs),
+            sortBy: ({ tookMs }) => tookMs,
+          },
+        ]}
+      />
     </>
   )
 }

@@ -1,17 +1,9 @@
 // The overview's banners and table for what is stuck: failing operations, hung handlers, crash loops and backlogs.
 import { Fragment } from 'react'
-import {
-  ActorLink,
-  Card,
-  formatDuration,
-  formatNumber,
-  formatPercent,
-  Link,
-  Notice,
-  Table,
-} from '../index.ts'
+import { ActorLink, formatDuration, formatNumber, formatPercent, Link, Notice } from '../index.ts'
 import { plural } from '../data/format.ts'
 import { lateAgeMs } from '../../../commands/admin/statistics/late-age.ts'
+import { TableCard } from '../components/table.tsx'
 import type { AppHealth } from '../../app-health.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { ThreadStatistics } from '../../../commands/admin/statistics/statistics.ts'
@@ -88,17 +80,15 @@ export function LongestMailboxes({ view }: { view: ClusterView }): ReactNode {
   const backlogs = backlogsOf(view)
   if (backlogs.length === 0) return null
   return (
-    <Card title="Longest mailboxes" flush>
-      <Table
-        label="Longest mailboxes"
-        rows={backlogs}
-        rowKey={({ path }) => path}
-        columns={[
-          { title: 'Actor', cell: ({ path }) => <ActorLink path={path} /> },
-          { title: 'Queued', numeric: true, cell: ({ waiting }) => formatNumber(waiting) },
-          { title: 'Oldest', numeric: true, cell: ({ ageMs }) => formatDuration(ageMs) },
-        ]}
-      />
-    </Card>
+    <TableCard
+      title="Longest mailboxes"
+      rows={backlogs}
+      rowKey={({ path }) => path}
+      columns={[
+        { title: 'Actor', cell: ({ path }) => <ActorLink path={path} /> },
+        { title: 'Queued', numeric: true, cell: ({ waiting }) => formatNumber(waiting) },
+        { title: 'Oldest', numeric: true, cell: ({ ageMs }) => formatDuration(ageMs) },
+      ]}
+    />
   )
 }
