@@ -6,6 +6,7 @@ import {
   Form,
   Link,
   Page,
+  PasswordField,
   call,
   navigate,
   signIn,
@@ -51,13 +52,7 @@ export default function Join(): ReactNode {
         ) : (
           <Form inline submit={t('Register')} onSubmit={register}>
             <Field label={t('User name')} name="name" autoComplete="username" required />
-            <Field
-              label={t('Password')}
-              name="password"
-              type="password"
-              autoComplete="new-password"
-              required
-            />
+            <PasswordField label={t('Password')} isNew />
             <Field
               label={t('Join code, if you have one')}
               name="code"

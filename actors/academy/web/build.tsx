@@ -7,9 +7,9 @@ import {
   Field,
   Form,
   Grid,
-  Notice,
   Row,
   TableCard,
+  Warnings,
   call,
   mapResult,
   t,
@@ -89,11 +89,7 @@ export function Build(): ReactNode {
   )
   return (
     <>
-      {problems.data?.map((problem) => (
-        <Notice key={problem} tone="warn">
-          {problem}
-        </Notice>
-      ))}
+      <Warnings texts={problems.data} />
       <Grid min={460}>
         <Card title={t('Editor')}>
           <Form submit={t('Save entity')} success={t('Saved')} onSubmit={save}>

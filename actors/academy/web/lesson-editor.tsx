@@ -7,9 +7,9 @@ import {
   Field,
   Form,
   Grid,
-  Notice,
   Row,
   TableCard,
+  Warnings,
   call,
   t,
   useCommand,
@@ -85,11 +85,7 @@ export function LessonEditor(): ReactNode {
   return (
     <Grid min={440}>
       <Card title={t('Write a lesson')}>
-        {problems.data?.map((problem) => (
-          <Notice key={problem} tone="warn">
-            {problem}
-          </Notice>
-        ))}
+        <Warnings texts={problems.data} />
         <Editor label={t('Lesson file')} language="yaml" value={file} onChange={setFile} height={380} />
         <Form
           inline

@@ -1,5 +1,5 @@
 // What a teacher can do to a pupil's account.
-import { Button, Dialog, Field, Form, Row, call, t } from 'troupe/inspector'
+import { Button, Dialog, Field, Form, PasswordField, Row, call, t } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { LearnerProgress } from '../world/classes.ts'
 
@@ -22,13 +22,7 @@ export function PupilDialog({
         success={t('The password is reset')}
         onSubmit={(values) => run('academy pupil password', values)}
       >
-        <Field
-          label={t('New password')}
-          name="password"
-          type="password"
-          autoComplete="new-password"
-          required
-        />
+        <PasswordField label={t('New password')} isNew />
       </Form>
       <Form inline submit={t('Mute for an hour')} onSubmit={(values) => run('academy mute', values)}>
         <Field label={t('Reason')} name="reason" required />

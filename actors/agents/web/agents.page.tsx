@@ -5,6 +5,7 @@ import {
   Card,
   Code,
   Field,
+  fileInput,
   Form,
   Grid,
   Link,
@@ -53,11 +54,6 @@ function Project({ project, picker }: ProjectProps) {
   )
 }
 
-async function contentOf(file: File): Promise<{ name: string; base64: string }> {
-  const bytes = new Uint8Array(await file.arrayBuffer())
-  return { name: file.name, base64: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
-}
-
 type RequestFields = Record<'request' | 'target' | 'table', string> & {
   explore: boolean
   image?: File
@@ -95,7 +91,7 @@ function Requests({ project }: { project: string }) {
       sources: await choices.sources(),
       target: target.trim() || undefined,
       table: table.trim() || undefined,
-      image: image && (await contentOf(image)),
+      image: image && (await fileInput(image)),
     })
   }
   return (

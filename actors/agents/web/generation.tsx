@@ -12,6 +12,7 @@ import {
   Row,
   Stack,
   Tabs,
+  Warnings,
 } from 'troupe/inspector'
 import {
   call,
@@ -79,11 +80,7 @@ export function GenerationDetails({ id, project }: { id: string; project: string
             )}
             {record.error && <Notice tone="bad">{forPage(record.error)}</Notice>}
             {record.difference && <Difference text={record.difference} />}
-            {record.check?.warnings.map((warning) => (
-              <Notice key={warning} tone="warn">
-                {forPage(warning)}
-              </Notice>
-            ))}
+            <Warnings texts={record.check?.warnings.map(forPage)} />
             {record.check?.effect && (
               <Notice tone="info">
                 <strong>Effect on the current data:</strong> {record.check.effect}

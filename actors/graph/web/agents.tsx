@@ -10,11 +10,12 @@ import {
   Row,
   Table,
   call,
+  fileInput,
   formatTime,
   parseJson,
   useCommand,
 } from 'troupe/inspector'
-import { NoteLink, splitList, upload } from './parts.tsx'
+import { NoteLink, splitList } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { AgentRecord } from '../agents/agent-runner.ts'
 import type { Change } from '../model.ts'
@@ -35,7 +36,7 @@ async function install({
 }): Promise<void> {
   await call('graph agent install', {
     name,
-    module: await upload(module),
+    module: await fileInput(module),
     manifest: parseJson(await manifest.text()),
     grant: {},
   })

@@ -1,7 +1,7 @@
 // Attaches files to a note without replacing any, and shows and removes them.
-import { Button, Row, call, formatBytes, useCommand } from 'troupe/inspector'
+import { Button, Row, call, fileInput, formatBytes, useCommand } from 'troupe/inspector'
 import { findLinks, fold, isPicture } from '../markup.ts'
-import { NoteLink, upload } from './parts.tsx'
+import { NoteLink } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
 import type { GraphNode } from '../model.ts'
@@ -13,7 +13,7 @@ let lastUpload: Promise<unknown> = Promise.resolve()
 export function attach(id: string, file: File, linked: boolean = false): Promise<string> {
   const send = async (): Promise<string> => {
     const name = await freeName(id, file.name.normalize('NFC').replaceAll(/[[\]#|^]/g, '-'))
-    const input = { id, file: { ...(await upload(file)), name }, linked }
+    const input = { id, file: { ...(await fileInput(file)), name }, linked }
     return (await call<{ name: string }>('graph attach', input)).name
   }
   const sent = lastUpload.then(send, send)

@@ -1,5 +1,5 @@
 // Forms for the passphrase and the recovery code.
-import { Card, Code, Dialog, Field, Form, Grid, call } from 'troupe/inspector'
+import { Card, Code, Dialog, Field, Form, Grid, PasswordField, call } from 'troupe/inspector'
 import { earlierBackupsWarning } from '../keys/warnings.ts'
 import type { ReactNode } from 'react'
 
@@ -39,7 +39,7 @@ export function PassphraseForm({
       }
     >
       {children}
-      <Field label="New passphrase" name="passphrase" type="password" autoComplete="new-password" required />
+      <PasswordField label="New passphrase" name="passphrase" isNew />
     </Form>
   )
 }

@@ -54,8 +54,3 @@ export function splitList(text: string): string[] {
     .map((item) => item.trim())
     .filter(Boolean)
 }
-
-export async function upload(file: File): Promise<{ name: string; base64: string }> {
-  const bytes = new Uint8Array(await file.arrayBuffer())
-  return { name: file.name, base64: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
-}

@@ -1,5 +1,5 @@
 // A user's own password, second factor and tokens.
-import { Card, Field, Form, Page, call, t, useSession } from 'troupe/inspector'
+import { Card, Form, Page, PasswordField, call, t, useSession } from 'troupe/inspector'
 import { SecondFactor } from './second-factor.tsx'
 import { Tokens } from './tokens.tsx'
 import type { ReactNode } from 'react'
@@ -24,20 +24,8 @@ export default function AccountPage(): ReactNode {
             success={t('Password changed and other tokens revoked')}
             onSubmit={(values) => call('password change', values)}
           >
-            <Field
-              label={t('Current password')}
-              name="current"
-              type="password"
-              autoComplete="current-password"
-              required
-            />
-            <Field
-              label={t('New password')}
-              name="password"
-              type="password"
-              autoComplete="new-password"
-              required
-            />
+            <PasswordField label={t('Current password')} name="current" />
+            <PasswordField label={t('New password')} isNew />
           </Form>
         </Card>
       )}

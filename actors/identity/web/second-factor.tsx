@@ -1,6 +1,6 @@
 // Enrols and removes the user's own TOTP second factor.
 import { useState } from 'react'
-import { Card, Dialog, Field, Form, Loaded, call, t, useCommand } from 'troupe/inspector'
+import { Card, Dialog, Field, Form, Loaded, PasswordField, call, t, useCommand } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 
 export function SecondFactor(): ReactNode {
@@ -15,15 +15,7 @@ export function SecondFactor(): ReactNode {
     )
     setSecret(undefined)
   }
-  const password = (
-    <Field
-      label={t('Your password')}
-      name="password"
-      type="password"
-      autoComplete="current-password"
-      required
-    />
-  )
+  const password = <PasswordField label={t('Your password')} />
   const code = <Field label={t('One-time code')} name="code" autoComplete="one-time-code" required />
   return (
     <Card title={t('Second factor')}>

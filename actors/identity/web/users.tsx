@@ -7,6 +7,7 @@ import {
   Field,
   Form,
   Link,
+  PasswordField,
   Row,
   Stack,
   Table,
@@ -72,7 +73,7 @@ export function Users(): ReactNode {
           onSubmit={(values) => call('user create', { ...values, role: [values['role']] })}
         >
           <Field label="Name" name="name" autoComplete="off" required />
-          <Field label="Password" name="password" type="password" autoComplete="new-password" required />
+          <PasswordField label="Password" isNew />
           <Field label="Role" name="role" options={roles} />
         </Form>
       </Card>
@@ -143,7 +144,7 @@ function EditUser({ user, roles }: { user: UserRow; roles: string[] }): ReactNod
           success="Password reset"
           onSubmit={(values) => run('password', values)}
         >
-          <Field label="New password" name="password" type="password" autoComplete="new-password" required />
+          <PasswordField label="New password" isNew />
         </Form>
       )}
       {user.ban === null ? (

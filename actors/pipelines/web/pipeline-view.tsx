@@ -19,6 +19,7 @@ import {
   Stack,
   Table,
   Tabs,
+  Warnings,
 } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
 import { Dag } from './dag.tsx'
@@ -180,11 +181,7 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
           </Button>
         }
       >
-        {warnings.map(({ message }) => (
-          <Notice key={message} tone="warn">
-            {message}
-          </Notice>
-        ))}
+        <Warnings texts={warnings.map(({ message }) => message)} />
         <Loaded query={shown}>{({ text }) => <Code>{text}</Code>}</Loaded>
       </Card>
     </Grid>

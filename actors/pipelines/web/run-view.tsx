@@ -17,6 +17,7 @@ import {
   Stats,
   Table,
   useUrlState,
+  Warnings,
 } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
 import { forPage } from './hints.ts'
@@ -124,11 +125,7 @@ function Run({
             </Notice>
           ),
       )}
-      {[...new Set([...(run.anomalies ?? []), ...(run.warnings ?? [])])].map((text) => (
-        <Notice key={text} tone="warn">
-          {forPage(text)}
-        </Notice>
-      ))}
+      <Warnings texts={[...new Set([...(run.anomalies ?? []), ...(run.warnings ?? [])])].map(forPage)} />
       {run.status === 'failed' && can('editor') && (
         <RevisionCard
           project={run.project}

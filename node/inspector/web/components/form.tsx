@@ -117,3 +117,9 @@ export function Field({ label, hint, options, rows, onChange, ...attributes }: F
     </div>
   )
 }
+
+/** A required field. `isNew` lets a password manager suggest a password, instead of filling in the saved one. */
+export function PasswordField({ isNew, ...field }: FieldProps & { isNew?: boolean }): ReactNode {
+  const autoComplete = isNew ? 'new-password' : 'current-password'
+  return <Field name="password" type="password" autoComplete={autoComplete} required {...field} />
+}

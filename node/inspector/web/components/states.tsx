@@ -26,6 +26,14 @@ export function Notice({ tone = 'info', children }: PropsWithChildren<Toned>): R
   return <div className={`notice tone-${tone}`}>{children}</div>
 }
 
+export function Warnings({ texts }: { texts: readonly string[] | undefined }): ReactNode {
+  return texts?.map((text) => (
+    <Notice key={text} tone="warn">
+      {text}
+    </Notice>
+  ))
+}
+
 /** Shows a fault's message, hint and code. Renders nothing without an error. */
 export function ErrorNotice({ error }: { error: unknown }): ReactNode {
   if (error === undefined || error === null) return null

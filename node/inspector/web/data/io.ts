@@ -1,4 +1,4 @@
-// Reads typed JSON and saves files.
+// Reads typed JSON, and reads and saves files.
 import json5 from 'json5'
 
 /** Parses JSON5. Blank text is undefined. */
@@ -10,6 +10,12 @@ export function parseJson(text: string): unknown {
     const hint = 'Put text in double quotes, such as "0171234".'
     throw Object.assign(new Error(`This is not JSON (line ${lineNumber}, column ${columnNumber})`), { hint })
   }
+}
+
+/** A file as the value of a command's parameter. */
+export async function fileInput(file: File): Promise<{ name: string; base64: string }> {
+  const bytes = new Uint8Array(await file.arrayBuffer())
+  return { name: file.name, base64: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
 }
 
 export function download(name: string, content: string | Blob): void {

@@ -64,10 +64,8 @@ export default function Cluster(): ReactNode {
             )}
             <Members {...view} />
             {count > 1 && <Routes routes={routes} />}
-            <>
-              <Traffic {...view} />
-              <Replicas {...view} />
-            </>
+            <Traffic {...view} />
+            <Replicas {...view} />
           </>
         )}
       </Loaded>

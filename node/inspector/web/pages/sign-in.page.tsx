@@ -16,6 +16,7 @@ import {
   useCommand,
   useSession,
 } from '../index.ts'
+import { PasswordField } from '../components/form.tsx'
 import type { ReactNode } from 'react'
 
 function SingleSignOn(): ReactNode {
@@ -38,7 +39,7 @@ function PasswordForm(): ReactNode {
   return (
     <Form submit={t('Sign in')} onSubmit={submit}>
       <Field label={t('User name')} name="name" autoComplete="username" required />
-      <Field label={t('Password')} name="password" type="password" autoComplete="current-password" required />
+      <PasswordField label={t('Password')} />
       {needsCode && (
         <Field
           label={t('One-time code')}
