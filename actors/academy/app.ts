@@ -1,5 +1,6 @@
 // Declares the academy app.
 import { defineApp } from 'troupe'
+import { metric } from '../shared/metric.ts'
 import { avatar } from './avatar/actor.ts'
 import { accountOperations, registerCommand } from './commands/account-commands.ts'
 import { avatarOperations, watchCommand } from './commands/avatar-commands.ts'
@@ -88,19 +89,14 @@ export const app: App = defineApp({
 
 function metrics({ world, counters }: Coordinator): AppMetric[] {
   return [
-    metric('avatars', 'Avatars in the world.', world.avatars.all().length),
-    metric('world_bytes', 'Stored size of the world.', world.database.bytes),
-    metric('events_total', 'Events that avatars handled.', counters.events),
-    metric('script_errors_total', 'Script calls that failed or exceeded a limit.', counters.errors),
-    metric('dropped_events_total', "Events dropped because an avatar's queue was full.", counters.dropped),
+    metric('academy_avatars', 'Avatars in the world.', world.avatars.all().length),
+    metric('academy_world_bytes', 'Stored size of the world.', world.database.bytes),
+    metric('academy_events_total', 'Events that avatars handled.', counters.events),
+    metric('academy_script_errors_total', 'Script calls that failed or exceeded a limit.', counters.errors),
+    metric(
+      'academy_dropped_events_total',
+      "Events dropped because an avatar's queue was full.",
+      counters.dropped,
+    ),
   ]
-}
-
-function metric(name: string, help: string, value: number): AppMetric {
-  return {
-    name: `academy_${name}`,
-    help,
-    type: name.endsWith('_total') ? 'counter' : 'gauge',
-    values: [{ value }],
-  }
 }

@@ -1,5 +1,6 @@
 // Declares the gateway app.
 import { defineApp } from 'troupe'
+import { metric } from '../shared/metric.ts'
 import { relay, relayPath, runningGateways } from './chat.ts'
 import { commands } from './commands.ts'
 import { Gateway } from './gateway.ts'
@@ -19,13 +20,6 @@ const settingsPollMs = 5_000
 /** For charges that the key store failed to take. */
 const chargeRetryMs = 1_000
 const archiveIntervalMs = 3_600_000
-
-const counter = (name: string, help: string, value: number) => ({
-  name: `gateway_${name}_total`,
-  help,
-  type: 'counter' as const,
-  values: [{ value }],
-})
 
 export const app: App = defineApp({
   name: 'gateway',
@@ -58,11 +52,11 @@ export const app: App = defineApp({
   metrics({ state }) {
     const { totals, targets } = gatewayStatus(state)
     return [
-      counter('requests', 'Model requests.', totals.requests),
-      counter('failures', 'Model requests that failed or were refused.', totals.failures),
-      counter('cache_hits', 'Responses from the cache.', totals.exactHits + totals.semanticHits),
-      counter('tokens', 'Input and output tokens.', totals.tokens),
-      counter('spent_dollars', 'Spend at the configured prices.', totals.spentUsd),
+      metric('gateway_requests_total', 'Model requests.', totals.requests),
+      metric('gateway_failures_total', 'Model requests that failed or were refused.', totals.failures),
+      metric('gateway_cache_hits_total', 'Responses from the cache.', totals.exactHits + totals.semanticHits),
+      metric('gateway_tokens_total', 'Input and output tokens.', totals.tokens),
+      metric('gateway_spent_dollars_total', 'Spend at the configured prices.', totals.spentUsd),
       {
         name: 'gateway_circuit_open',
         help: 'Whether calls to a target are paused.',

@@ -1,5 +1,6 @@
 // Declares the governance app.
 import { defineApp } from 'troupe'
+import { metric } from '../shared/metric.ts'
 import { initialSettings } from './changes.ts'
 import { proposalCommands } from './commands/proposals.ts'
 import { settingsCommands } from './commands/settings.ts'
@@ -33,18 +34,12 @@ export const app: App = defineApp({
   pathOf: pathOfVoter,
   commands: [...proposalCommands, ...settingsCommands],
   metrics: ({ state }) => [
-    {
-      name: 'governance_open_proposals',
-      help: 'Open proposals in the cluster.',
-      type: 'gauge',
-      values: [{ value: state.openProposals }],
-    },
-    {
-      name: 'governance_denied_messages_total',
-      help: 'Messages to this node that the message policy denied.',
-      type: 'counter',
-      values: [{ value: state.deniedMessages }],
-    },
+    metric('governance_open_proposals', 'Open proposals in the cluster.', state.openProposals),
+    metric(
+      'governance_denied_messages_total',
+      'Messages to this node that the message policy denied.',
+      state.deniedMessages,
+    ),
   ],
   pages: [
     {

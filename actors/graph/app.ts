@@ -1,6 +1,7 @@
 // Declares the graph app. Every node that runs it is a device, and nodes that share a journal share a graph.
 import { Readable } from 'node:stream'
 import { defineApp, param } from 'troupe'
+import { metric } from '../shared/metric.ts'
 import { agentActor } from './agents/agent-actor.ts'
 import { agentCommands } from './api/agent-commands.ts'
 import { chatCommands } from './api/chat-commands.ts'
@@ -85,24 +86,15 @@ export const app: App = defineApp({
   metrics({ state }) {
     if (state.isLocked) return []
     const { graph, sync } = state.device
-    const counters = [
-      ['graph_versions_total', 'Changes applied on this device.', graph.version],
-      ['graph_sync_sent_bytes_total', 'Encrypted updates sent to peers.', sync.counters.sentBytes],
-      ['graph_sync_rejected_total', 'Invalid or refused updates and frames.', sync.counters.rejected],
-    ] as const
     return [
-      ...counters.map(([name, help, value]) => ({
-        name,
-        help,
-        type: 'counter' as const,
-        values: [{ value }],
-      })),
-      {
-        name: 'graph_journal_unavailable',
-        help: '1 while changes cannot be copied to the journal.',
-        type: 'gauge' as const,
-        values: [{ value: Number(state.journalProblem !== undefined) }],
-      },
+      metric('graph_versions_total', 'Changes applied on this device.', graph.version),
+      metric('graph_sync_sent_bytes_total', 'Encrypted updates sent to peers.', sync.counters.sentBytes),
+      metric('graph_sync_rejected_total', 'Invalid or refused updates and frames.', sync.counters.rejected),
+      metric(
+        'graph_journal_unavailable',
+        '1 while changes cannot be copied to the journal.',
+        Number(state.journalProblem !== undefined),
+      ),
     ]
   },
   pages: [

@@ -1,5 +1,6 @@
 // Declares the healing app: a supervised monitor and loop on every node, and one store.
 import { defineApp } from 'troupe'
+import { metric } from '../shared/metric.ts'
 import { startHeartbeat } from './alerts/heartbeat.ts'
 import { OutageWatch } from './alerts/outage-watch.ts'
 import { controlCommands } from './commands/control.ts'
@@ -71,36 +72,27 @@ export const app: App = defineApp({
 /** Only the leader reports the cluster's figures, so that they can be summed. */
 async function metricsOf(service: Service): Promise<AppMetric[]> {
   const help = 'Failed steps of the healing loop, such as undelivered alerts.'
-  const errors: AppMetric = {
-    name: 'healing_errors_total',
-    help,
-    type: 'counter',
-    values: [{ value: service.errorCount }],
-  }
+  const errors = metric('healing_errors_total', help, service.errorCount)
   if (!service.isLeader) return [errors]
   const { open, budget } = await service.store.view()
   const used = budgetUsed(await service.store.ref.ask('attempts'), service.app.clock.wall())
   const count = (wanted: string): number => open.filter(({ status }) => status === wanted).length
   return [
     errors,
-    gauge(
+    metric(
       'healing_open_incidents',
       'Incidents that are neither closed nor dismissed.',
       open.length - count('dismissed'),
     ),
-    gauge(
+    metric(
       'healing_waiting_incidents',
       'Incidents that need an operator or a vote.',
       count('escalated') + count('voting'),
     ),
-    gauge(
+    metric(
       'healing_budget_remaining',
       'Low-risk actions that may still run without a vote.',
       Math.max(0, budget - used),
     ),
   ]
-}
-
-function gauge(name: string, help: string, value: number): AppMetric {
-  return { name, help, type: 'gauge', values: [{ value }] }
 }

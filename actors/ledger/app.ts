@@ -1,12 +1,13 @@
 // Declares the ledger app, which records the audit events of every trusted node.
 import { hash } from 'node:crypto'
 import { defineApp, param } from 'troupe'
+import { metric } from '../shared/metric.ts'
 import { commands } from './commands.ts'
 import { serializeEntry } from './entry.ts'
 import { Ledger } from './ledger.ts'
 import { log, logPath } from './log.ts'
 import { tile } from './tile.ts'
-import type { App, AppMetric, AuditEvent } from 'troupe'
+import type { App, AuditEvent } from 'troupe'
 
 export const app: App = defineApp({
   name: 'ledger',
@@ -46,13 +47,13 @@ export const app: App = defineApp({
   },
   commands,
   metrics: ({ state: { writer, checkpoints } }) => [
-    gauge('ledger_pending_entries', 'Entries queued on this node.', writer.pending),
-    gauge(
+    metric('ledger_pending_entries', 'Entries queued on this node.', writer.pending),
+    metric(
       'ledger_witnessed_entries',
       'The largest ledger size that this node has signed.',
       checkpoints.witness.size,
     ),
-    gauge(
+    metric(
       'ledger_inconsistent',
       '1 if this node found a truncation or a fork.',
       Number(checkpoints.witness.problem !== undefined),
@@ -102,8 +103,4 @@ function serializeEvent({
 function namedSubject(details: AuditEvent['details']): string | undefined {
   const { name, id } = Object(details?.['input']) as Record<string, unknown>
   return [name, id].find((value) => typeof value === 'string')
-}
-
-function gauge(name: string, help: string, value: number): AppMetric {
-  return { name, help, type: 'gauge', values: [{ value }] }
 }
