@@ -1,9 +1,10 @@
 // Commands that need no server: creating a voter's key, signing a ballot and verifying an export.
 import { writeFile } from 'node:fs/promises'
 import { Fault, defineCliCommand, param } from 'troupe'
+import { fingerprint } from '../shared/ml-dsa.ts'
 import { asciiJson, oneLine, parseJsonFile, voteParameters } from './commands/shared.ts'
 import { checkBallot, digestOf, signBallot } from './voting/ballot.ts'
-import { fingerprint, generateVoterKey } from './voting/keys.ts'
+import { generateVoterKey } from './voting/keys.ts'
 import { parseRecord, verifyProposal } from './voting/verify.ts'
 import type { CliCommand } from 'troupe'
 import type { VoterKey } from './voting/keys.ts'

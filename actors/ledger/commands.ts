@@ -1,7 +1,7 @@
 // The ledger's commands for the console, CLI and HTTP.
 import { Fault, defineCommand, param } from 'troupe'
 import { clusterKey } from 'troupe/identity'
-import { fingerprint } from './crypto.ts'
+import { fingerprint } from '../shared/ml-dsa.ts'
 import { ledger } from './ledger.ts'
 import { signNote, witnessRequest } from './signed-note.ts'
 import type { AppCommand, Node } from 'troupe'
@@ -15,9 +15,9 @@ async function status(node: Node) {
   await writer.flushed()
   const { checkpoint, problems, absent } = await checkpoints.create()
   const { size, root, log } = checkpoint
-  const witnesses = checkpoint.witnesses.map((witness) => ({ name: witness.name, key: fingerprint(witness) }))
+  const witnesses = checkpoint.witnesses.map(({ name, publicKey }) => ({ name, key: fingerprint(publicKey) }))
   const noteKey = signNote(checkpoint, clusterKey(node)).key
-  return { size, root, key: fingerprint(log), noteKey, witnesses, absent, problems }
+  return { size, root, key: fingerprint(log.publicKey), noteKey, witnesses, absent, problems }
 }
 
 const statusOutput = {

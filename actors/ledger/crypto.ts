@@ -1,13 +1,11 @@
 // Hashing and ML-DSA-65 signing with Node.js's native implementations.
-import { createPrivateKey, createPublicKey, hash, sign } from 'node:crypto'
+import { hash, sign } from 'node:crypto'
+import { privateKeyOf, publicKeyOf } from '../shared/ml-dsa.ts'
 import { signedText } from './verify/formats.ts'
 import { rootOf } from './verify/merkle.ts'
 import type { LogHead, Signature } from './verify/formats.ts'
 import type { Hasher } from './verify/merkle.ts'
 
-/** The PKCS #8 encoding of an ML-DSA-65 key, up to its 32-byte seed. */
-const seedPrefix = Buffer.from('3034020100300b060960864801650304031204228020', 'hex')
-const publicKeyBytes = 1_952
 const pair = Buffer.alloc(65, 1)
 
 export const hasher: Hasher = {
@@ -24,12 +22,7 @@ export function rootOfLeaves(leaves: readonly string[]): string {
 }
 
 export function signHead(head: LogHead, name: string, seed: Uint8Array): Signature {
-  const key = createPrivateKey({ key: Buffer.concat([seedPrefix, seed]), format: 'der', type: 'pkcs8' })
-  const publicKey = createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-publicKeyBytes)
+  const key = privateKeyOf(seed)
   const signature = sign(null, Buffer.from(signedText(head, name)), key)
-  return { name, publicKey: publicKey.toString('base64'), signature: signature.toString('base64') }
-}
-
-export function fingerprint({ publicKey }: Signature): string {
-  return hash('sha256', Buffer.from(publicKey, 'base64'))
+  return { name, publicKey: publicKeyOf(key), signature: signature.toString('base64') }
 }

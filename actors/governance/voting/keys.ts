@@ -1,12 +1,10 @@
 // ML-DSA-65 keys of voters. A private key is its 32-byte seed, and a public key is raw bytes in base64.
-import { createPrivateKey, createPublicKey, hash, randomBytes, sign, verify } from 'node:crypto'
+import { hash, randomBytes, sign, verify } from 'node:crypto'
 import { Fault } from 'troupe'
-import type { KeyObject } from 'node:crypto'
+import { privateKeyOf, publicKeyBytes, publicKeyOf } from '../../shared/ml-dsa.ts'
 import type { ClusterKey } from 'troupe/identity'
 
-const pkcs8Prefix = Buffer.from('3034020100300b060960864801650304031204228020', 'hex')
 const spkiPrefix = Buffer.from('308207b2300b0609608648016503040312038207a100', 'hex')
-const publicKeyBytes = 1_952
 
 export interface VoterKey {
   readonly version: 1
@@ -31,7 +29,7 @@ export function signText(key: VoterKey, text: string): string {
       hint: 'Use the file that "troupe voter keygen" wrote, not its .pub file.',
     })
   }
-  return sign(null, Buffer.from(text), privateKey(seed)).toString('base64')
+  return sign(null, Buffer.from(text), privateKeyOf(Buffer.from(seed, 'hex'))).toString('base64')
 }
 
 export function verifyText(publicKey: string, text: string, signature: string): boolean {
@@ -50,19 +48,6 @@ export function isPublicKey(text: string): boolean {
   return bytes.length === publicKeyBytes && bytes.toString('base64') === text
 }
 
-export function fingerprint(publicKey: string): string {
-  return hash('sha256', Buffer.from(publicKey, 'base64'))
-}
-
-function privateKey(seed: string): KeyObject {
-  return createPrivateKey({
-    key: Buffer.concat([pkcs8Prefix, Buffer.from(seed, 'hex')]),
-    format: 'der',
-    type: 'pkcs8',
-  })
-}
-
 function keyFromSeed(seed: string): VoterKey {
-  const spki = createPublicKey(privateKey(seed)).export({ format: 'der', type: 'spki' })
-  return { version: 1, seed, publicKey: spki.subarray(-publicKeyBytes).toString('base64') }
+  return { version: 1, seed, publicKey: publicKeyOf(privateKeyOf(Buffer.from(seed, 'hex'))) }
 }
