@@ -1,4 +1,5 @@
 // Lets commands and actors on any thread call a model through their node's gateway.
+import { addAbortListener } from 'node:events'
 import { Fault, appSettings, defineActor } from 'troupe'
 import { modelRequestMsMax } from './keys/accounting.ts'
 import { internalKey } from './keys/key-store.ts'
@@ -51,8 +52,7 @@ export async function complete(
 ): Promise<ChatResult> {
   signal?.throwIfAborted()
   const controller = new AbortController()
-  const cancel = () => controller.abort()
-  signal?.addEventListener('abort', cancel)
+  using _ = signal && addAbortListener(signal, () => controller.abort())
   const collector = new ChatCollector()
   const collect = (frames: string) => {
     for (const [, json = ''] of frames.matchAll(/(?:^|\n)data: ?(\{[^\n]*)/g)) {
@@ -96,8 +96,6 @@ export async function complete(
     const fault = Fault.wrap(error, 'gateway-failed', 'Cannot call the model')
     if (!hasStreamed && costUsd === 0) throw fault
     throw Fault.from({ ...fault.toJSON(), details: { ...fault.details, costUsd, hasStreamed } })
-  } finally {
-    signal?.removeEventListener('abort', cancel)
   }
 }
 

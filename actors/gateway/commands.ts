@@ -100,7 +100,6 @@ const listKeys = defineCommand({
   name: 'gateway key ls',
   summary: 'List keys with their cluster-wide spend.',
   role: 'view',
-  parameters: {},
   run: (_, { app }: Context) => app.state.keys.list(),
 })
 
@@ -108,7 +107,6 @@ const status = defineCommand({
   name: 'gateway status',
   summary: "Show this node's model traffic and provider health.",
   role: 'view',
-  parameters: {},
   run: (_, { app }: Context) => gatewayStatus(app.state),
   render: renderStatus,
 })
@@ -117,7 +115,6 @@ const requests = defineCommand({
   name: 'gateway requests',
   summary: "List this node's recent model requests.",
   role: 'view',
-  parameters: {},
   run: (_, { app }: Context) => app.state.statistics.recent.toReversed(),
 })
 
@@ -125,7 +122,6 @@ const clearCache = defineCommand({
   name: 'gateway cache clear',
   summary: "Empty this node's response cache.",
   role: 'operate',
-  parameters: {},
   run(_, { app }: Context) {
     const { entries } = app.state.cache.status
     app.state.cache.clear()

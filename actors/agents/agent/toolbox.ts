@@ -1,6 +1,7 @@
 // An agent's own and MCP tools. It decides which calls run, whatever the model asks for.
 import { isDeepStrictEqual } from 'node:util'
 import { Fault, withTimeout } from 'troupe'
+import { isRecord, messageOf } from '../../shared/values.ts'
 import { invalid } from './input.ts'
 import { parseExactly, validatorOf } from './json-schema.ts'
 import { McpConnection } from './mcp.ts'
@@ -33,8 +34,7 @@ interface Permit {
 /** Validates a call's arguments. `shown` is the JSON of an AI SDK tool's input, if that differs from the arguments. */
 async function readInput({ tool, validator }: CheckedTool, json: string) {
   const given = parseExactly(json || '{}')
-  if (typeof given !== 'object' || given === null || Array.isArray(given))
-    throw new Error('the arguments must be a JSON object')
+  if (!isRecord(given)) throw new Error('the arguments must be a JSON object')
   const valid: unknown = await validator.validate(given)
   const input = (tool.parse ? await tool.parse(valid) : valid) as Record<string, unknown>
   return { input, shown: tool.parse && !isDeepStrictEqual(input, given) ? textOf(input) : null }
@@ -124,9 +124,7 @@ export class Toolbox {
       const isUnknown = Fault.is(error) && error.outcome === 'unknown'
       if (Fault.is(error) && error.code === 'tool-unavailable' && (isIdempotent || !isUnknown)) throw error
       if (isUnknown && isApproved) return 'uncertain'
-      return ToolOutput.error(
-        `${error instanceof Error ? error.message : String(error)}${isUnknown ? `. ${unknownEffect}` : ''}`,
-      )
+      return ToolOutput.error(`${messageOf(error)}${isUnknown ? `. ${unknownEffect}` : ''}`)
     }
   }
 

@@ -27,13 +27,10 @@ interface Feed {
 
 /** Each part is valid only until the next is read. */
 function* partsOfFile(path: string, length: number = chunkBytes): Generator<Uint8Array> {
-  const [handle, buffer] = [openSync(path, 'r'), Buffer.allocUnsafe(length)]
-  try {
-    for (let read = readSync(handle, buffer); read > 0; read = readSync(handle, buffer))
-      yield buffer.subarray(0, read)
-  } finally {
-    closeSync(handle)
-  }
+  using stack = new DisposableStack()
+  const [handle, buffer] = [stack.adopt(openSync(path, 'r'), closeSync), Buffer.allocUnsafe(length)]
+  for (let read = readSync(handle, buffer); read > 0; read = readSync(handle, buffer))
+    yield buffer.subarray(0, read)
 }
 
 export async function measureFile(path: string, signal?: AbortSignal): Promise<Attachment> {

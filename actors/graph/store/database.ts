@@ -13,14 +13,11 @@ export type Serializable = DatabaseSync & {
 
 /** `image` is the initial content of an in-memory database. */
 export function connect(path: string, image?: Uint8Array): DatabaseSync {
-  const connection = new DatabaseSync(path, { allowExtension: true })
-  try {
-    if (image !== undefined) (connection as Serializable).deserialize(image)
-    return connection
-  } catch (error) {
-    connection.close()
-    throw error
-  }
+  using stack = new DisposableStack()
+  const connection = stack.use(new DatabaseSync(path, { allowExtension: true }))
+  if (image !== undefined) (connection as Serializable).deserialize(image)
+  stack.move()
+  return connection
 }
 
 export class Database {

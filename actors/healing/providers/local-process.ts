@@ -52,24 +52,21 @@ export function startTroupe(
   isAttached: boolean,
   env: Readonly<Record<string, string>> = {},
 ): number | undefined {
-  const log = openSync(logFile, 'a', 0o600)
-  try {
-    const child = spawn(process.execPath, [...program, ...args], {
-      stdio: isAttached ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
-      detached: true,
-      windowsHide: true,
-      env: { ...childEnv(), ...env },
-    })
-    // The caller notices a failed start by the missing ID.
-    child.on('error', () => undefined).unref()
-    child.channel?.unref()
-    const { pid } = child
-    children.set(pid, child)
-    child.on('exit', () => children.delete(pid))
-    return pid
-  } finally {
-    closeSync(log)
-  }
+  using stack = new DisposableStack()
+  const log = stack.adopt(openSync(logFile, 'a', 0o600), closeSync)
+  const child = spawn(process.execPath, [...program, ...args], {
+    stdio: isAttached ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
+    detached: true,
+    windowsHide: true,
+    env: { ...childEnv(), ...env },
+  })
+  // The caller notices a failed start by the missing ID.
+  child.on('error', () => undefined).unref()
+  child.channel?.unref()
+  const { pid } = child
+  children.set(pid, child)
+  child.on('exit', () => children.delete(pid))
+  return pid
 }
 
 /** Process IDs are reused, so a process that this one did not start must also have `argument` on its command line. */

@@ -2,6 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import { ml_dsa65 } from '@noble/post-quantum/ml-dsa.js'
+import { tryParseJson } from '../../shared/values.ts'
 import { exportHeader, signedText } from './formats.ts'
 import { RootBuilder, checkConsistency, checkInclusion, isCount, isHash } from './merkle.ts'
 import type { Checkpoint, InclusionProof, LogHead, Signature } from './formats.ts'
@@ -125,7 +126,7 @@ export async function readCheckpoint(lines: AsyncIterable<string>): Promise<Chec
 async function* contentLines(lines: AsyncIterable<string> | Iterable<string>): AsyncGenerator<string> {
   for await (const raw of lines) {
     const line = raw.trim()
-    const wrapped = /^("\{|\{"data":)/.test(line) ? parseJson(line) : undefined
+    const wrapped = /^("\{|\{"data":)/.test(line) ? tryParseJson(line) : undefined
     const text = (wrapped as { data?: unknown } | undefined)?.data ?? wrapped
     if (typeof text === 'string') yield* text.split('\n')
     else if (line !== '') yield line
@@ -140,20 +141,12 @@ async function readHeader(content: AsyncIterator<string>): Promise<Record<string
     if (next.done === true) break
     text += next.value
     if (!text.startsWith('{')) break
-    const header = parseJson(text)
+    const header = tryParseJson(text)
     if (header !== undefined) return header as Record<string, unknown>
   }
   throw new Error(
     text === '' ? 'it is empty' : 'it does not start with the JSON of a ledger export, proof or checkpoint',
   )
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 function isCheckpoint(value: unknown): boolean {

@@ -173,15 +173,12 @@ async function openSnapshot(path: string, signal: AbortSignal): Promise<Database
   if (!existsSync(path))
     throw new Fault('file-missing', `There is no file ${path}`, { hint: 'Check the path.' })
   // A read-only connection could not roll back the journal of a writer that crashed.
-  const database = new DatabaseSync(path, { readOnly: !existsSync(`${path}-journal`) })
-  try {
-    database.exec('BEGIN')
-    await execWhenFree(database, 'SELECT count(*) FROM sqlite_schema', signal)
-    return database
-  } catch (error) {
-    database.close()
-    throw error
-  }
+  using stack = new DisposableStack()
+  const database = stack.use(new DatabaseSync(path, { readOnly: !existsSync(`${path}-journal`) }))
+  database.exec('BEGIN')
+  await execWhenFree(database, 'SELECT count(*) FROM sqlite_schema', signal)
+  stack.move()
+  return database
 }
 
 export async function execWhenFree(database: DatabaseSync, sql: string, signal: AbortSignal): Promise<void> {
