@@ -1,6 +1,6 @@
 // The deleted notes, which can be restored.
 import { useState } from 'react'
-import { Button, Card, Loaded, Row, Table, call, formatTime } from 'troupe/inspector'
+import { Button, Card, Row, Table, call, formatTime } from 'troupe/inspector'
 import { NoteLink, useLive } from './parts.tsx'
 import type { ReactNode } from 'react'
 
@@ -14,37 +14,31 @@ export function DeletedNotes(): ReactNode {
   })
   return (
     <Card title="Deleted notes" flush>
-      <Loaded query={query}>
-        {(rows) => (
-          <>
-            <Table
-              label="Deleted notes"
-              rows={rows}
-              empty="No deleted notes"
-              columns={[
-                { title: 'Note', cell: ({ id }) => <NoteLink id={id} /> },
-                { title: 'Deleted', cell: ({ deletedAtMs }) => formatTime(deletedAtMs) },
-                {
-                  title: 'Actions',
-                  cell: ({ id, version }) => (
-                    <Button
-                      requires="graph-editor"
-                      success="Restored"
-                      onClick={() => call('graph restore', { id, version })}
-                    >
-                      Restore
-                    </Button>
-                  ),
-                },
-              ]}
-            />
-            <Row>
-              {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
-              {rows.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
-            </Row>
-          </>
-        )}
-      </Loaded>
+      <Table
+        label="Deleted notes"
+        rows={query}
+        empty="No deleted notes"
+        columns={[
+          { title: 'Note', cell: ({ id }) => <NoteLink id={id} /> },
+          { title: 'Deleted', cell: ({ deletedAtMs }) => formatTime(deletedAtMs) },
+          {
+            title: 'Actions',
+            cell: ({ id, version }) => (
+              <Button
+                requires="graph-editor"
+                success="Restored"
+                onClick={() => call('graph restore', { id, version })}
+              >
+                Restore
+              </Button>
+            ),
+          },
+        ]}
+      />
+      <Row>
+        {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
+        {query.data?.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
+      </Row>
     </Card>
   )
 }

@@ -1,6 +1,6 @@
 // Search results, or the most recent notes.
 import { useState } from 'react'
-import { Button, Card, Field, Loaded, Row, Table, useUrlState } from 'troupe/inspector'
+import { Button, Card, Field, Row, Table, useUrlState } from 'troupe/inspector'
 import { ConflictList } from './conflicts.tsx'
 import { NewNote } from './new-note.tsx'
 import { NoteLink, Tags, useLive } from './parts.tsx'
@@ -59,31 +59,27 @@ function Results({ words }: { words: string }): ReactNode {
     offset,
   })
   return (
-    <Loaded query={query}>
-      {(rows) => (
-        <>
-          <Table
-            label="Notes"
-            rows={rows}
-            rowKey={({ id }) => id}
-            empty={
-              words === '' ? 'No notes. Create one, or run: troupe graph folder add FOLDER' : 'No notes match'
-            }
-            columns={[
-              { title: 'Title', cell: ({ id, title }) => <NoteLink id={id}>{title || id}</NoteLink> },
-              {
-                title: isSearch ? 'Excerpt' : 'Tags',
-                cell: ({ snippet, tags = [] }) => snippet ?? <Tags tags={tags} />,
-              },
-              { title: 'ID', cell: ({ id }) => <span className="muted">{id}</span> },
-            ]}
-          />
-          <Row>
-            {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
-            {rows.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
-          </Row>
-        </>
-      )}
-    </Loaded>
+    <>
+      <Table
+        label="Notes"
+        rows={query}
+        rowKey={({ id }) => id}
+        empty={
+          words === '' ? 'No notes. Create one, or run: troupe graph folder add FOLDER' : 'No notes match'
+        }
+        columns={[
+          { title: 'Title', cell: ({ id, title }) => <NoteLink id={id}>{title || id}</NoteLink> },
+          {
+            title: isSearch ? 'Excerpt' : 'Tags',
+            cell: ({ snippet, tags = [] }) => snippet ?? <Tags tags={tags} />,
+          },
+          { title: 'ID', cell: ({ id }) => <span className="muted">{id}</span> },
+        ]}
+      />
+      <Row>
+        {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
+        {query.data?.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
+      </Row>
+    </>
   )
 }

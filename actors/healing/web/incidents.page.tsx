@@ -1,14 +1,13 @@
 // The incidents of the healing loop, with its mode, actions and runbooks.
 import {
   Button,
-  Card,
   Link,
   Loaded,
   Page,
   Row,
   Stat,
   Stats,
-  Table,
+  TableCard,
   Tabs,
   call,
   formatTime,
@@ -77,28 +76,26 @@ function Overview(): ReactNode {
 function IncidentList(): ReactNode {
   const query = useCommand<IncidentRow[]>('healing incidents', { limit: 500 }, { refreshMs: 2_000 })
   return (
-    <Card flush>
-      <Table
-        label="Incidents"
-        rows={query}
-        rowKey={({ id }) => String(id)}
-        empty="No incidents so far"
-        columns={[
-          { title: 'No.', cell: ({ id }) => id, numeric: true },
-          { title: 'Opened', cell: ({ opened }) => formatTime(opened) },
-          { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
-          { title: 'Kind', cell: ({ kind }) => kind },
-          {
-            title: 'Summary',
-            cell: ({ id, summary }) => (
-              <Link page="incidents" params={{ id: String(id) }}>
-                {summary}
-              </Link>
-            ),
-          },
-          { title: 'Last action', cell: ({ action }) => action },
-        ]}
-      />
-    </Card>
+    <TableCard
+      label="Incidents"
+      rows={query}
+      rowKey={({ id }) => String(id)}
+      empty="No incidents so far"
+      columns={[
+        { title: 'No.', cell: ({ id }) => id, numeric: true },
+        { title: 'Opened', cell: ({ opened }) => formatTime(opened) },
+        { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
+        { title: 'Kind', cell: ({ kind }) => kind },
+        {
+          title: 'Summary',
+          cell: ({ id, summary }) => (
+            <Link page="incidents" params={{ id: String(id) }}>
+              {summary}
+            </Link>
+          ),
+        },
+        { title: 'Last action', cell: ({ action }) => action },
+      ]}
+    />
   )
 }

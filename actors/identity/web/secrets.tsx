@@ -1,5 +1,5 @@
 // Stores and deletes secrets.
-import { Button, Card, Field, Form, Stack, Table, call, formatTime, useCommand } from 'troupe/inspector'
+import { Button, Card, Field, Form, Stack, TableCard, call, formatTime, useCommand } from 'troupe/inspector'
 import { checkName, ReplaceField } from '../../shared/web/taken-name.tsx'
 import type { ReactNode } from 'react'
 import type { Column } from 'troupe/inspector'
@@ -45,15 +45,13 @@ export function Secrets(): ReactNode {
           <ReplaceField kind="secret" />
         </Form>
       </Card>
-      <Card flush>
-        <Table
-          label="Secrets"
-          rows={secrets}
-          rowKey={({ name }) => name}
-          columns={columns}
-          empty="No secrets yet"
-        />
-      </Card>
+      <TableCard
+        label="Secrets"
+        rows={secrets}
+        rowKey={({ name }) => name}
+        columns={columns}
+        empty="No secrets yet"
+      />
     </Stack>
   )
 }

@@ -7,7 +7,7 @@ import {
   Field,
   Form,
   Stack,
-  Table,
+  TableCard,
   call,
   t,
   useCommand,
@@ -58,15 +58,13 @@ export function Tokens(): ReactNode {
           <Field label={t('Days valid')} name="days" type="number" defaultValue="90" required />
         </Form>
       </Card>
-      <Card flush>
-        <Table
-          label={t('Tokens')}
-          rows={tokens}
-          rowKey={({ id }) => id}
-          columns={columns()}
-          empty={t('No tokens yet')}
-        />
-      </Card>
+      <TableCard
+        label={t('Tokens')}
+        rows={tokens}
+        rowKey={({ id }) => id}
+        columns={columns()}
+        empty={t('No tokens yet')}
+      />
       {created && (
         <Dialog title={t('Token created')} onClose={() => setCreated(undefined)}>
           <Field

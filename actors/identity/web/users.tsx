@@ -10,7 +10,7 @@ import {
   PasswordField,
   Row,
   Stack,
-  Table,
+  TableCard,
   call,
   formatTime,
   useCommand,
@@ -83,14 +83,12 @@ export function Users(): ReactNode {
       {users.data?.length === shownMax && (
         <p>These are the {shownMax} oldest accounts. Search to find others.</p>
       )}
-      <Card flush>
-        <Table
-          label="Users"
-          rows={users}
-          columns={columns}
-          empty={search === '' ? 'No users yet' : 'No user matches'}
-        />
-      </Card>
+      <TableCard
+        label="Users"
+        rows={users}
+        columns={columns}
+        empty={search === '' ? 'No users yet' : 'No user matches'}
+      />
       {user && (
         <Dialog title={user.name} onClose={() => select('')}>
           <EditUser user={user} roles={roles} />

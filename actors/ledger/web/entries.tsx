@@ -2,7 +2,6 @@
 import {
   Badge,
   Button,
-  Card,
   Code,
   Dialog,
   ErrorNotice,
@@ -13,7 +12,7 @@ import {
   Notice,
   Row,
   Stack,
-  Table,
+  TableCard,
   call,
   download,
   formatTime,
@@ -77,15 +76,13 @@ export function Entries(): ReactNode {
         <Field label="By" name="actor" defaultValue={actor} />
         <Field label="Subject" name="subject" defaultValue={subject} />
       </Form>
-      <Card flush>
-        <Table
-          label="Entries"
-          rows={entries}
-          rowKey={({ index }) => String(index)}
-          columns={columns}
-          empty="No entries"
-        />
-      </Card>
+      <TableCard
+        label="Entries"
+        rows={entries}
+        rowKey={({ index }) => String(index)}
+        columns={columns}
+        empty="No entries"
+      />
       <Row>
         <Button disabled={before === ''} onClick={() => setBefore('')}>
           Newest

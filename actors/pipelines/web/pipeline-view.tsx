@@ -17,7 +17,7 @@ import {
   parseJson,
   Row,
   Stack,
-  Table,
+  TableCard,
   Tabs,
   Warnings,
 } from 'troupe/inspector'
@@ -153,22 +153,20 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
   }
   return (
     <Grid>
-      <Card flush>
-        <Table
-          label="Versions"
-          rows={query}
-          isSelected={({ version }) => version === at}
-          columns={[
-            {
-              title: 'Version',
-              cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button>,
-            },
-            { title: 'Saved', cell: ({ saved }) => formatTime(saved) },
-            { title: 'Author', cell: ({ author }) => author },
-            { title: 'Change', cell: ({ message }) => message },
-          ]}
-        />
-      </Card>
+      <TableCard
+        label="Versions"
+        rows={query}
+        isSelected={({ version }) => version === at}
+        columns={[
+          {
+            title: 'Version',
+            cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button>,
+          },
+          { title: 'Saved', cell: ({ saved }) => formatTime(saved) },
+          { title: 'Author', cell: ({ author }) => author },
+          { title: 'Change', cell: ({ message }) => message },
+        ]}
+      />
       <Card
         title={`Version ${at}`}
         actions={

@@ -12,7 +12,7 @@ import {
   Page,
   Stat,
   Stats,
-  Table,
+  TableCard,
   useSession,
   useUrlState,
 } from 'troupe/inspector'
@@ -90,29 +90,27 @@ function Dashboard({ project, can, picker }: ProjectProps): ReactNode {
         />
         <Stat label="Need attention" value={alerts} tone={alerts > 0 ? 'bad' : 'good'} />
       </Stats>
-      <Card flush>
-        <Table
-          label="Pipelines"
-          rows={mapResult(query, (rows) => [...live, ...rows.filter(({ state }) => state === 'deleted')])}
-          rowKey={({ name }) => name}
-          empty="This project has no pipelines yet"
-          columns={[
-            {
-              title: 'Name',
-              cell: ({ name, title }) => (
-                <Link page="pipelines" params={{ project, name }}>
-                  {title ?? name}
-                </Link>
-              ),
-            },
-            { title: 'State', cell: ({ state }) => <Status value={state} /> },
-            { title: 'Last run', cell: ({ status }) => status && <Status value={status} /> },
-            { title: 'Schedule', cell: ({ schedule }) => schedule ?? 'manual' },
-            { title: 'Next run', cell: ({ nextRun }) => nextRun && formatTime(nextRun) },
-            { title: 'Alert', cell: ({ alert }) => alert?.slice(0, 120) },
-          ]}
-        />
-      </Card>
+      <TableCard
+        label="Pipelines"
+        rows={mapResult(query, (rows) => [...live, ...rows.filter(({ state }) => state === 'deleted')])}
+        rowKey={({ name }) => name}
+        empty="This project has no pipelines yet"
+        columns={[
+          {
+            title: 'Name',
+            cell: ({ name, title }) => (
+              <Link page="pipelines" params={{ project, name }}>
+                {title ?? name}
+              </Link>
+            ),
+          },
+          { title: 'State', cell: ({ state }) => <Status value={state} /> },
+          { title: 'Last run', cell: ({ status }) => status && <Status value={status} /> },
+          { title: 'Schedule', cell: ({ schedule }) => schedule ?? 'manual' },
+          { title: 'Next run', cell: ({ nextRun }) => nextRun && formatTime(nextRun) },
+          { title: 'Alert', cell: ({ alert }) => alert?.slice(0, 120) },
+        ]}
+      />
       <Card title="Lineage" flush>
         <Lineage project={project} />
       </Card>

@@ -15,7 +15,7 @@ import {
   Stack,
   Stat,
   Stats,
-  Table,
+  TableCard,
   useUrlState,
   Warnings,
 } from 'troupe/inspector'
@@ -277,31 +277,29 @@ export function RunHistory({ project, name }: { project: string; name: string })
           </Card>
         </Grid>
       )}
-      <Card flush>
-        <Table
-          label="Runs"
-          rows={query}
-          empty="No runs yet"
-          columns={[
-            {
-              title: 'Run',
-              cell: ({ number }) => (
-                <Link page="pipelines" params={{ project, name, run: number }}>
-                  Run {number}
-                </Link>
-              ),
-            },
-            { title: 'Status', cell: ({ status }) => <Status value={status} /> },
-            { title: 'Trigger', cell: ({ trigger }) => trigger },
-            { title: 'Time', cell: ({ time }) => formatTime(time) },
-            { title: 'Duration', cell: ({ durationMs }) => formatDuration(durationMs), numeric: true },
-            { title: 'Read', cell: ({ read }) => count(read), numeric: true },
-            { title: 'Written', cell: ({ written }) => count(written), numeric: true },
-            { title: 'Rejected', cell: ({ rejected }) => count(rejected), numeric: true },
-            { title: 'Alert', cell: ({ alert }) => alert },
-          ]}
-        />
-      </Card>
+      <TableCard
+        label="Runs"
+        rows={query}
+        empty="No runs yet"
+        columns={[
+          {
+            title: 'Run',
+            cell: ({ number }) => (
+              <Link page="pipelines" params={{ project, name, run: number }}>
+                Run {number}
+              </Link>
+            ),
+          },
+          { title: 'Status', cell: ({ status }) => <Status value={status} /> },
+          { title: 'Trigger', cell: ({ trigger }) => trigger },
+          { title: 'Time', cell: ({ time }) => formatTime(time) },
+          { title: 'Duration', cell: ({ durationMs }) => formatDuration(durationMs), numeric: true },
+          { title: 'Read', cell: ({ read }) => count(read), numeric: true },
+          { title: 'Written', cell: ({ written }) => count(written), numeric: true },
+          { title: 'Rejected', cell: ({ rejected }) => count(rejected), numeric: true },
+          { title: 'Alert', cell: ({ alert }) => alert },
+        ]}
+      />
     </Stack>
   )
 }

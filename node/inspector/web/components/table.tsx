@@ -25,7 +25,9 @@ interface TableProps<R> {
   readonly isSelected?: (row: R) => boolean
 }
 
-type TableCardProps<R> = Omit<TableProps<R>, 'label'> & { title: string; label?: string; actions?: ReactNode }
+/** The title is also the table's label, unless the table has its own. */
+type Naming = { title: string; label?: string } | { title?: undefined; label: string }
+type TableCardProps<R> = Omit<TableProps<R>, 'label'> & Naming & { actions?: ReactNode }
 
 const pageSize = 50
 
@@ -34,11 +36,10 @@ export function Table<R>({ rows, ...table }: TableProps<R>): ReactNode {
   return <Loaded query={query}>{(loaded) => <LoadedTable rows={loaded} {...table} />}</Loaded>
 }
 
-/** The title is also the table's label, unless it has its own. */
-export function TableCard<R>({ title, actions, label = title, ...table }: TableCardProps<R>): ReactNode {
+export function TableCard<R>({ title, actions, label, ...table }: TableCardProps<R>): ReactNode {
   return (
     <Card title={title} actions={actions} flush>
-      <Table label={label} {...table} />
+      <Table label={label ?? title ?? ''} {...table} />
     </Card>
   )
 }

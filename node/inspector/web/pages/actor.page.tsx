@@ -17,7 +17,6 @@ import {
   Row,
   Stat,
   Stats,
-  Table,
   Tabs,
   useCommand,
   useSession,
@@ -32,6 +31,7 @@ import { PendingWork } from '../entity/pending-work.tsx'
 import { StuckWork } from '../entity/stuck-work.tsx'
 import { Connections } from '../entity/connections.tsx'
 import { mapResult } from '../data/queries.ts'
+import { TableCard } from '../components/table.tsx'
 import type { EntityDetails } from '../../entities.ts'
 import type { Diagnosis, Why } from '../../../commands/built-in/actors/inspect/why.ts'
 import type { Info } from '../../../commands/built-in/actors/inspect/info.ts'
@@ -188,26 +188,24 @@ function State({ info: { path: actor } }: { info: Info }): ReactNode {
 function Mailbox({ actor }: { actor: string }): ReactNode {
   const query = useCommand<MailboxView>('mailbox', { actor, peek: 50 }, live)
   return (
-    <Card flush>
-      <Table
-        label="Next messages"
-        rows={mapResult(query, ({ messages }) => messages)}
-        empty="The mailbox is empty"
-        columns={[
-          { title: 'Position', cell: ({ position }) => position },
-          {
-            title: 'Message',
-            cell: ({ message, kind }) => (
-              <>
-                {message} <span className="muted">{kind}</span>
-              </>
-            ),
-          },
-          { title: 'From', cell: ({ from }) => from && <ActorLink path={from} /> },
-          { title: 'Payload', cell: ({ payload }) => <code>{JSON.stringify(payload)}</code> },
-        ]}
-      />
-    </Card>
+    <TableCard
+      label="Next messages"
+      rows={mapResult(query, ({ messages }) => messages)}
+      empty="The mailbox is empty"
+      columns={[
+        { title: 'Position', cell: ({ position }) => position },
+        {
+          title: 'Message',
+          cell: ({ message, kind }) => (
+            <>
+              {message} <span className="muted">{kind}</span>
+            </>
+          ),
+        },
+        { title: 'From', cell: ({ from }) => from && <ActorLink path={from} /> },
+        { title: 'Payload', cell: ({ payload }) => <code>{JSON.stringify(payload)}</code> },
+      ]}
+    />
   )
 }
 

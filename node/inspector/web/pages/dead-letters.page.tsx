@@ -5,7 +5,6 @@ import {
   Badge,
   Button,
   call,
-  Card,
   Dialog,
   Facts,
   Field,
@@ -13,13 +12,13 @@ import {
   formatTime,
   JsonView,
   Page,
-  Table,
   toast,
   useCommand,
   useUrlState,
 } from '../index.ts'
 import { plural, shorten } from '../data/format.ts'
 import { mapResult } from '../data/queries.ts'
+import { TableCard } from '../components/table.tsx'
 import type { DeadLetterList } from '../../../commands/built-in/dead-letters/dead.ts'
 import type { DeadLetterView } from '../../../commands/framework/format/dead-letter-view.ts'
 import type { ReactNode } from 'react'
@@ -65,47 +64,45 @@ export default function DeadLetters(): ReactNode {
           onChange={setReason}
         />
       </div>
-      <Card flush>
-        <Table
-          label="Dead letters"
-          rows={mapResult(query, ({ letters }) => letters.toReversed())}
-          rowKey={({ node, id }) => `${node} ${id}`}
-          empty="No dead letters"
-          columns={[
-            { title: 'Time', cell: ({ at }) => <time>{formatTime(at)}</time> },
-            { title: 'Actor', cell: (letter) => <ActorLink path={letter.path} /> },
-            { title: 'Message', cell: ({ message }) => message },
-            { title: 'Reason', cell: (letter) => <Badge tone="bad">{letter.reason}</Badge> },
-            {
-              title: 'Payload',
-              cell: ({ payload }) => <code>{shorten(JSON.stringify(payload), 60)}</code>,
-            },
-            {
-              title: '',
-              numeric: true,
-              cell: (letter) => (
-                <>
-                  <Button onClick={() => open(letter)}>Details</Button>{' '}
+      <TableCard
+        label="Dead letters"
+        rows={mapResult(query, ({ letters }) => letters.toReversed())}
+        rowKey={({ node, id }) => `${node} ${id}`}
+        empty="No dead letters"
+        columns={[
+          { title: 'Time', cell: ({ at }) => <time>{formatTime(at)}</time> },
+          { title: 'Actor', cell: (letter) => <ActorLink path={letter.path} /> },
+          { title: 'Message', cell: ({ message }) => message },
+          { title: 'Reason', cell: (letter) => <Badge tone="bad">{letter.reason}</Badge> },
+          {
+            title: 'Payload',
+            cell: ({ payload }) => <code>{shorten(JSON.stringify(payload), 60)}</code>,
+          },
+          {
+            title: '',
+            numeric: true,
+            cell: (letter) => (
+              <>
+                <Button onClick={() => open(letter)}>Details</Button>{' '}
+                <Button
+                  confirm={`"${letter.message}" will be sent to ${letter.path} again.`}
+                  onClick={() => replay({ replay: String(letter.id), node: letter.node })}
+                >
+                  Replay
+                </Button>{' '}
+                {letter.isStored && (
                   <Button
-                    confirm={`"${letter.message}" will be sent to ${letter.path} again.`}
-                    onClick={() => replay({ replay: String(letter.id), node: letter.node })}
+                    confirm={`"${letter.message}" to ${letter.path} will be deleted for good.`}
+                    onClick={() => call('dead discard', { id: letter.id })}
                   >
-                    Replay
-                  </Button>{' '}
-                  {letter.isStored && (
-                    <Button
-                      confirm={`"${letter.message}" to ${letter.path} will be deleted for good.`}
-                      onClick={() => call('dead discard', { id: letter.id })}
-                    >
-                      Discard
-                    </Button>
-                  )}
-                </>
-              ),
-            },
-          ]}
-        />
-      </Card>
+                    Discard
+                  </Button>
+                )}
+              </>
+            ),
+          },
+        ]}
+      />
       {opened && (
         <Dialog title={`Message "${opened.message}"`} onClose={() => open(undefined)}>
           <Facts

@@ -1,8 +1,9 @@
 // The history of any durable actor, also of one that has ended and so has no page of its own.
-import { Card, Field, formatTime, Link, Page, Table, useCommand, useUrlState } from '../index.ts'
+import { Field, formatTime, Link, Page, useCommand, useUrlState } from '../index.ts'
 import { useThrottled } from '../data/throttle.ts'
 import { readablePath } from '../../../commands/framework/format/readable-path.ts'
 import { History } from '../entity/history.tsx'
+import { TableCard } from '../components/table.tsx'
 import type { JournalActor } from '../../../commands/built-in/journal/ls.ts'
 import type { ReactNode } from 'react'
 
@@ -40,31 +41,29 @@ function DurableActors(): ReactNode {
         onChange={setGlob}
         hint="* matches within a segment and ** across segments. The first 200 matches are listed."
       />
-      <Card flush>
-        <Table
-          label="Durable actors"
-          rows={query}
-          rowKey={({ path }) => path}
-          empty="No actor has records"
-          columns={[
-            {
-              title: 'Actor',
-              cell: ({ path }) => (
-                <Link page="journal" params={{ actor: path }}>
-                  {readablePath(path)}
-                </Link>
-              ),
-            },
-            { title: 'Last record', numeric: true, cell: ({ seq }) => seq },
-            {
-              title: 'Written',
-              numeric: true,
-              cell: ({ at }) => <time>{formatTime(at)}</time>,
-              sortBy: ({ at }) => at,
-            },
-          ]}
-        />
-      </Card>
+      <TableCard
+        label="Durable actors"
+        rows={query}
+        rowKey={({ path }) => path}
+        empty="No actor has records"
+        columns={[
+          {
+            title: 'Actor',
+            cell: ({ path }) => (
+              <Link page="journal" params={{ actor: path }}>
+                {readablePath(path)}
+              </Link>
+            ),
+          },
+          { title: 'Last record', numeric: true, cell: ({ seq }) => seq },
+          {
+            title: 'Written',
+            numeric: true,
+            cell: ({ at }) => <time>{formatTime(at)}</time>,
+            sortBy: ({ at }) => at,
+          },
+        ]}
+      />
     </Page>
   )
 }

@@ -5,7 +5,6 @@ import {
   formatNumber,
   formatTime,
   href,
-  Loaded,
   Page,
   Table,
   useCommand,
@@ -18,6 +17,7 @@ import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { useThrottled } from '../data/throttle.ts'
 import { UnindexedNotice } from './unindexed-notice.tsx'
 import { HeldNotice } from './held-notice.tsx'
+import { mapResult } from '../data/queries.ts'
 import type { Listing, RunCounts, RunLine } from '../../../commands/built-in/workflows/list.ts'
 import type { ReactNode } from 'react'
 
@@ -104,39 +104,33 @@ export default function Runs(): ReactNode {
       </div>
       <UnindexedNotice paths={query.data?.unindexed} />
       <Card flush>
-        <Loaded query={query}>
-          {({ lines, next }) => (
-            <>
-              <Table
-                label="Runs"
-                rows={lines}
-                rowKey={({ path }) => path}
-                empty="No run matches"
-                columns={[
-                  {
-                    title: 'Run',
-                    cell: ({ path }) => <a href={href('run', { path })}>{readablePath(path)}</a>,
-                  },
-                  {
-                    title: 'Status',
-                    cell: (run) => (
-                      <RunStatus
-                        status={run.status === 'running' && run.problem !== null ? 'failing' : run.status}
-                      />
-                    ),
-                  },
-                  {
-                    title: 'Started',
-                    cell: ({ startedAt }) => startedAt && <time>{formatTime(startedAt)}</time>,
-                  },
-                  { title: 'Step', cell: ({ step, steps }) => steps?.join(', ') ?? step },
-                  { title: 'Problem', cell: ({ problem }) => problem },
-                ]}
-              />
-              <Pager cursors={cursors} next={next} />
-            </>
-          )}
-        </Loaded>
+        <Table
+          label="Runs"
+          rows={mapResult(query, ({ lines }) => lines)}
+          rowKey={({ path }) => path}
+          empty="No run matches"
+          columns={[
+            {
+              title: 'Run',
+              cell: ({ path }) => <a href={href('run', { path })}>{readablePath(path)}</a>,
+            },
+            {
+              title: 'Status',
+              cell: (run) => (
+                <RunStatus
+                  status={run.status === 'running' && run.problem !== null ? 'failing' : run.status}
+                />
+              ),
+            },
+            {
+              title: 'Started',
+              cell: ({ startedAt }) => startedAt && <time>{formatTime(startedAt)}</time>,
+            },
+            { title: 'Step', cell: ({ step, steps }) => steps?.join(', ') ?? step },
+            { title: 'Problem', cell: ({ problem }) => problem },
+          ]}
+        />
+        {query.data && <Pager cursors={cursors} next={query.data.next} />}
       </Card>
     </Page>
   )
