@@ -21,6 +21,8 @@ import type { CopyDeps } from './type-copy.ts'
 /** Estimated bytes of the results of reads that a node keeps until one of their types changes. */
 const cachedBytesMost = 4_194_304
 const cachedOverheadBytes = { result: 500, row: 100 }
+/** A longer load is logged. */
+const quietLoadMs = 2_000
 
 export interface SessionDeps extends WholeDeps, CopyDeps {
   /** The copy of this type has ended the engine. */
@@ -107,19 +109,28 @@ export class SqlSession {
   }
 
   #load(copy: TypeCopy): Promise<void> {
-    const failed = (error: unknown): never => {
-      if (Fault.is(error) && error.code === 'query-too-large')
-        this.#deps.loadFailed(copy.definition.name, error)
-      throw error
-    }
-    const load =
-      this.#loads.get(copy) ??
-      copy
-        .load()
-        .catch(failed)
-        .finally(() => this.#loads.delete(copy))
+    const load = this.#loads.get(copy) ?? this.#fill(copy).finally(() => this.#loads.delete(copy))
     this.#loads.set(copy, load)
     return load
+  }
+
+  async #fill(copy: TypeCopy): Promise<void> {
+    const { clock, events, name: path } = this.#deps.host
+    const [{ name }, startMs] = [copy.definition, clock.now()]
+    const notice = clock.alarm(startMs + quietLoadMs, () =>
+      events.log('info', { path }, `SQL on "${name}" waits until its entities are loaded`),
+    )
+    try {
+      await copy.load()
+    } catch (error) {
+      if (Fault.is(error) && error.code === 'query-too-large') this.#deps.loadFailed(name, error)
+      throw error
+    } finally {
+      notice.cancel()
+    }
+    const tookMs = clock.now() - startMs
+    if (tookMs >= quietLoadMs)
+      events.log('info', { path }, `Loaded "${name}" for SQL in ${Math.round(tookMs / 1_000)} s`)
   }
 
   #join(copies: readonly TypeCopy[], request: RunRequest | undefined): Promise<Started> {
@@ -133,17 +144,27 @@ export class SqlSession {
   async #runRounds(): Promise<void> {
     this.#isInRound = true
     while (this.#waiting.length > 0) {
-      const names = namesOf(this.#waiting[0]?.copies ?? [])
-      const round = this.#waiting.filter(({ copies }) => namesOf(copies) === names)
-      this.#waiting = this.#waiting.filter((one) => !round.includes(one))
-      await this.#runRound(round).catch((error: unknown) => round.forEach(({ reject }) => reject(error)))
+      const copies = this.#waiting[0]?.copies ?? []
+      const first = this.#waitingFor(copies)
+      const round = await this.#runRound(copies).catch((error: unknown) => {
+        for (const { reject } of first) reject(error)
+        return first
+      })
+      this.#waiting = this.#waiting.filter((one) => !round.has(one))
     }
     this.#isInRound = false
   }
 
-  async #runRound(round: readonly Waiting[]): Promise<void> {
-    const copies = round[0]?.copies ?? []
+  #waitingFor(copies: readonly TypeCopy[]): ReadonlySet<Waiting> {
+    const names = namesOf(copies)
+    return new Set(this.#waiting.filter((one) => namesOf(one.copies) === names))
+  }
+
+  /** @returns those that it has served: all that were waiting when its last catch-up began */
+  async #runRound(copies: readonly TypeCopy[]): Promise<ReadonlySet<Waiting>> {
+    let round: ReadonlySet<Waiting> = new Set()
     const catchUp = async (): Promise<ReadonlyMap<string, string>> => {
+      round = this.#waitingFor(copies)
       const outcomes = await Promise.allSettled(copies.map((copy) => copy.catchUp()))
       for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
       return new Map(copies.flatMap(({ prepared }) => [...prepared]))
@@ -151,7 +172,7 @@ export class SqlSession {
     const [names, before] = [namesOf(copies), versionsOf(copies)]
     const prepared = await catchUp()
     const isKnownWhole = prepared.size === 0 && this.#whole.get(names) === versionsOf(copies)
-    if (copies.length > 0 && !isKnownWhole && round.some(({ request }) => request !== undefined)) {
+    if (copies.length > 0 && !isKnownWhole && round.values().some(({ request }) => request !== undefined)) {
       await readWhole(
         this.#deps,
         copies.map(({ definition }) => definition.name),
@@ -163,6 +184,7 @@ export class SqlSession {
     if (versionsOf(copies) !== before) this.#dropCached(copies)
     await Promise.all(copies.map((copy) => copy.flush()))
     for (const { request, resolve } of round) resolve(request && { result: this.#start(copies, request) })
+    return round
   }
 
   async #start(copies: readonly TypeCopy[], request: RunRequest): Promise<SqlResult> {

@@ -100,6 +100,27 @@ test('half a transfer is not shown when it falls between the list of changes and
   expect(turns).toBeGreaterThan(2)
 })
 
+test('a statement that arrives during a round sees the writes before it', async () => {
+  await using opened = await bank()
+  const { node, sum } = opened
+  const { changes } = await node.queries.changeSources()
+  const find = changes.find.bind(changes)
+  const late: Promise<any>[] = []
+  changes.find = async (...request: unknown[]) => {
+    const found = await find(...request)
+    if (late.length < 6)
+      await outOfContext(async () => {
+        await node.entity(account, `k${late.length}`).ask('add', 1)
+        late.push(node.apps.call('balance', {}))
+      })
+    return found
+  }
+  await sum()
+  expect(late).toHaveLength(6)
+  for (const [earlier, rows] of (await Promise.all(late)).entries())
+    expect(rows[0].sum).toBeGreaterThan(earlier)
+})
+
 /** Each delays the commit of the side that is only prepared. */
 const delays = {
   message(later: (run: () => void) => void): Disposable {
