@@ -181,6 +181,7 @@ export class JournalCache implements IndexListener {
   }
 
   async #findCurrent(plan: QueryPlan, shards: ShardSet): Promise<Matches> {
+    invariant(plan.staleMs === 0, 'A stale result was read for the cache of exact ones')
     if (!this.catchUp(shards)) await this.#settle()
     if (!this.catchUp(shards)) return { ...(await this.#deps.read(plan, shards, false)), isFromTable: true }
     const found = await this.#findInRows(plan, shards)

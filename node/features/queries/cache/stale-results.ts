@@ -1,4 +1,5 @@
 // Keeps results for the queries that accept stale ones. They are dropped when they get old, or when the table changes.
+import { invariant } from '../../../../runtime/invariant.ts'
 import { ResultCache } from './result-cache.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { EntityIndex } from '../indexes/entity-index.ts'
@@ -22,6 +23,7 @@ export class StaleResults {
 
   /** Half of `staleMs` is for the time in this cache, and the other half is left to `read`. */
   through(key: string, plan: QueryPlan, read: (plan: QueryPlan) => Promise<Matches>): Promise<Matches> {
+    invariant(plan.staleMs > 0, 'An exact query took a stale result')
     const staleMs = plan.staleMs / 2
     const isOld =
       this.#clock.now() - this.#sinceMs >= staleMs || this.#tableVersion !== this.#index.tableVersion
