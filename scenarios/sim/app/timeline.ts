@@ -6,6 +6,7 @@ import type { Outcome } from '../simulation.ts'
 import type { Arena } from '../workloads/story.ts'
 
 export const workloadBegins = 'the workload begins'
+const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g
 const hintPrefix = 'possible cause: '
 
 export function note({ recorder }: Arena, why: string): void {
@@ -36,8 +37,12 @@ export function brief(value: unknown): string {
 
 /** Escapes and shortens a line. A UUID counts as eight characters, so that ids do not push out the values. */
 export function cut(text: string, characters: number): string {
-  const uuids = text.slice(0, 2 * characters).match(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g) ?? []
+  const uuids = text.slice(0, 2 * characters).match(uuid) ?? []
   return escapeText(text, characters + 28 * uuids.length)
+}
+
+export function withShortIds(text: string): string {
+  return text.replaceAll(uuid, (id) => `${id.slice(0, 8)}…`)
 }
 
 export interface TimelineEvent {

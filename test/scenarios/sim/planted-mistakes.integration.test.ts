@@ -79,7 +79,7 @@ test('an upgrade that drops a value is an event with its line, and the files quo
   expect(text).toMatch(/^the upgrade of wallet\/ada from version 1 to 2 .* did not keep 4 of stars/)
   expect(report.match(/possible cause/g)).toHaveLength(1)
   expect(report).toMatch(
-    /FIRST WRONG CHANGE\? the upgrade of wallet\/ada .*: stars 4 → none, points none → 0/,
+    /FIRST WRONG CHANGE\? the upgrade of wallet\/ada .*: points none → 0 .*, stars 4 → none/,
   )
   for (const name of ['history', 'page'])
     expect(file(name)).toMatch(/\d+ +cents: old\.cents,\n.* \/\/ upgrade\n/)

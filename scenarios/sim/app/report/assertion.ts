@@ -20,8 +20,9 @@ export interface TestFailure {
 export interface Comparison {
   /** Every value that the assertion has found. */
   readonly all: ReadonlySet<string>
-  /** Those that it has not expected. An item that has only moved in its list is none. */
+  /** Those that it has not expected, or not so often. An item that has only moved in its list is none. */
   readonly found: ReadonlySet<string>
+  readonly expected: ReadonlySet<string>
   /** The values that it has expected instead. */
   readonly missing: ReadonlySet<string>
   /** By how much the number that it has found exceeds the expected number. */
@@ -46,7 +47,7 @@ export function testFailureOf(part: TestFailure['part'], error: unknown): TestFa
 }
 
 export function comparisonOf(failure: TestFailure | undefined): Comparison {
-  const { differences = [], actual, site } = failure ?? {}
+  const { differences = [], actual, expected, site } = failure ?? {}
   const sides = sidesOf(differences)
   const numbers = differences.map(({ before, after }) => Number(after) - Number(before))
   const texts = [
@@ -55,6 +56,7 @@ export function comparisonOf(failure: TestFailure | undefined): Comparison {
   ]
   return {
     all: new Set(actual?.values()),
+    expected: new Set(expected?.values()),
     found: new Set(sides.flatMap(({ extra }) => extra)),
     missing: new Set(sides.flatMap(({ missing }) => missing)),
     excess: numbers.find((one) => Number.isFinite(one) && one !== 0),

@@ -11,8 +11,10 @@ import { focusOf } from './focus.ts'
 import { historyOf } from './history.ts'
 import { historyPage } from './history-page.ts'
 import { sourceExcerpts } from './source-lines.ts'
+import { isOfSubject } from './subject.ts'
 import type { Plan } from '../../plan.ts'
 import type { Outcome } from '../../simulation.ts'
+import type { Change } from './fields.ts'
 import type { Recording } from './recording.ts'
 
 const screenLines = 40
@@ -44,6 +46,11 @@ export function failureReport(
   const findings = isTroupesOwn ? noFindings : findingsOf(recording, focus, time)
   const { suspicions, shown: shownSuspicions, wrongChange, changes } = findings
   const pointers = indented(findings.pointers)
+  // A long line is cut, so the subject's fields come first.
+  for (const one of recording.handled) {
+    const rank = ({ field }: Change): number => Number(!isOfSubject(focus.subject, one.to, field))
+    one.changes = one.changes.toSorted((a, b) => rank(a) - rank(b))
+  }
   const history = historyOf(outcome, recording, { startMs, suspicions, wrongChange })
   const failure = String(
     new FailedSeed({ ...of, call: (options) => `add ${options} to the options` }, {}, file),

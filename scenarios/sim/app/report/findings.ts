@@ -1,11 +1,17 @@
 // What a recording says about a failure: the possible causes, and the changes to look at when none explains it.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { cut } from '../timeline.ts'
+import { cut, withShortIds } from '../timeline.ts'
 import { sidesOf } from './assertion.ts'
-import { computedValueOf, lastChangeLines, lastChangesOf, subjectHistoryOf } from './last-changes.ts'
+import {
+  computedValueOf,
+  lastChangeLines,
+  lastChangesOf,
+  lastMessageLines,
+  subjectHistoryOf,
+} from './changes/last-changes.ts'
 import { codeAt } from './source-lines.ts'
 import { suspicionsOf } from './suspicions.ts'
-import { wrongChangeOf, wrongChangeText } from './wrong-change.ts'
+import { wrongChangeOf, wrongChangeText } from './changes/wrong-change.ts'
 import type { Suspicion, TimeText } from './causes/suspicion.ts'
 import type { Focus } from './focus.ts'
 import type { Handled, Recording } from './recording.ts'
@@ -62,13 +68,16 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
   if (explanation !== undefined) return { ...found, pointers: [] }
   const computed = computedValueOf(focus, time)
   // Beside an accusation, these would look like further suspects. The timeline has them too.
-  const lastChanges = (wrong ?? first) === undefined ? lastChangesOf(changes, focus) : []
+  const trail = [
+    ...lastChangesOf(changes, focus).flatMap((one) => lastChangeLines(one, recording, focus, time)),
+    ...lastMessageLines(recording, focus, time),
+  ]
   const pointers = [
     ...(wrong ? [wrongChangeText(wrong, time), `  ${wrong.reason}.`, ...quoted(wrong.place)] : []),
     ...(computed ? [computed.text, ...quoted(computed.place)] : []),
-    ...lastChanges.flatMap((one) => lastChangeLines(one, recording, focus, time)),
+    ...((wrong ?? first) === undefined ? trail : []),
   ]
-  return { ...found, pointers: pointers.map((line) => cut(line, 300)) }
+  return { ...found, pointers: pointers.map((line) => cut(withShortIds(line), 300)) }
 }
 
 /** What the assertion has compared, if its message leaves that out. */
@@ -90,7 +99,7 @@ function subjectLines({ subject: { entities, fields, isCertain } }: Focus): stri
   if (!isCertain) return []
   const more = entities.size > entitiesShown ? ` and ${entities.size - entitiesShown} more` : ''
   const names = fields.size === 0 ? '' : `${[...fields].join(', ').replaceAll(/\[](?!\.)/g, '')} of `
-  return [`read from: ${names}${[...entities].slice(0, entitiesShown).join(', ')}${more}`]
+  return [`probably read from: ${names}${[...entities].slice(0, entitiesShown).join(', ')}${more}`]
 }
 
 /** Only the first cause is followed by its code. */

@@ -1,5 +1,5 @@
 // Chooses the few lines of a history that the first screen of a report shows.
-import { cut } from '../timeline.ts'
+import { cut, withShortIds } from '../timeline.ts'
 import { carries, mentions } from './focus.ts'
 import { folded } from './folding.ts'
 import type { Suspicion } from './causes/suspicion.ts'
@@ -103,7 +103,8 @@ export function firstScreenOf(
     if (fault !== undefined) return fault.phase === 'end' ? tiers.other : tiers.fault
     // A recorded event names its line, and a line of the log often repeats it.
     if (isNamed(line)) return source === undefined ? tiers.subject : tiers.named
-    if (source !== undefined && involves(line, focus.subject.entities)) return tiers.subject
+    if (source !== undefined && 'to' in source && focus.subject.entities.has(source.to)) return tiers.subject
+    if (involves(line, focus.subject.entities)) return tiers.concerned
     return involves(line, suspects) || involves(line, focus.actors) ? tiers.concerned : tiers.other
   }
   return nearest(lines, count, (line, index) => tierOf(line) * (lines.length + 1) + Math.abs(index - anchor))
@@ -143,7 +144,7 @@ function nearest(
     .toSorted((a, b) => a.distance - b.distance)
     .slice(0, count)
     .toSorted((a, b) => a.index - b.index)
-    .map(({ line }) => Object.assign({}, line, { text: cut(line.text, screenWidth) }))
+    .map(({ line }) => Object.assign({}, line, { text: cut(withShortIds(line.text), screenWidth) }))
 }
 
 function involves({ text, actors = text.split(/[\s:"]+/) }: HistoryLine, some: ReadonlySet<string>): boolean {
