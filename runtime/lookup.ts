@@ -20,10 +20,21 @@ function childNamed(parent: Cell | undefined, name: string): Cell | undefined {
   return undefined
 }
 
-/** All cells below one, parents before children, in the order of their start. */
-export function* descendants(cell: Cell): Generator<Cell> {
-  for (let child = cell.firstChild; child !== undefined; child = child.next) {
-    yield child
-    if (child.firstChild !== undefined) yield* descendants(child)
+/**
+ * All cells below one, parents before children, in the order of their start.
+ * Iterative, because nested generators cost O(depth) per actor.
+ */
+export function* descendants(top: Cell): Generator<Cell> {
+  let cell = top.firstChild
+  while (cell !== undefined) {
+    yield cell
+    let next = cell.firstChild ?? cell.next
+    let above: Cell | undefined = cell
+    while (next === undefined && above !== undefined) {
+      above = above.parent
+      if (above === top) return
+      next = above?.next
+    }
+    cell = next
   }
 }

@@ -2,7 +2,7 @@
 import { types } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
-import { describeThrown } from '../../runtime/faults/thrown.ts'
+import { thrownText } from '../../runtime/faults/thrown.ts'
 import { ownProperty, setOwn } from '../../runtime/own-property.ts'
 
 export interface PlainBounds {
@@ -70,7 +70,7 @@ class Copy {
   #object(value: object): Plain {
     if (types.isProxy(value)) return { $opaque: 'proxy' }
     if (Fault.is(value)) return { $fault: value.toJSON() as unknown as Plain }
-    if (Error.isError(value)) return { $error: errorText(value) }
+    if (Error.isError(value)) return { $error: thrownText(value) }
     const leaf = leafOf(value)
     if (leaf !== undefined) return leaf
     const above = this.#above.indexOf(value)
@@ -152,11 +152,6 @@ function bytes(buffer: ArrayBufferLike, offset: number, length: number): Plain {
 function dateText(date: Date): string {
   const ms = Date.prototype.getTime.call(date)
   return Number.isNaN(ms) ? 'no date' : new Date(ms).toISOString()
-}
-
-function errorText(error: Error): string {
-  const { name, message } = describeThrown(error)
-  return message === '' ? name : `${name}: ${message}`
 }
 
 /** The class name, unless the value is a plain object. */

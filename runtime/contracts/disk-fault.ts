@@ -2,6 +2,8 @@
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../fault.ts'
 import { describeThrown } from '../faults/thrown.ts'
+import { invariant } from '../invariant.ts'
+import { isCount } from '../predicates.ts'
 import type { DiskErrorKind } from './disk.ts'
 import type { FaultOutcome } from '../fault.ts'
 
@@ -92,4 +94,9 @@ export function folderLocked(folder: string, pid: number | undefined): Fault {
 
 function isDiskErrorKind(value: unknown): value is DiskErrorKind {
   return typeof value === 'string' && Object.hasOwn(diskReasons, value)
+}
+
+/** Node.js treats a negative offset as the current position. */
+export function checkOffset(offset: number): void {
+  invariant(isCount(offset), 'An offset or length of a file must be a non-negative integer')
 }

@@ -37,3 +37,10 @@ export function escapeCharacter(character: string): string {
   }
   return `\\u{${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}}`
 }
+
+/** One step of a path to a property in a message: `.name` or `["other name"]`. */
+export function keyStep(key: PropertyKey): string {
+  const text = escapeText(String(key), 40)
+  if (typeof key === 'symbol') return `[${text}]`
+  return /^[A-Za-z_]\w*$/.test(text) ? `.${text}` : `["${text}"]`
+}

@@ -1,6 +1,6 @@
 // Expected failures with a stable code, a message and a hint. They serialize across threads and nodes.
 import { faultDetails } from './fault-details.ts'
-import { describeCauses, describeThrown, installHint } from './thrown.ts'
+import { describeCauses, describeThrown, installHint, thrownText } from './thrown.ts'
 import { recordedKindOf, setSource, sourceOf } from './fault-source.ts'
 import { setShown, textMarkOf, withTextOf } from './text-mark.ts'
 import type { FaultDetails } from './fault-details.ts'
@@ -94,8 +94,7 @@ export class Fault extends Error {
    */
   static wrap(error: unknown, code: string, attempted: string, details?: FaultOptions['details']): Fault {
     if (Fault.is(error)) return error
-    const { name, message } = describeThrown(error)
-    const thrown = message === '' ? name : `${name}: ${message}`
+    const thrown = thrownText(error)
     const fault = withoutStack(
       () =>
         new Fault(code, `${attempted}: it threw ${thrown}${describeCauses(error)}`, {

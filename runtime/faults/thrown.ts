@@ -25,6 +25,12 @@ export function describeThrown(value: unknown): Thrown {
   }
 }
 
+/** The name and the message, such as `TypeError: x is not a function`. Never throws. */
+export function thrownText(value: unknown): string {
+  const { name, message } = describeThrown(value)
+  return message === '' ? name : `${name}: ${message}`
+}
+
 function isObject(value: unknown): value is { readonly name?: unknown; readonly message?: unknown } {
   return (typeof value === 'object' && value !== null) || typeof value === 'function'
 }

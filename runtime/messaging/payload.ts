@@ -1,5 +1,5 @@
 // Strict mode: validates that payloads are serializable, and freezes them.
-import { escapeText } from '../faults/escape.ts'
+import { escapeText, keyStep } from '../faults/escape.ts'
 import { describeUnsupported, payloadKind } from './payload-kind.ts'
 import { inspectCustom, ownProperty, valueGetters } from '../own-property.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
@@ -192,10 +192,4 @@ function stepOf({ kind, keys, index }: Level): string {
     default:
       return keyStep(key)
   }
-}
-
-function keyStep(key: PropertyKey): string {
-  if (typeof key === 'symbol') return `[${escapeText(String(key), keyShownMax)}]`
-  const text = escapeText(String(key), keyShownMax)
-  return /^[A-Za-z_]\w*$/.test(text) ? `.${text}` : `["${text}"]`
 }

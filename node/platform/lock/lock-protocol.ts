@@ -1,4 +1,5 @@
 // The lock-file protocol: at most one process holds a folder, and a dead holder's lock can be taken over.
+import { tryParseJson } from '../parse-json.ts'
 import type { ProcessIdentity } from '../process-identity.ts'
 
 /** Bounds the attempts and the chain of dead successors. Each step requires another process to start or die. */
@@ -129,13 +130,9 @@ export class LockProtocol {
  */
 export function claimantOf(text: string, depth: number): Claimant {
   const damaged = { pid: 0, startTime: '', bootId: '', token: `damaged-${depth}` }
-  try {
-    const { pid, startTime, bootId, token, hasOsLock } = Object(JSON.parse(text)) as Record<string, unknown>
-    if (typeof startTime !== 'string' || typeof bootId !== 'string') return damaged
-    if (typeof token !== 'string' || !/^[\w-]{1,64}$/.test(token)) return damaged
-    const isPid = typeof pid === 'number' && Number.isInteger(pid) && pid > 0 && pid < 2 ** 31
-    return isPid ? { pid, startTime, bootId, token, hasOsLock: hasOsLock === true } : damaged
-  } catch {
-    return damaged
-  }
+  const { pid, startTime, bootId, token, hasOsLock } = Object(tryParseJson(text)) as Record<string, unknown>
+  if (typeof startTime !== 'string' || typeof bootId !== 'string') return damaged
+  if (typeof token !== 'string' || !/^[\w-]{1,64}$/.test(token)) return damaged
+  const isPid = typeof pid === 'number' && Number.isInteger(pid) && pid > 0 && pid < 2 ** 31
+  return isPid ? { pid, startTime, bootId, token, hasOsLock: hasOsLock === true } : damaged
 }

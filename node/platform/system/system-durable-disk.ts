@@ -3,6 +3,7 @@ import { close, constants, fstat, fsync, open } from 'node:fs'
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, resolve as absolute } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { diskFault } from '../../../runtime/contracts/disk-fault.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { codeOf, systemDiskFault } from '../disk-errors.ts'
@@ -31,19 +32,16 @@ const flags: Readonly<Record<OpenMode, number>> = {
 export class SystemDurableDisk implements DurableDisk {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const fd = await opened(path, flags[mode])
-    const kind = await kindOf(fd, path)
-    if (kind === 'file') {
-      const file = new SystemFile(fd, path)
-      try {
-        if (mode === 'create') await withDiskFault('open', path, () => inheritOwner(path, fd))
-      } catch (fault) {
-        await file.close()
-        throw fault
-      }
-      return file
+    try {
+      // FIFOs and devices also open successfully, so check the type.
+      const stat = await withDiskFault('open', path, () => promisify(fstat)(fd))
+      if (!stat.isFile()) throw diskFault('open', path, 'not-a-file')
+      if (mode === 'create') await withDiskFault('open', path, () => inheritOwner(path, fd))
+      return new SystemFile(fd, path)
+    } catch (fault) {
+      close(fd, () => {})
+      throw fault
     }
-    close(fd, () => {})
-    throw kind === 'other' ? diskFault('open', path, 'not-a-file') : kind
   }
 
   async makeFolder(path: string): Promise<void> {
@@ -77,13 +75,13 @@ export class SystemDurableDisk implements DurableDisk {
     // Windows cannot sync a folder; NTFS logs changes to names itself.
     if (process.platform === 'win32') return
     const fd = await opened(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NONBLOCK)
-    await new Promise<void>((resolve, reject) => {
-      fsync(fd, (error) => {
-        close(fd, () => {})
-        if (error === null) resolve()
-        else reject(systemDiskFault('sync the folder', path, error, 'unknown'))
-      })
-    })
+    try {
+      await promisify(fsync)(fd)
+    } catch (error) {
+      throw systemDiskFault('sync the folder', path, error, 'unknown')
+    } finally {
+      close(fd, () => {})
+    }
   }
 
   lock(folder: string): Promise<DiskLock> {
@@ -105,22 +103,7 @@ async function onceClosed(change: () => Promise<void>): Promise<void> {
 }
 
 function opened(path: string, how: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    open(path, how, privateFile, (error, fd) => {
-      if (error === null) resolve(fd)
-      else reject(systemDiskFault('open', path, error))
-    })
-  })
-}
-
-/** FIFOs and devices also open successfully, so check the type. Returns a fault if fstat fails. */
-function kindOf(fd: number, path: string): Promise<'file' | 'other' | Fault> {
-  return new Promise((resolve) => {
-    fstat(fd, (error, stat) => {
-      if (error !== null) resolve(systemDiskFault('open', path, error))
-      else resolve(stat.isFile() ? 'file' : 'other')
-    })
-  })
+  return withDiskFault('open', path, () => promisify(open)(path, how, privateFile))
 }
 
 async function withDiskFault<T>(attempted: string, path: string, act: () => Promise<T>): Promise<T> {

@@ -1,7 +1,6 @@
 // The `DiskFile` implementation backed by a file descriptor.
 import { close, fdatasync, fstat, ftruncate, read, write, writeSync } from 'node:fs'
-import { diskFault } from '../../../runtime/contracts/disk-fault.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { checkOffset, diskFault } from '../../../runtime/contracts/disk-fault.ts'
 import { systemDiskFault } from '../disk-errors.ts'
 import type { DiskFile } from '../../../runtime/contracts/disk.ts'
 import type { Fault } from '../../../runtime/fault.ts'
@@ -121,12 +120,4 @@ export class SystemFile implements DiskFile {
   #fault(attempted: string, error: unknown): Fault {
     return systemDiskFault(attempted, this.#path, error, attempted === 'sync' ? 'unknown' : 'known')
   }
-}
-
-/** Node.js treats a negative offset as the current position. */
-function checkOffset(offset: number): void {
-  invariant(
-    Number.isSafeInteger(offset) && offset >= 0,
-    'An offset or length of a file was not a non-negative integer',
-  )
 }

@@ -4,6 +4,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { FileCipher, saltBytes, scryptPowerDefault } from '../../../cluster/trust/file-cipher.ts'
 import { isSealedKey } from '../identity-key.ts'
 import { backupDamaged, backupNewer } from '../manifest.ts'
+import { toBase64 } from '../../../../runtime/bytes/text-encodings.ts'
 
 export const headerName = 'backup.json'
 /** Format 2 adds `earlier`. A backup whose passphrase was never changed has format 1. */
@@ -37,11 +38,11 @@ export class ArchiveKeys {
   static async create(passphrase: string, replaced?: ArchiveKeys): Promise<ArchiveKeys> {
     const [salt, power] = [randomBytes(saltBytes).toString('base64'), scryptPowerDefault]
     const key = await derive({ passphrase, salt, power })
-    const header = { format: 1, salt, power, sealed: base64(key.cipher.check) }
+    const header = { format: 1, salt, power, sealed: toBase64(key.cipher.check) }
     if (replaced === undefined) return new ArchiveKeys(JSON.stringify(header), key, [])
     const keys = [replaced.#current, ...replaced.#earlier]
     const recipes = Buffer.from(JSON.stringify(keys.map(({ recipe }) => recipe)))
-    const earlier = base64(key.cipher.encrypt(headerName, recipes))
+    const earlier = toBase64(key.cipher.encrypt(headerName, recipes))
     return new ArchiveKeys(JSON.stringify({ ...header, format: newestFormat, earlier }), key, keys)
   }
 
@@ -57,7 +58,7 @@ export class ArchiveKeys {
     if (!isSealedKey(params)) return altered()
     for (const passphrase of passphrases) {
       const key = await derive({ passphrase, salt: params.salt, power: params.power })
-      if (base64(key.cipher.check) !== params.sealed) continue
+      if (toBase64(key.cipher.check) !== params.sealed) continue
       return new ArchiveKeys(
         header,
         key,
@@ -102,8 +103,4 @@ async function earlierKeys({ cipher }: Key, sealed: string): Promise<Key[]> {
 async function derive(recipe: KeyRecipe): Promise<Key> {
   const params = { cluster: 'archive', salt: Buffer.from(recipe.salt, 'base64'), power: recipe.power }
   return { recipe, cipher: await FileCipher.derive(recipe.passphrase, params) }
-}
-
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64')
 }

@@ -5,7 +5,7 @@ import { mayPropose } from '../../../cluster/consensus/proposal-authorization.ts
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { SqlBackend } from '../council/sql-backend.ts'
 import { decodeMessage, encodeMessage, encodePage, parseRequest } from './proxy-protocol.ts'
-import { RequestLimit } from './request-limit.ts'
+import { KeyedLimit } from '../../../../runtime/keyed-limit.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Peers } from '../../../cluster/peers/peers.ts'
 import type { Database } from '../database.ts'
@@ -28,7 +28,7 @@ export class CouncilProxy {
   readonly #deps: CouncilProxyDeps
   readonly #backend: SqlBackend
   /** By voter id, and separately for heartbeats, which a burst of proposals must not crowd out. */
-  readonly #limit = new RequestLimit(proxiedRequestsMax)
+  readonly #limit = new KeyedLimit(proxiedRequestsMax)
 
   constructor(deps: CouncilProxyDeps) {
     this.#deps = deps

@@ -9,7 +9,7 @@ import { rpcMethod } from '../../../hosting/thread-rpc/rpc-table.ts'
 import { SqlJournalBackend } from '../journal/sql-journal-backend.ts'
 import { claimRejected } from '../journal/writer.ts'
 import { journalMethod, parseJournalRequest } from './journal-protocol.ts'
-import { RequestLimit } from './request-limit.ts'
+import { KeyedLimit } from '../../../../runtime/keyed-limit.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { Database } from '../database.ts'
@@ -33,7 +33,7 @@ export interface JournalProxyDeps {
 export class JournalProxy {
   readonly #deps: JournalProxyDeps
   readonly #backend: SqlJournalBackend
-  readonly #limit = new RequestLimit(proxiedJournalRequestsMax)
+  readonly #limit = new KeyedLimit(proxiedJournalRequestsMax)
 
   constructor(deps: JournalProxyDeps) {
     this.#deps = deps
