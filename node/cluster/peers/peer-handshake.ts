@@ -2,14 +2,13 @@
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { versions } from '../../../transports/session/packet.ts'
-import { ReceiveBuffer } from './receive-buffer.ts'
 import { tryParseJson } from '../../platform/parse-json.ts'
-import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
+import { exchange } from './exchange.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
-import type { FaultCode } from '../../../runtime/fault.ts'
 
 export const peerHelloBytesMax = 2_048
-/** How long a node waits for another node's hello on a new connection. */
+/** How long a node waits for another node's hello on a new connection, before the handshake fails. */
 export const peerHandshakeMsMax = 5_000
 /** Magic prefix and protocol version. */
 const magic = 'meet1'
@@ -41,40 +40,25 @@ export function isHelloPrefix(bytes: Uint8Array): boolean {
  * @throws {Fault} `peer-unreachable` `peer-refused` `wire-incompatible`
  */
 export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clock): Promise<PeerHello> {
-  return new Promise((resolve, reject) => {
-    const buffer = new ReceiveBuffer()
-    const fail = (code: FaultCode, how: string): void => {
-      late.cancel()
-      const fault = new Fault(
-        code,
-        `Cannot complete the handshake with ${stream.peer} at ${stream.address}: ${how}`,
+  return exchange(stream, clock, {
+    request: encodeHello(own),
+    timeoutMs: peerHandshakeMsMax,
+    decode(bytes) {
+      const hello = decodeHello(bytes)
+      if (hello === undefined) return undefined
+      if (hello === 'malformed') return 'its hello is malformed'
+      const { uid, name, cluster, wire } = hello
+      if (cluster !== own.cluster) return `it belongs to the cluster "${cluster}"`
+      return wire < versions.min ? wireIncompatible(hello) : { uid, name, cluster }
+    },
+    faultOf: (reason, hasAnswered) =>
+      new Fault(
+        hasAnswered ? 'peer-refused' : 'peer-unreachable',
+        `Cannot complete the handshake with ${stream.peer} at ${stream.address}: ${reason}`,
         {
           hint: 'Check that the node runs the same version and belongs to this cluster.',
         },
-      )
-      // Reject first: aborting may call `closed` synchronously and mask the cause.
-      reject(fault)
-      stream.abort(fault)
-    }
-    const late: Alarm = clock.alarm(clock.now() + peerHandshakeMsMax, () =>
-      fail('peer-unreachable', `no answer within ${peerHandshakeMsMax} ms`),
-    )
-    stream.listen({
-      data: (chunk) => {
-        const hello = decodeHello(buffer.add(chunk))
-        if (hello === undefined) return
-        if (typeof hello === 'string') return fail('peer-refused', 'its hello is malformed')
-        late.cancel()
-        if (hello.cluster !== own.cluster)
-          return fail('peer-refused', `it belongs to the cluster "${hello.cluster}"`)
-        if (hello.wire < versions.min) reject(wireIncompatible(hello))
-        else resolve({ uid: hello.uid, name: hello.name, cluster: hello.cluster })
-        stream.close()
-      },
-      drained: () => undefined,
-      closed: () => fail('peer-unreachable', 'it closed the connection'),
-    })
-    stream.write(encodeHello(own))
+      ),
   })
 }
 

@@ -3,21 +3,18 @@ import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts
 import { Fault } from '../../../runtime/fault.ts'
 import { Authority } from './authority.ts'
 import { isClusterId, makeClusterId } from './cluster-id.ts'
-import { readToken, writeToken } from './join/join-token.ts'
+import { readToken } from './join/join-token.ts'
 import { issueOwnLeaf } from './leaf.ts'
 import { fingerprintOf } from '../../../transports/libp2p/identity/verify-peer.ts'
 import { permitFounding } from './founding.ts'
 import { requestJoin } from './join/request-join.ts'
 import { markStoreMember } from './store-membership.ts'
 import { addRevocation } from './revocations.ts'
-import { TokenStore } from './join/token-store.ts'
 import type { JoinKind } from './join/token-store.ts'
 import {
   saveAuthority,
   saveGrant,
   saveIdentity,
-  noAuthority,
-  readAuthority,
   readIdentity,
   readLeaf,
   readRoots,
@@ -25,6 +22,7 @@ import {
   Trust,
 } from './trust.ts'
 import { TrustFolder } from './trust-folder.ts'
+import { folderJoinTokens } from './join/join-tokens.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { AuthorityStage } from './authority.ts'
@@ -85,10 +83,7 @@ export interface TokenCommandOptions extends TrustCommandOptions {
 export async function makeToken(path: string, options: TokenCommandOptions): Promise<string> {
   const { clock, addresses, lifeMs, kind } = options
   const folder = await TrustFolder.open(path, options)
-  const authority = await readAuthority(folder)
-  if (authority === undefined) throw noAuthority(path)
-  const order = { addresses, lifeMs, kind, fingerprint: authority.fingerprint }
-  return writeToken(await new TokenStore(folder).make(order, clock.wall()))
+  return (await folderJoinTokens(folder, clock, () => addresses).create({ lifeMs, kind })).token
 }
 
 /** A channel to a token's join server, which must first pass `verifyByFingerprint`. */

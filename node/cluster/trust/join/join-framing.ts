@@ -1,12 +1,11 @@
 // Framing for join requests and responses: a four-byte big-endian length followed by the payload.
 import { Fault } from '../../../../runtime/fault.ts'
-import { ReceiveBuffer } from '../../peers/receive-buffer.ts'
+import { exchange } from '../../peers/exchange.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../../runtime/contracts/transport.ts'
-import type { FaultCode } from '../../../../runtime/fault.ts'
 
 export const joinFrameBytesMax = 65_536
-/** How long a node waits for the response to its request for a certificate. */
+/** How long a node waits for the response to its request for a certificate, before the request fails. */
 export const joinResponseMsMax = 15_000
 
 export function encodeJoinFrame(bytes: Uint8Array): Uint8Array {
@@ -37,34 +36,21 @@ export function sendJoinRequest(
   clock: Clock,
   responseBytesMax: number = joinFrameBytesMax,
 ): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    const buffer = new ReceiveBuffer()
-    const fail = (code: FaultCode, how: string): void => {
-      late.cancel()
-      const fault = new Fault(code, `Cannot ask the node at ${stream.address}: ${how}`, {
-        hint: "Retry, and check that node's log.",
-        outcome: 'unknown',
-      })
-      // Reject first: aborting may call `closed` synchronously and mask the cause.
-      reject(fault)
-      stream.abort(fault)
-    }
-    const late = clock.alarm(clock.now() + joinResponseMsMax, () =>
-      fail('peer-unreachable', `no answer within ${joinResponseMsMax} ms`),
-    )
-    stream.listen({
-      data: (chunk) => {
-        const answer = decodeJoinFrame(buffer.add(chunk), responseBytesMax)
-        if (answer === 'malformed') fail('peer-refused', 'the response is malformed')
-        else if (answer !== undefined) {
-          late.cancel()
-          resolve(answer)
-          stream.close()
-        }
-      },
-      drained: () => undefined,
-      closed: () => fail('peer-unreachable', 'it closed the connection'),
-    })
-    stream.write(encodeJoinFrame(request))
+  return exchange(stream, clock, {
+    request: encodeJoinFrame(request),
+    timeoutMs: joinResponseMsMax,
+    decode(bytes) {
+      const response = decodeJoinFrame(bytes, responseBytesMax)
+      return response === 'malformed' ? 'the response is malformed' : response
+    },
+    faultOf: (reason, hasAnswered) =>
+      new Fault(
+        hasAnswered ? 'peer-refused' : 'peer-unreachable',
+        `Cannot ask the node at ${stream.address}: ${reason}`,
+        {
+          hint: "Retry, and check that node's log.",
+          outcome: 'unknown',
+        },
+      ),
   })
 }
