@@ -5,9 +5,12 @@ import type { Journal, JournalHead } from '../../runtime/contracts/journal.ts'
 const idsAtOnceMax = 1_000
 const idsFirst = 8
 
-/** Yields the heads whose id extends the prefix. */
-export async function* headsBelow(journal: Journal, prefix = ''): AsyncGenerator<JournalHead> {
-  let after = prefix === '' ? undefined : prefix
+/** Yields the heads whose id extends the prefix. @param after the id after which to start */
+export async function* headsBelow(
+  journal: Journal,
+  prefix = '',
+  after: string | undefined = prefix || undefined,
+): AsyncGenerator<JournalHead> {
   for (let count = idsFirst; ; count = Math.min(idsAtOnceMax, count * idsFirst)) {
     const heads = await journal.heads(after, count)
     for (const head of heads) {

@@ -5,6 +5,7 @@ import { actorGlob } from '../actor-glob.ts'
 import { actorOfStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { ExportWriter } from './export-file.ts'
 import { endText, exportFormat, headText, recordText, wakeText } from './export-line.ts'
+import { headsBelow } from '../heads-below.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { JournalAdminContext } from '../maintenance/admin-context.ts'
 
@@ -92,14 +93,9 @@ async function writeWakes(
   isWanted: (id: string) => boolean,
   signal: AbortSignal,
 ): Promise<void> {
-  let after: string | undefined
-  for (;;) {
+  for await (const { id, wakeMs } of headsBelow(journal)) {
     if (signal.aborted) throw cancelledFault()
-    const heads = await journal.heads(after, exportRecordsMax)
-    for (const { id, wakeMs } of heads)
-      if (wakeMs !== Infinity && isWanted(id)) await writer.write(wakeText(id, wakeMs))
-    if (heads.length === 0) return
-    after = heads.at(-1)?.id
+    if (wakeMs !== Infinity && isWanted(id)) await writer.write(wakeText(id, wakeMs))
   }
 }
 

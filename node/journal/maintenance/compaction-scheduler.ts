@@ -1,6 +1,7 @@
 // Schedules and throttles background compaction, and serializes it with manual requests.
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
-import { checkCancelled, Compactor } from './compactor.ts'
+import { checkCancelled, Compactor, maintenanceCancelled } from './compactor.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Compacted, CompactorOptions, CompactorDeps } from './compactor.ts'
@@ -150,13 +151,6 @@ export function isWorthCompacting(
 
 async function waitOrCancel(running: Promise<void>, signal: CancelSignal | undefined): Promise<void> {
   if (signal === undefined) return running
-  const { promise: cancelled, resolve } = Promise.withResolvers<void>()
-  const cancel = (): void => resolve()
-  signal.addEventListener('abort', cancel, { once: true })
-  try {
-    if (!signal.aborted) await Promise.race([running, cancelled])
-  } finally {
-    signal.removeEventListener('abort', cancel)
-  }
+  await unlessAborted(signal, running, () => maintenanceCancelled('compact the journal'))
   checkCancelled(signal, 'compact the journal')
 }

@@ -136,8 +136,11 @@ function isNeededForRebuild(bounds: Bounds, { position }: StoredRecord): boolean
 }
 
 export function checkCancelled(signal: CancelSignal | undefined, attempt: string): void {
-  if (signal?.aborted !== true) return
-  throw new Fault('command-cancelled', `Cannot ${attempt}: it was cancelled`, {
+  if (signal?.aborted === true) throw maintenanceCancelled(attempt)
+}
+
+export function maintenanceCancelled(attempt: string): Fault {
+  return new Fault('command-cancelled', `Cannot ${attempt}: it was cancelled`, {
     hint: 'Run the command again.',
   })
 }

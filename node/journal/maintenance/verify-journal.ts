@@ -3,13 +3,11 @@ import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
 import { findingsMax } from './maintenance.ts'
+import { headsBelow } from '../heads-below.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { JournalAdminContext } from './admin-context.ts'
 import type { ProgressOptions } from '../import-export/journal-export.ts'
 import type { JournalFinding, VerifyReport } from './maintenance.ts'
-
-/** Heads that are read at once. */
-const pageMax = 128
 
 export interface Verified {
   readonly isWhole: boolean
@@ -72,16 +70,11 @@ class RecordVerifier {
   }
 
   async run(signal: AbortSignal, progress: (records: number) => void): Promise<void> {
-    for (let after: string | undefined; ;) {
-      const heads = await this.#journalAdmin.journal.heads(after, pageMax)
-      for (const { id } of heads) {
-        if (signal.aborted) throw cancelledFault()
-        this.actors++
-        await this.#verifyActor(id, signal)
-        progress(this.records)
-      }
-      if (heads.length === 0) return
-      after = heads.at(-1)?.id
+    for await (const { id } of headsBelow(this.#journalAdmin.journal)) {
+      if (signal.aborted) throw cancelledFault()
+      this.actors++
+      await this.#verifyActor(id, signal)
+      progress(this.records)
     }
   }
 

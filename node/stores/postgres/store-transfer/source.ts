@@ -9,10 +9,10 @@ import { isNewer, versionOf } from '../../../cluster/mirrors/resume-point.ts'
 import { SystemClock } from '../../../platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { findMissingData, inSyncNodes, readClusterState } from './cluster-state.ts'
+import { headsBelow } from '../../../journal/heads-below.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Journal, JournalHead } from '../../../../runtime/contracts/journal.ts'
 
-const pageHeads = 1_000
 const recentRecords = 10_000
 
 export interface SourceNode {
@@ -73,12 +73,9 @@ export async function openSource(folders: readonly string[], cleanup: AsyncDispo
 /** Each actor once. Projection checkpoints and erasure lists of a cluster are left out, since they are local to a node. */
 export async function* actorsOf(source: Source): AsyncGenerator<ActorCopy, void, void> {
   for (const node of source.nodes) {
-    let heads = await node.journal.heads(undefined, pageHeads)
-    for (; heads.length > 0; heads = await node.journal.heads(heads.at(-1)?.id, pageHeads)) {
-      for (const head of heads) {
-        if (source.facts !== undefined && head.id.startsWith('$')) continue
-        if ((await newestCopy(source, head.id)) === node) yield { node, head }
-      }
+    for await (const head of headsBelow(node.journal)) {
+      if (source.facts !== undefined && head.id.startsWith('$')) continue
+      if ((await newestCopy(source, head.id)) === node) yield { node, head }
     }
   }
 }
