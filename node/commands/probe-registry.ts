@@ -5,7 +5,8 @@ import { paths } from './framework/dispatch/paths.ts'
 import { statisticsProbes } from './query-registry.ts'
 import { tallies } from './admin/probes/message-counts.ts'
 import { threadStatsProbe } from './admin/probes/thread-stats.ts'
-import type { AnyProbe, AnyStreamProbe } from './framework/dispatch/probe.ts'
+import type { AnyProbe } from './framework/dispatch/probe.ts'
+import type { StreamQuery } from './framework/dispatch/open-sources.ts'
 
 export const probes: readonly AnyProbe[] = [
   preflightProbe,
@@ -15,4 +16,4 @@ export const probes: readonly AnyProbe[] = [
   ...statisticsProbes,
 ]
 
-export const streamProbes: readonly AnyStreamProbe[] = [eventsProbe]
+export const streamProbes: readonly StreamQuery<never, unknown>[] = [eventsProbe]

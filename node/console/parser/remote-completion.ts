@@ -1,7 +1,6 @@
 // Tab completion for node names and for actors on other nodes.
-import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { paths } from '../../commands/framework/dispatch/paths.ts'
-import { runRemote } from '../../commands/framework/dispatch/command-client.ts'
+import { runOnMember } from '../../commands/framework/dispatch/command-client.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Node } from '../../node.ts'
 
@@ -46,15 +45,10 @@ function membersFor({ cluster }: Node, word: string): Member[] {
   return others.length > askedMax ? [] : others.filter((member) => member !== undefined)
 }
 
-async function pathsIn({ coordinator, runtime }: Node, { number }: Member, word: string): Promise<string[]> {
-  if (coordinator === undefined) return []
-  const cancellation = new AbortController()
-  const { signal } = cancellation
+async function pathsIn(node: Node, { number }: Member, word: string): Promise<string[]> {
   const input = { start: word, limit: offersMax }
   try {
-    const asked = runRemote({ coordinator, thread: -number, name: paths.name, input }, signal)
-    const answer = await within(runtime.host.clock, { ms: offerMsMax, signal }, asked)
-    if (answer === expired) cancellation.abort()
+    const answer = await runOnMember(node, number, { name: paths.name, input, ms: offerMsMax })
     return Array.isArray(answer) ? answer.filter((path) => typeof path === 'string') : []
   } catch {
     // Completion ignores nodes that refuse or are unreachable.

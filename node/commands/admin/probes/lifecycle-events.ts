@@ -4,7 +4,7 @@ import { subscribeToEvents } from './event-subscription.ts'
 import { eventView } from '../../framework/format/event-view.ts'
 import type { EventKind, LifecycleEvent } from '../../../../runtime/diagnostics/event-log.ts'
 import type { EventView } from '../../framework/format/event-view.ts'
-import type { StreamQuery } from '../../framework/dispatch/thread-sources.ts'
+import type { StreamQuery } from '../../framework/dispatch/open-sources.ts'
 
 export interface EventsProbeInput {
   readonly kinds: readonly EventKind[]

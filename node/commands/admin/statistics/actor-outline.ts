@@ -5,6 +5,7 @@ import { listedMax } from '../../framework/scan.ts'
 import { count, repeated, text } from '../../framework/parameters.ts'
 import { rowOf } from './actor-scan.ts'
 import { threadTimeoutMs } from './node-query.ts'
+import { descendants } from '../../../../runtime/lookup.ts'
 import type { Cell } from '../../../../runtime/cell.ts'
 import type { Gathered } from '../../framework/dispatch/gather.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'
@@ -83,16 +84,9 @@ function treesOf(newest: readonly Cell[], limit: number): Cell[] {
   const roots = newest.slice(0, limit)
   let room = limit - roots.length
   const trees = roots.map((root) => {
-    const descendants = [...descendantsOf(root).take(Math.min(room, descendantsMax))]
-    room -= descendants.length
-    return [root].concat(descendants)
+    const shown = [...descendants(root).take(Math.min(room, descendantsMax))]
+    room -= shown.length
+    return [root].concat(shown)
   })
   return trees.toReversed().flat()
-}
-
-function* descendantsOf(parent: Cell): Generator<Cell> {
-  for (let child = parent.firstChild; child !== undefined; child = child.next) {
-    yield child
-    yield* descendantsOf(child)
-  }
 }

@@ -1,7 +1,7 @@
 // Runs a read-only query on every member, tolerating members that do not respond.
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { runRemote } from '../../framework/dispatch/command-client.ts'
+import { runOnMember } from '../../framework/dispatch/command-client.ts'
 import { targetNodes } from '../../framework/dispatch/fan-out.ts'
 import type { CommandNode } from '../../framework/context.ts'
 
@@ -31,22 +31,17 @@ export async function queryNodes<D>(
   only?: string,
   timeoutMs: number = 2 * threadTimeoutMs,
 ): Promise<NodeAnswer<D>[]> {
-  const { coordinator } = node
   const { clock } = node.runtime.host
   const { members = [], isOwn = true } =
     targetNodes(node, query.name, { input: { node: only }, unasked: 'all' }) ?? {}
 
   async function ask(name: string, member?: number): Promise<NodeAnswer<D>> {
-    const controller = new AbortController()
-    const { signal } = controller
     const startMs = clock.now()
     const answer = (data?: D): NodeAnswer<D> => ({ node: name, data, tookMs: clock.now() - startMs })
-    if (member === undefined || coordinator === undefined) return answer(await query.run(node, input, signal))
+    if (member === undefined) return answer(await query.run(node, input, new AbortController().signal))
     try {
-      const response = runRemote({ coordinator, thread: -member, name: query.name, input }, signal)
-      const data = await within(clock, { ms: timeoutMs, signal }, response)
+      const data = await runOnMember(node, member, { name: query.name, input, ms: timeoutMs })
       if (data !== expired) return answer(data as D)
-      controller.abort()
     } catch (error) {
       if (!Fault.is(error)) throw error
       if (error.code === 'command-unknown') return { ...answer(), isOutdated: true }

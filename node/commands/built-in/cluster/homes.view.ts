@@ -1,6 +1,6 @@
 // Console output for `homes`.
 import { table } from '../../framework/format/view.ts'
-import { tableLines } from '../../framework/format/columns.ts'
+import { omittedLines, tableLines } from '../../framework/format/columns.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { HomeLine, homes as command } from './homes.ts'
 import type { ViewOf } from '../../framework/define.ts'
@@ -17,12 +17,8 @@ export const homes: ViewOf<typeof command> = {
   table: table((data) => data.homes, columns),
   print({ homes: all, total }, style) {
     if (all.length === 0) return style.paint('faint', 'No homes. Only named roots have one.')
-    const left = total - all.length
-    const more = style.paint(
-      'faint',
-      `${style.characters.more} ${left} more; see them with --limit or a pattern`,
-    )
-    return [...tableLines(all, columns, style), ...(left === 0 ? [] : [more])].join('\n')
+    const more = omittedLines(total - all.length, 'more; see them with --limit or a pattern', style)
+    return [...tableLines(all, columns, style), ...more].join('\n')
   },
 }
 

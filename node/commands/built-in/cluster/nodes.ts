@@ -1,10 +1,9 @@
 // nodes: lists cluster members and their connectivity from this node.
 import { requireCluster } from '../../framework/require-cluster.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
 import { nodeStats, parseNodeStats, nodeStatsName } from '../../admin/probes/node-stats.ts'
-import { runRemote } from '../../framework/dispatch/command-client.ts'
+import { runOnMember } from '../../framework/dispatch/command-client.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { defineCommand } from '../../framework/define.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
@@ -86,20 +85,19 @@ interface PingResult {
 const nothing: PingResult = { stats: undefined, rttMs: undefined }
 
 async function ping(node: CommandNode, member: Member, signal: AbortSignal): Promise<PingResult> {
-  const { cluster, coordinator, runtime } = node
+  const { cluster, runtime } = node
   if (cluster?.member === member.number) return { stats: await nodeStats(node, signal), rttMs: 0 }
-  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const { clock } = runtime.host
   const startMs = clock.now()
   const took = (): number => Math.round((clock.now() - startMs) * 1_000) / 1_000
-  const cancellation = new AbortController()
-  const call = { coordinator, thread: -member.number, name: nodeStatsName, input: null }
   try {
-    const asked = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
-    const answer = await within(clock, { ms: pingTimeoutMs, signal }, asked)
-    if (answer !== expired) return { stats: parseNodeStats(answer), rttMs: took() }
-    cancellation.abort()
-    return nothing
+    const answer = await runOnMember(node, member.number, {
+      name: nodeStatsName,
+      input: null,
+      ms: pingTimeoutMs,
+      signal,
+    })
+    return answer === expired ? nothing : { stats: parseNodeStats(answer), rttMs: took() }
   } catch (error) {
     if (signal.aborted || !Fault.is(error)) throw error
     // A refusal still proves that the node is reachable.

@@ -1,5 +1,5 @@
 // Console output for `dead`.
-import { tableLines } from '../../framework/format/columns.ts'
+import { omittedLines, tableLines } from '../../framework/format/columns.ts'
 import { withNode } from '../../framework/format/actor-columns.ts'
 import { table } from '../../framework/format/view.ts'
 import { dayTime } from '../../framework/format/units.ts'
@@ -32,14 +32,9 @@ export const dead: ViewOf<typeof command> = {
     const { letters, replayed, kept, failed = 0 } = data
     const rest = failed === 0 ? '' : `; ${failed} failed and stay stored. Give an id to see its fault`
     if (replayed.length + failed > 0) return `${replayed.length} replayed${rest}`
-    const left = kept - letters.length
-    const more =
-      left === 0
-        ? []
-        : [style.paint('faint', `${style.characters.more} ${left} older; see them with --limit`)]
     return [
       summaryOf(data, style),
-      ...more,
+      ...omittedLines(kept - letters.length, 'older; see them with --limit', style),
       ...tableLines(letters, withNode(letterColumns, letters), style),
     ].join('\n')
   },

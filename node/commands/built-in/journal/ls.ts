@@ -7,15 +7,14 @@ import { dateText } from '../../framework/date-text.ts'
 import { count, option, optional, optionOr, path, text } from '../../framework/parameters.ts'
 import { listedDefault, listedMax } from '../../framework/scan.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { Journal, JournalHead } from '../../../../runtime/contracts/journal.ts'
+import { headsBelow } from '../../../journal/heads-below.ts'
+import type { JournalHead } from '../../../../runtime/contracts/journal.ts'
 import type { JournalAdminContext } from '../../../journal/maintenance/admin-context.ts'
 import type { Command } from '../../framework/define.ts'
 import type { CommandContext } from '../../framework/context.ts'
 
 /** Maximum actors scanned per listing; takes under a second. */
 export const headsLookedMax = 200_000
-/** Heads that are read at once. */
-const pageMax = 1_000
 
 export interface JournalLsInput {
   readonly glob: string | undefined
@@ -74,7 +73,7 @@ export async function listJournalActors(
   const start = (glob ?? '').split('*', 1)[0] ?? ''
   const actors: JournalActor[] = []
   let scanned = 0
-  for await (const head of headsFrom(journal, firstAfter(after, start))) {
+  for await (const head of headsBelow(journal, '', firstAfter(after, start))) {
     if (signal.aborted) throw cancelledFault()
     if (!head.id.startsWith(start) && head.id > start) break
     if (actors.length === limit) return { actors, after: actors.at(-1)?.path ?? null }
@@ -90,18 +89,6 @@ function firstAfter(after: string | undefined, start: string): string | undefine
   const before = start === '' ? undefined : start.slice(0, -1)
   if (before === undefined || before === '') return after
   return after === undefined || after < before ? before : after
-}
-
-async function* headsFrom(
-  journal: Journal,
-  after: string | undefined,
-): AsyncGenerator<JournalHead, void, void> {
-  for (let last = after; ;) {
-    const heads = await journal.heads(last, pageMax)
-    yield* heads
-    if (heads.length === 0) return
-    last = heads.at(-1)?.id
-  }
 }
 
 function journalActor(head: JournalHead): JournalActor {

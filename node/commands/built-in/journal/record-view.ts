@@ -86,7 +86,7 @@ function timerEntry(timer: TimerChange): RecordEntry {
   return { what: 'timer', key, name, ...shown('payload', payload), due: dateText(dueMs), periodMs, catchUp }
 }
 
-function shown<K extends string>(key: K, value: unknown): { readonly [P in K]?: Plain } {
+export function shown<K extends string>(key: K, value: unknown): { readonly [P in K]?: Plain } {
   const copy = plain(value)
   // TypeScript widens a computed key to string.
   return (copy === undefined ? {} : { [key]: copy }) as { readonly [P in K]?: Plain }

@@ -10,6 +10,7 @@ import { count, definition, option, path } from '../../framework/parameters.ts'
 import { replayTarget } from './historical-state.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { revertedEvent } from '../../../../runtime/durable/system-messages.ts'
+import { shown } from './record-view.ts'
 import type { Plain } from '../../../platform/plain.ts'
 import type { ThreadContext, CommandContext } from '../../framework/context.ts'
 import type { Command } from '../../framework/define.ts'
@@ -94,23 +95,13 @@ export async function* replaySteps(
         yield {
           ...place,
           event: event[0],
-          ...shown(local, 'payload', event[1]),
-          ...shown(local, 'state', past.state),
+          ...shown('payload', event[1]),
+          ...shown('state', past.state),
         }
     }
     if (seq >= from && commit.events === undefined && (isSaved || kind !== 'commit'))
-      yield { ...place, event: null, ...shown(local, 'state', past.state) }
+      yield { ...place, event: null, ...shown('state', past.state) }
   }
   if (last === 0) throw await recordUnknown(journalAdmin, actor, to === Infinity ? 1 : Math.max(1, to))
   if (last < from) throw await recordUnknown(journalAdmin, actor, from)
-}
-
-function shown<K extends string>(
-  { operator }: ThreadContext,
-  key: K,
-  value: unknown,
-): { readonly [P in K]?: Plain } {
-  const copy = operator.plain(value)
-  // TypeScript widens a computed key to string.
-  return (copy === undefined ? {} : { [key]: copy }) as { readonly [P in K]?: Plain }
 }

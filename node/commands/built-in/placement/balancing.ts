@@ -4,6 +4,7 @@ import { imbalance, planMoves } from '../../../hosting/threads/placement/rebalan
 import { callerIn, ratesOf, trafficRatesOf } from '../../../hosting/threads/placement/root-rates.ts'
 import { gatherMsMax, servingThreads } from '../../framework/dispatch/gather.ts'
 import { unlessAborted, withTimeout, within } from '../../../../runtime/scheduling/timeout.ts'
+import { noThreads } from './move.ts'
 import type { MoveOutcome } from './node-moves.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type {
@@ -44,7 +45,7 @@ export async function balance(
   signal: AbortSignal,
 ): Promise<BalanceResult> {
   const { coordinator } = node
-  if (coordinator === undefined) throw noThreads(goal)
+  if (coordinator === undefined) throw noThreads(`${goal} actors`)
   const { host } = node.runtime
   const { clock } = host
   // A thread that is left out would count as idle, and actors would move to it.
@@ -131,10 +132,4 @@ function factsOf(coordinator: ThreadCoordinator, { before, after, nowMs }: Sampl
 
 function callersOf(threads: readonly BalanceThread[]): BalanceRoot[] {
   return threads.map(({ slot }) => ({ path: callerIn(slot), slot, cpuShare: 0, rate: 0, moves: false }))
-}
-
-function noThreads(goal: Goal): Fault {
-  return new Fault('thread-unknown', `Cannot ${goal} actors: the node has no threads`, {
-    hint: 'Start it with --threads 2.',
-  })
 }

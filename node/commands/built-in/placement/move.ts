@@ -81,7 +81,7 @@ async function moveToThread(
   if (plan.whyNot !== null) throw Fault.from(plan.whyNot)
   const { coordinator } = node
   // Narrows the type: `planOf` has already checked this.
-  if (coordinator === undefined) throw noThreads(actor)
+  if (coordinator === undefined) throw noThreads(`move "${actor}"`)
   const { actors, pausedMs } = await unlessAborted(signal, coordinator.move(actor, thread, timeout))
   return { ...plan, ...notMoved, actors, hasMoved: true, pausedMs: Math.round(pausedMs * 1_000) / 1_000 }
 }
@@ -98,7 +98,7 @@ async function planOf(
   signal: AbortSignal,
 ): Promise<Plan> {
   const { coordinator } = node
-  if (coordinator === undefined) throw noThreads(actor)
+  if (coordinator === undefined) throw noThreads(`move "${actor}"`)
   const { entry } = coordinator.threadMoves.plan(actor, thread)
   const location = { id: entry.thread, slot: coordinator.slotOf(entry.thread) }
   const { data } = await askThread(
@@ -111,8 +111,8 @@ async function planOf(
   return { path: actor, ...ends, ...weight, whyNot: flaw }
 }
 
-function noThreads(actor: string): Fault {
-  return new Fault('thread-unknown', `Cannot move "${actor}": the node has no threads`, {
+export function noThreads(attempt: string): Fault {
+  return new Fault('thread-unknown', `Cannot ${attempt}: the node has no threads`, {
     hint: 'Start it with --threads 2.',
   })
 }

@@ -1,6 +1,6 @@
 // Console output for `cluster spread`, `cluster rebalance` and `cluster rollback`.
 import { table } from '../../framework/format/view.ts'
-import { tableLines } from '../../framework/format/columns.ts'
+import { omittedLines, tableLines } from '../../framework/format/columns.ts'
 import { timeText } from '../../framework/format/units.ts'
 import type { Column } from '../../framework/format/columns.ts'
 import type { MoveOutcome, NodeMoveResult } from './node-moves.ts'
@@ -56,8 +56,6 @@ export function hasRefused(moves: readonly MoveOutcome[]): boolean {
 /** Those that were refused come first. */
 export function movesText(moves: readonly NodeMoveResult[], style: Style): string {
   const sorted = moves.toSorted((a, b) => Number(a.fault === null) - Number(b.fault === null))
-  const more = moves.length - shownMax
-  const rest =
-    more > 0 ? [style.paint('faint', `${style.characters.more} ${more} more; see them with --json`)] : []
+  const rest = omittedLines(moves.length - shownMax, 'more; see them with --json', style)
   return [...tableLines(sorted.slice(0, shownMax), moveColumns, style), ...rest].join('\n')
 }

@@ -4,6 +4,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { suggestName } from '../../../../runtime/faults/suggest-name.ts'
 import { deadLetterFault } from '../../../../runtime/messaging/router.ts'
 import { detached } from '../../../../runtime/cell-flags.ts'
+import { descendants } from '../../../../runtime/lookup.ts'
 import type { Cell } from '../../../../runtime/cell.ts'
 import type { ThreadContext } from '../context.ts'
 
@@ -53,21 +54,5 @@ export function isUnder(of: string, rootPath: string | undefined): boolean {
 export function* actorsUnder(local: ThreadContext, path: string | undefined): Generator<Cell> {
   const top = path === undefined ? local.runtime.guardian : actorAt(local, path)
   if (path !== undefined) yield top
-  yield* below(top)
-}
-
-/** Iterative, because nested generators cost O(depth) per actor. */
-function* below(top: Cell): Generator<Cell> {
-  let cell = top.firstChild
-  while (cell !== undefined) {
-    yield cell
-    let next = cell.firstChild ?? cell.next
-    let above: Cell | undefined = cell
-    while (next === undefined && above !== undefined) {
-      above = above.parent
-      if (above === top) return
-      next = above?.next
-    }
-    cell = next
-  }
+  yield* descendants(top)
 }

@@ -1,7 +1,9 @@
 // Client that runs an admin command in another thread or node.
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, unlessAborted, within } from '../../../../runtime/scheduling/timeout.ts'
+import { invariant } from '../../../../runtime/invariant.ts'
 import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
 import type { RecordBatch, CommandRequest } from '../../../hosting/thread-rpc/command-protocol.ts'
+import type { CommandNode } from '../context.ts'
 
 export interface RemoteCall {
   readonly coordinator: ThreadCoordinator
@@ -32,6 +34,28 @@ export async function runRemote(call: RemoteCall, signal: AbortSignal): Promise<
   }
 }
 
+/**
+ * Runs a single-result command on another member, and cancels it there after `ms`.
+ * @returns the result, or `expired`
+ * @throws {Fault} those of `runRemote`
+ */
+export async function runOnMember(
+  { coordinator, runtime }: Pick<CommandNode, 'coordinator' | 'runtime'>,
+  member: number,
+  { name, input, ms, signal }: { name: string; input: unknown; ms: number; signal?: AbortSignal },
+): Promise<unknown> {
+  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
+  const timeout = new AbortController()
+  const either = signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal])
+  const result = await within(
+    runtime.host.clock,
+    { ms },
+    runRemote({ coordinator, thread: -member, name, input }, either),
+  )
+  if (result === expired) timeout.abort()
+  return result
+}
+
 /** A batch and the number of records dropped before it. */
 export type RemoteBatch = Pick<RecordBatch, 'records' | 'dropped'>
 
@@ -44,16 +68,14 @@ export function openRemote(call: RemoteCall, signal: AbortSignal): AsyncIterable
   const id = ++lastId
   const opened = send(call, { act: 'open', id, name, input })
   opened.catch(() => undefined)
-  return batches(call, { id, opened, signal })
+  return batches(call, id, opened, signal)
 }
 
 async function* batches(
   call: RemoteCall,
-  {
-    id,
-    opened,
-    signal,
-  }: { readonly id: number; readonly opened: Promise<string>; readonly signal: AbortSignal },
+  id: number,
+  opened: Promise<string>,
+  signal: AbortSignal,
 ): AsyncGenerator<RemoteBatch, void, void> {
   let isOpen = true
   const stop = (): void => {

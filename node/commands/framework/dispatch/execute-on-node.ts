@@ -22,12 +22,15 @@ import type { Command } from '../define.ts'
 
 const lookUpAgainMs = 50
 
-interface Execution<I, D> {
+export interface CommandRun<I, D> {
   readonly node: CommandNode
-  readonly coordinator: ThreadCoordinator
   readonly command: Command<I, D>
   readonly input: I
   readonly context: CommandContext
+}
+
+interface Execution<I, D> extends CommandRun<I, D> {
+  readonly coordinator: ThreadCoordinator
 }
 
 /** Marks a partial result. */

@@ -1,13 +1,11 @@
 // Routes a streaming command to threads and nodes and merges their records.
 import { actorUnknown } from './actor-lookup.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
 import { isNode } from '../../../../transports/link/id-translation.ts'
 import { isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
 import { locatedAt } from './location.ts'
 import { targetNodes } from './fan-out.ts'
-import { NodeSources } from './node-sources.ts'
 import { openRemote } from './command-client.ts'
-import { openSource, ThreadSources } from './thread-sources.ts'
+import { nodeSources, openSource, threadSources } from './open-sources.ts'
 import { inMain } from './routing.ts'
 import { queryOf } from './gather.ts'
 import { readStored } from './stored-entity.ts'
@@ -15,10 +13,11 @@ import type { StreamFanOut, TargetNodes } from './fan-out.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../../transports/link/record.ts'
 import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
-import type { SourceRequest } from './thread-sources.ts'
+import type { SourceRequest } from './open-sources.ts'
 import type { SourceBatch } from './source.ts'
 import type { Command } from '../define.ts'
 import type { StreamAtHome, StreamRouting } from './routing.ts'
+import type { CommandRun } from './execute-on-node.ts'
 
 /**
  * Starts the command on its target nodes immediately. The caller must iterate the result.
@@ -37,18 +36,13 @@ export function executeStream<I, R>(
       : targetNodes(node, command.name, { input, unasked: across.unasked(input) })
   const first = ask()
   if (across === undefined || first === undefined) return executeStreamOnNode(node, command, input, context)
-  const { coordinator, runtime, name } = node
-  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const cancellation = new AbortController()
   const signal = AbortSignal.any([context.signal, cancellation.signal])
-  const sources = new NodeSources<R>({
-    name,
-    clock: runtime.host.clock,
-    // Resolve a named node only once, so that polling does not throw after it leaves.
-    asked: () => (first.isNamed ? first : (ask() ?? first)),
-    own: () => executeStreamOnNode(node, command, input, { ...context, signal, isRemote: true }),
-    remote: ({ number }) => openRemote({ coordinator, thread: -number, name: command.name, input }, signal),
-  })
+  const run = (): AsyncIterable<R> =>
+    executeStreamOnNode(node, command, input, { ...context, signal, isRemote: true })
+  const request = { node, command: { name: command.name, run }, input, signal }
+  // Resolve a named node only once, so that polling does not throw after it leaves.
+  const sources = nodeSources(request, () => (first.isNamed ? first : (ask() ?? first)))
   return abortOnReturn(across.merge(sources, input), cancellation)
 }
 
@@ -76,22 +70,13 @@ export function executeStreamOnNode<I, R>(
   const signal = AbortSignal.any([context.signal, cancellation.signal])
   const request = { node, command: query, input, signal, isRemote: context.isRemote === true }
   const records =
-    where.in === 'all'
-      ? where.merge(new ThreadSources(node, (location) => openSource(request, location)))
-      : streamAtHome(request, { coordinator, where })
+    where.in === 'all' ? where.merge(threadSources(request)) : streamAtHome(request, { coordinator, where })
   return abortOnReturn(records, cancellation)
-}
-
-interface MainRequest<I, R> {
-  readonly node: CommandNode
-  readonly command: Command<I, R>
-  readonly input: I
-  readonly context: CommandContext
 }
 
 /** Runs in the main thread of the node that hosts the actor. */
 async function* inMainOf<I, R>(
-  { node, command, input, context }: MainRequest<I, R>,
+  { node, command, input, context }: CommandRun<I, R>,
   path: string,
 ): AsyncGenerator<R, void, void> {
   const { coordinator, cluster } = node
@@ -166,7 +151,7 @@ async function* streamOfStored<I, R>(
   const { owner } = entity
   if (owner === undefined || owner.name === node.name || isRemote) {
     const waiting = { ...request, input: whileStored.input as I }
-    yield* whileStored.merge(new ThreadSources(node, (location) => openSource(waiting, location)))
+    yield* whileStored.merge(threadSources(waiting))
   } else
     for await (const { records } of openSource(request, { id: -owner.number, slot: 0 }))
       for (const record of records) yield locatedAt(record, owner.name)

@@ -1,13 +1,12 @@
 // Runs a command on its target nodes and merges the results.
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired } from '../../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../../runtime/fault.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
 import { targetNodes, nodeTimedOut } from './fan-out.ts'
 import { executeOnNode } from './execute-on-node.ts'
-import { runRemote } from './command-client.ts'
+import { runOnMember } from './command-client.ts'
 import { executeStream } from './execute-stream.ts'
 import type { FanOut, TargetNodes } from './fan-out.ts'
-import type { Incomplete } from './execute-on-node.ts'
+import type { CommandRun, Incomplete } from './execute-on-node.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { NodeResult } from './location.ts'
@@ -16,12 +15,8 @@ import type { Command } from '../define.ts'
 /** Timeout for a remote node; longer than that node's timeout for its own threads. */
 export const nodesMsMax = 3_000
 
-interface Round<I, D> {
-  readonly node: CommandNode
-  readonly command: Command<I, D>
+interface Round<I, D> extends CommandRun<I, D> {
   readonly across: FanOut<I, D>
-  readonly input: I
-  readonly context: CommandContext
 }
 
 /** Runs a built-in command of either kind, and returns its result or its stream. */
@@ -78,17 +73,11 @@ async function inOwn<I, D>({ node, command, input, context }: Round<I, D>): Prom
 
 async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boolean): Promise<Answer<D>> {
   const { node, command, input, context } = round
-  const { coordinator, runtime } = node
-  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const { signal } = context
-  const cancellation = new AbortController()
-  const call = { coordinator, thread: -member.number, name: command.name, input }
   try {
-    const answer = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
-    const data = await within(runtime.host.clock, { ms: nodesMsMax, signal }, answer)
+    const data = await runOnMember(node, member.number, { name: command.name, input, ms: nodesMsMax, signal })
     // The remote node runs the same command, so the result has type D.
     if (data !== expired) return { node: member.name, data: data as D }
-    cancellation.abort()
     if (isNamed) throw nodeTimedOut(member.name, command.name, nodesMsMax)
     return { node: member.name, silence: timedOut }
   } catch (error) {

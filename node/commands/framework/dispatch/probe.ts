@@ -9,13 +9,4 @@ export interface Probe<I, D> {
 }
 
 /** A type-erased probe. */
-export interface AnyProbe {
-  readonly name: string
-  run(local: ThreadContext, input: never): unknown
-}
-
-/** A type-erased streaming probe. */
-export interface AnyStreamProbe {
-  readonly name: string
-  run(local: ThreadContext, input: never, context: { readonly signal: AbortSignal }): AsyncIterable<unknown>
-}
+export type AnyProbe = Probe<never, unknown>

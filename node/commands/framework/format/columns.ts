@@ -68,6 +68,11 @@ export function tableLines<R>(
   ]
 }
 
+/** The line that counts the rows a table leaves out; none if it shows them all. */
+export function omittedLines(count: number, text: string, style: Style): string[] {
+  return count > 0 ? [style.paint('faint', `${style.characters.more} ${count} ${text}`)] : []
+}
+
 function fitted(text: string, width: number): string {
   const characters = Array.from(text).slice(0, width)
   while (stringWidth(characters.join('')) > width) characters.pop()

@@ -1,5 +1,5 @@
 // Formats uncaught errors from actor code.
-import { describeThrown } from '../../../../runtime/faults/thrown.ts'
+import { thrownText } from '../../../../runtime/faults/thrown.ts'
 import { stackHead } from '../../../../runtime/diagnostics/stack-head.ts'
 import type { Style } from './style.ts'
 
@@ -8,10 +8,8 @@ const linesMax = 3
 
 /** @param count how many there were, this one included */
 export function uncaughtText(thrown: unknown, count: number, style: Style): string {
-  const { name, message } = describeThrown(thrown)
-  const what = message === '' ? name : `${name}: ${message}`
   return [
-    `${style.paint('bad', 'uncaught')}: ${style.safe(what, 500)}`,
+    `${style.paint('bad', 'uncaught')}: ${style.safe(thrownText(thrown), 500)}`,
     ...stackHead(thrown)
       .slice(0, linesMax)
       .map((line) => `  ${style.safe(line, 300)}`),

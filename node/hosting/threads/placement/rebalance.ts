@@ -24,7 +24,6 @@ export type Goal = 'spread' | 'rebalance'
 export interface BalanceOptions {
   readonly movesMax?: number
   readonly toleranceShare?: number
-  readonly recoveryMs?: number
 }
 
 export interface PlannedMove {
@@ -44,12 +43,11 @@ export interface PlannedMove {
  */
 export function planMoves(goal: Goal, facts: BalanceFacts, options: BalanceOptions = {}): PlannedMove[] {
   const tolerance = options.toleranceShare ?? toleranceShareDefault
-  const recoveryMs = options.recoveryMs ?? recoveryMsDefault
   const model = new LoadModel(facts)
   const free = new Set(
     facts.roots.filter(
       ({ slot, moves, movedMs }) =>
-        moves && model.has(slot) && (movedMs === undefined || facts.nowMs >= movedMs + recoveryMs),
+        moves && model.has(slot) && (movedMs === undefined || facts.nowMs >= movedMs + recoveryMsDefault),
     ),
   )
   const plan: PlannedMove[] = []

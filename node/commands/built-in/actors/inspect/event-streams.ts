@@ -1,9 +1,7 @@
 // Streams selected lifecycle events from all threads or nodes.
 import { interleaved } from '../../../framework/dispatch/interleave.ts'
 import { eventsProbe } from '../../../admin/probes/lifecycle-events.ts'
-import { NodeSources } from '../../../framework/dispatch/node-sources.ts'
-import { openRemote } from '../../../framework/dispatch/command-client.ts'
-import { openSource, ThreadSources } from '../../../framework/dispatch/thread-sources.ts'
+import { nodeSources, threadSources } from '../../../framework/dispatch/open-sources.ts'
 import { byTime, recordsOf, recordsOfNode } from './tail.ts'
 import type { CommandNode } from '../../../framework/context.ts'
 import type { EventView } from '../../../framework/format/event-view.ts'
@@ -19,9 +17,7 @@ export function nodeEvents(
   signal: AbortSignal,
 ): AsyncIterable<EventView> {
   if (node.coordinator === undefined) return eventsProbe.run(node, input, { signal })
-  const sources = new ThreadSources<EventView>(node, (location) =>
-    openSource({ node, command: eventsProbe, input, signal }, location),
-  )
+  const sources = threadSources({ node, command: eventsProbe, input, signal })
   return interleaved(sources, { recordsOf, compare: byTime, count: Infinity })
 }
 
@@ -31,19 +27,13 @@ export function clusterEvents(
   input: EventsProbeInput,
   signal: AbortSignal,
 ): AsyncIterable<EventView> {
-  const { coordinator, name, cluster, runtime } = node
+  const { coordinator, cluster } = node
   if (cluster === undefined || coordinator === undefined) return nodeEvents(node, input, signal)
-  const sources = new NodeSources<EventView>({
-    name,
-    clock: runtime.host.clock,
-    asked: () => ({
-      members: [...cluster.facts.members()].filter(({ number }) => number !== cluster.member),
-      isOwn: true,
-      isNamed: false,
-    }),
-    own: () => nodeEvents(node, input, signal),
-    remote: ({ number }) =>
-      openRemote({ coordinator, thread: -number, name: eventsProbe.name, input }, signal),
-  })
+  const command = { name: eventsProbe.name, run: () => nodeEvents(node, input, signal) }
+  const sources = nodeSources({ node, command, input, signal }, () => ({
+    members: [...cluster.facts.members()].filter(({ number }) => number !== cluster.member),
+    isOwn: true,
+    isNamed: false,
+  }))
   return interleaved(sources, { recordsOf: recordsOfNode, compare: byTime, count: Infinity })
 }

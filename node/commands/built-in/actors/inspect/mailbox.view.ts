@@ -1,5 +1,5 @@
 // Console output for `mailbox`.
-import { tableLines } from '../../../framework/format/columns.ts'
+import { omittedLines, tableLines } from '../../../framework/format/columns.ts'
 import { table } from '../../../framework/format/view.ts'
 import { valueLine } from '../../../framework/format/value.ts'
 import type { QueuedMessage, mailbox as command } from './mailbox.ts'
@@ -24,10 +24,7 @@ export const mailbox: ViewOf<typeof command> = {
     const aside = `${stashed === 0 ? '' : `, ${stashed} stashed`}${offers === 0 ? '' : `, ${offers} senders blocked`}`
     const head = `${waiting} of ${messagesMax} messages queued${aside}`
     const left = waiting - messages.length
-    const more =
-      left === 0 || messages.length === 0
-        ? []
-        : [style.paint('faint', `${style.characters.more} ${left} more; see them with --peek`)]
+    const more = messages.length === 0 ? [] : omittedLines(left, 'more; see them with --peek', style)
     return [head, ...tableLines(messages, columns, style), ...more].join('\n')
   },
 }
