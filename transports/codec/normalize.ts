@@ -1,6 +1,6 @@
 // The codec's slow path: validates a payload as strict mode does and copies it, tagging each special value.
 import { types } from 'node:util'
-import { escapeText } from '../../runtime/faults/escape.ts'
+import { keyStep } from '../../runtime/faults/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
 import { findPayloadProblem } from '../../runtime/messaging/payload.ts'
@@ -11,8 +11,6 @@ import { isForbiddenKey, Tagged, tags } from './tagged.ts'
 
 /** Maximum overhead of one value, in bytes. */
 const headBytes = 9
-/** Characters shown of a property's name. */
-const keyMax = 40
 
 /** Normalizes one payload. */
 export class PayloadNormalizer {
@@ -174,9 +172,4 @@ function contentsOf(map: ReadonlyMap<unknown, unknown>): unknown[] {
   const row: unknown[] = []
   for (const [key, member] of map) row.push(key, member)
   return row
-}
-
-function keyStep(key: string): string {
-  const text = escapeText(key, keyMax)
-  return /^[A-Za-z_]\w*$/.test(text) ? `.${text}` : `["${text}"]`
 }

@@ -225,9 +225,9 @@ class NodeTransport implements Libp2pTransport {
   async #startDiscovery(): Promise<void> {
     const { options, stack, contexts } = this.#deps
     if (options.found === undefined) return
-    const { MdnsDiscovery: Discovery } = await import('./mdns-discovery.ts')
+    const { mdnsDiscovery } = await import('./mdns-discovery.ts')
     if (this.#isClosed) return
-    this.#discovery = new Discovery(stack.components, contexts.cluster, options.found)
+    this.#discovery = mdnsDiscovery(stack.components, contexts.cluster, options.found)
     await this.#discovery.start()
   }
 

@@ -9,30 +9,23 @@ import type { DiscoveryListener } from './discovery-listener.ts'
 export const mdnsIntervalMsDefault: number = 10_000
 
 /** The mdns methods used here, which its own type omits. */
-interface Discovery extends EventTarget {
+export interface MdnsDiscovery extends EventTarget {
   start(): Promise<void>
   stop(): Promise<void>
 }
 
-export class MdnsDiscovery {
-  readonly #discovery: Discovery
-
-  /** @param cluster the cluster id; nodes of other clusters are ignored */
-  constructor(components: Components, cluster: string, found: DiscoveryListener) {
-    const make = mdns({ interval: mdnsIntervalMsDefault, serviceTag: `_${cluster}._troupe._udp.local` })
-    this.#discovery = make(components) as unknown as Discovery
-    this.#discovery.addEventListener('peer', (event) => {
-      const { id, multiaddrs } = (event as CustomEvent<PeerInfo>).detail
-      const direct = multiaddrs.filter((address) => isDirect(address)).slice(0, addressesMax)
-      if (direct.length > 0) found(id.toString(), direct.map(String))
-    })
-  }
-
-  async start(): Promise<void> {
-    await this.#discovery.start()
-  }
-
-  async stop(): Promise<void> {
-    await this.#discovery.stop()
-  }
+/** @param cluster the cluster id; nodes of other clusters are ignored */
+export function mdnsDiscovery(
+  components: Components,
+  cluster: string,
+  found: DiscoveryListener,
+): MdnsDiscovery {
+  const make = mdns({ interval: mdnsIntervalMsDefault, serviceTag: `_${cluster}._troupe._udp.local` })
+  const discovery = make(components) as unknown as MdnsDiscovery
+  discovery.addEventListener('peer', (event) => {
+    const { id, multiaddrs } = (event as CustomEvent<PeerInfo>).detail
+    const direct = multiaddrs.filter((address) => isDirect(address)).slice(0, addressesMax)
+    if (direct.length > 0) found(id.toString(), direct.map(String))
+  })
+  return discovery
 }

@@ -169,7 +169,7 @@ export class MuxedStream implements PeerStream {
       if (isLarge) break
     }
     const taken = count === 1 ? this.#waiting[0] : undefined
-    const whole = taken ?? join(this.#waiting, count, bytes)
+    const whole = taken ?? Buffer.concat(this.#waiting.slice(0, count), bytes)
     this.#waiting.splice(0, count)
     this.#waitingBytes -= bytes
     return whole
@@ -204,18 +204,6 @@ export class MuxedStream implements PeerStream {
     this.#listener?.closed(this.#fault)
     this.#ended()
   }
-}
-
-function join(pieces: readonly Uint8Array[], count: number, bytes: number): Uint8Array {
-  const whole = new Uint8Array(bytes)
-  let at = 0
-  for (let index = 0; index < count; index++) {
-    const piece = pieces[index]
-    if (piece === undefined) break
-    whole.set(piece, at)
-    at += piece.byteLength
-  }
-  return whole
 }
 
 function reasonOf(error: Error | undefined): string {

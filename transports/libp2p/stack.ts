@@ -3,10 +3,10 @@ import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import { invariant } from '../../runtime/invariant.ts'
-import { circuitTransport } from './relay/circuit-transport.ts'
+import { CircuitTransport } from './relay/circuit-transport.ts'
 import { relayServer } from './relay/relay-server.ts'
-import { tlsEncrypter } from './tls/tls-encrypter.ts'
-import { tlsTransport } from './tls/tls-transport.ts'
+import { TlsEncrypter } from './tls/tls-encrypter.ts'
+import { TlsTransport } from './tls/tls-transport.ts'
 import type { Libp2p, Logger, StreamMuxerFactory, Transport } from '@libp2p/interface'
 import type { ConnectionManagerInit } from 'libp2p'
 import type { Components } from './components.ts'
@@ -64,11 +64,12 @@ export async function makeStack(init: StackInit): Promise<Stack> {
     privateKey: privateKeyFromProtobuf(init.identityKey),
     addresses: { listen: [], announce: [...init.announce] },
     transports: [
-      (inner: LoggerHolder) => tlsTransport({ ...init, muxer, log: inner.logger.forComponent('troupe:tls') }),
+      (inner: LoggerHolder) =>
+        new TlsTransport({ ...init, muxer, log: inner.logger.forComponent('troupe:tls') }),
       // libp2p passes more components to a transport than its type declares.
-      (inner) => (circuits = circuitTransport(inner as unknown as Components)),
+      (inner) => (circuits = new CircuitTransport(inner as unknown as Components)),
     ],
-    connectionEncrypters: [() => tlsEncrypter({ ...init, muxer })],
+    connectionEncrypters: [() => new TlsEncrypter({ ...init, muxer })],
     streamMuxers: [() => muxer],
     connectionMonitor: { enabled: false },
     connectionManager,

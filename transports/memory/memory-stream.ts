@@ -1,7 +1,7 @@
 // An in-process stream between two nodes of an in-memory network.
-import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { MemoryPipe } from './memory-stream-pipe.ts'
+import { streamBroken } from '../session/stream-broken.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type {
@@ -75,7 +75,7 @@ export class MemoryStreamPair {
 
   /** Drops the data in flight and reports a fault to both ends. */
   break(): void {
-    for (const end of this.ends) end.finish(brokenFault(end))
+    for (const end of this.ends) end.finish(streamBroken(end, 'the connection was lost'))
   }
 
   /** Resumes delivery. */
@@ -172,7 +172,7 @@ export class MemoryStream implements PeerStream {
     const { latencyMs = 0 } = this.#deps.shapeOf(this.self, this.peer)
     const notifyPeer = (): void => {
       if (this.#deps.isBlocked(this.self, this.peer)) return
-      other.finish(brokenFault(other))
+      other.finish(streamBroken(other, 'the connection was lost'))
     }
     if (latencyMs === 0) this.#clock.later(notifyPeer)
     else this.#clock.alarm(this.#clock.now() + latencyMs, notifyPeer)
@@ -209,15 +209,4 @@ export class MemoryStream implements PeerStream {
   #notifyClosed(fault: Error | undefined): void {
     this.#clock.later(() => this.#listener?.closed(fault))
   }
-}
-
-export function brokenFault({ peer, address }: PeerStream): Fault {
-  return new Fault(
-    'stream-broken',
-    `Cannot use the stream to ${peer} at ${address}: the connection was lost`,
-    {
-      hint: 'The session reconnects automatically and loses nothing unless it ends.',
-      details: { peer, address },
-    },
-  )
 }

@@ -3,6 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { decodeHello } from './hello.ts'
 import { acknowledgementOf, codeOf, kinds, preamble, refuse } from './packet.ts'
 import { PacketReader } from './packet-reader.ts'
+import { streamBroken } from './stream-broken.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../runtime/contracts/transport.ts'
 import type { Hello } from './hello.ts'
@@ -61,7 +62,9 @@ export class SessionStream implements PacketListener {
       closed: (fault) => {
         if (this.#isOver) return this.#alarm?.cancel()
         this.#stop()
-        this.#owner.lost(this, fault === undefined ? undefined : brokenBy(fault, stream), undefined)
+        const why =
+          fault === undefined || Fault.is(fault) ? fault : streamBroken(stream, fault.message, fault)
+        this.#owner.lost(this, why, undefined)
       },
     })
   }
@@ -222,15 +225,6 @@ function malformedFault(reason: Malformed, { peer, address }: PeerStream): Fault
   return new Fault('stream-malformed', `Cannot read from ${peer} at ${address}: ${reasonTexts[reason]}`, {
     hint: 'Check that both nodes run compatible versions; the session reconnects automatically.',
     details: { peer, address, reason },
-  })
-}
-
-function brokenBy(cause: Error, { peer, address }: PeerStream): Fault {
-  if (Fault.is(cause)) return cause
-  return new Fault('stream-broken', `Cannot use the stream to ${peer} at ${address}: ${cause.message}`, {
-    hint: 'The session reconnects automatically and loses nothing unless it ends.',
-    details: { peer, address },
-    cause,
   })
 }
 

@@ -1,13 +1,14 @@
 // A reliable wire between two node incarnations. It survives broken streams by retransmitting on the next one.
-import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { encodeHello } from './hello.ts'
 import { badStreamsMax, sessionRoomDefault } from './session-options.ts'
 import { SessionStream, replacedError } from './session-stream.ts'
 import { replaces } from './stream-choice.ts'
 import { LaneMultiplexer } from './lane-multiplexer.ts'
+import { streamBroken } from './stream-broken.ts'
 import type { PeerStream } from '../../runtime/contracts/transport.ts'
 import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/contracts/wire.ts'
+import type { Fault } from '../../runtime/fault.ts'
 import type { Hello, LaneWindow } from './hello.ts'
 import type { SessionOptions, SessionWatcher } from './session-options.ts'
 import type { StreamOwner } from './session-stream.ts'
@@ -233,7 +234,7 @@ export class Session implements Wire {
     if (isCurrent) this.#detach()
     if (this.#ended !== undefined) return
     if (reason !== undefined) this.#countMalformed(reason)
-    const fault = why ?? endedFault(stream.stream)
+    const fault = why ?? streamBroken(stream.stream, 'the peer closed it')
     if (isCurrent) this.#watcher.detached?.(fault)
     else this.#watcher.missed?.(fault)
   }
@@ -302,11 +303,4 @@ export class Session implements Wire {
 
 function isNarrower(theirs: LaneWindow, ours: LaneWindow): boolean {
   return theirs.records < ours.records || theirs.bytes < ours.bytes
-}
-
-function endedFault({ peer, address }: PeerStream): Fault {
-  return new Fault('stream-broken', `Cannot use the stream to ${peer} at ${address}: the peer closed it`, {
-    hint: 'The session reconnects automatically and loses nothing unless it ends.',
-    details: { peer, address },
-  })
 }

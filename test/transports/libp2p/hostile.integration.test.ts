@@ -12,7 +12,7 @@ import { Refusals } from '../../../transports/libp2p/refusals.ts'
 import { SecureContexts } from '../../../transports/libp2p/tls/secure-contexts.ts'
 import { connectionStreamsMax } from '../../../transports/libp2p/stack.ts'
 import { handshakesPerAddressMax } from '../../../transports/libp2p/tls/tls-listener.ts'
-import { peerConnectionsMax, tlsTransport } from '../../../transports/libp2p/tls/tls-transport.ts'
+import { peerConnectionsMax, TlsTransport } from '../../../transports/libp2p/tls/tls-transport.ts'
 import { ConnectionExpiry } from '../../../transports/libp2p/tls/connection-expiry.ts'
 import { StreamRecorder } from '../../contracts/stream-recorder.ts'
 import { clock, TestCredentials, LoopbackNetwork } from './loopback-network.ts'
@@ -75,7 +75,7 @@ async function rogue(network: LoopbackNetwork): Promise<Libp2p> {
     privateKey: privateKeyFromProtobuf(credentials.identityKey),
     transports: [
       (inner: { readonly logger: ComponentLogger }) =>
-        tlsTransport({
+        new TlsTransport({
           contexts,
           clock,
           muxer,

@@ -18,15 +18,7 @@ export const tag = {
 /** A value: tag, length, content. */
 export function der(ofTag: number, ...content: readonly Uint8Array[]): Uint8Array {
   const length = content.reduce((sum, { byteLength }) => sum + byteLength, 0)
-  const head = [ofTag, ...lengthBytes(length)]
-  const bytes = new Uint8Array(head.length + length)
-  bytes.set(head)
-  let at = head.length
-  for (const part of content) {
-    bytes.set(part, at)
-    at += part.byteLength
-  }
-  return bytes
+  return new Uint8Array(Buffer.concat([Uint8Array.of(ofTag, ...lengthBytes(length)), ...content]))
 }
 
 export function derSequence(...content: readonly Uint8Array[]): Uint8Array {

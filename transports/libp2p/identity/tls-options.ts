@@ -1,6 +1,7 @@
 // TLS options between nodes: TLS 1.3 with one group, signature algorithm and cipher and no tickets, so no downgrade is
 // possible.
 import { constants } from 'node:crypto'
+import type { ConnectionOptions, SecureContextOptions, TlsOptions } from 'node:tls'
 import type { Credentials } from '../credentials.ts'
 
 /** The only key exchange: X25519 and ML-KEM-768 together. */
@@ -17,43 +18,11 @@ export const joinServerName = 'join.troupe.invalid'
 export const channelBindingLabel = 'EXPORTER-troupe-join-1'
 export const channelBindingBytes = 32
 
-/** For tls.createSecureContext, and for server.setSecureContext after a change of credentials. */
-export interface ContextOptions {
-  readonly minVersion: 'TLSv1.3'
-  readonly maxVersion: 'TLSv1.3'
-  readonly ciphers: string
-  readonly ecdhCurve: string
-  readonly sigalgs: string
-  readonly secureOptions: number
-  /** Sessions are never resumed, so every connection presents its certificate. */
-  readonly sessionTimeout: number
-  readonly key?: string
-  readonly cert?: string
-  readonly ca: string[]
-}
-
-/** For tls.createServer. A socket is authenticated only after `verifyPeer` returns. */
-export interface ServerOptions extends ContextOptions {
-  readonly ALPNProtocols: string[]
-  readonly requestCert: true
-  readonly rejectUnauthorized: boolean
-  readonly handshakeTimeout: number
-}
-
-/** For tls.connect. */
-export interface ClientOptions extends ContextOptions {
-  readonly ALPNProtocols: string[]
-  readonly rejectUnauthorized: boolean
-  /** `verifyPeer` checks the SPIFFE id instead of a host name. */
-  readonly checkServerIdentity: () => undefined
-  readonly servername?: string
-}
-
 /** How long a handshake may take. */
 export const handshakeMsMax: number = 10_000
 
 /** The secure context of a member. */
-export function contextOptions(credentials: Credentials): ContextOptions {
+export function contextOptions(credentials: Credentials): SecureContextOptions {
   return {
     ...strict,
     key: credentials.key,
@@ -66,11 +35,12 @@ export function contextOptions(credentials: Credentials): ContextOptions {
  * The context for `joinServerName`, with the CA certificate in the chain; see `verifyByFingerprint`.
  * @param root the CA that signed the leaf; see `signerOf`
  */
-export function joinContextOptions(credentials: Credentials, root: string): ContextOptions {
+export function joinContextOptions(credentials: Credentials, root: string): SecureContextOptions {
   return { ...contextOptions(credentials), cert: `${credentials.certificate}${root}` }
 }
 
 /**
+ * A socket is authenticated only after `verifyPeer` returns.
  * With `takesJoiners`, the handshake also succeeds without a client certificate. A socket that negotiated
  * `joinProtocol` then gets one request and response; every other socket must pass `verifyPeer`, which checks
  * OpenSSL's result.
@@ -78,7 +48,7 @@ export function joinContextOptions(credentials: Credentials, root: string): Cont
 export function serverOptions(
   credentials: Credentials,
   options: { readonly takesJoiners?: boolean } = {},
-): ServerOptions {
+): TlsOptions {
   const takesJoiners = options.takesJoiners === true
   return {
     ...contextOptions(credentials),
@@ -90,17 +60,18 @@ export function serverOptions(
 }
 
 /** Options for a member dialling another member. */
-export function clientOptions(credentials: Credentials): ClientOptions {
+export function clientOptions(credentials: Credentials): ConnectionOptions {
   return {
     ...contextOptions(credentials),
     ALPNProtocols: [peerProtocol],
     rejectUnauthorized: true,
+    // `verifyPeer` checks the SPIFFE id instead of a host name.
     checkServerIdentity: () => undefined,
   }
 }
 
 /** Options for a joining node, which must call `verifyByFingerprint` before sending anything. */
-export function joinClientOptions(): ClientOptions {
+export function joinClientOptions(): ConnectionOptions {
   return {
     ...strict,
     ca: [],
@@ -118,5 +89,6 @@ const strict = {
   ecdhCurve: tlsGroup,
   sigalgs: 'mldsa65',
   secureOptions: constants.SSL_OP_NO_TICKET,
+  // Sessions are never resumed, so every connection presents its certificate.
   sessionTimeout: 1,
 } as const

@@ -23,11 +23,7 @@ export const reservationsAtOnceMax: number = 4
 export const reservationsWaitingMax: number = 64
 
 /** Wraps libp2p's transport so that it needs no relay discovery service and makes no reservations by itself. */
-export function circuitTransport(components: Components): Transport {
-  return new CircuitTransport(components)
-}
-
-class CircuitTransport implements Transport {
+export class CircuitTransport implements Transport {
   readonly [transportSymbol] = true
   readonly [serviceCapabilities]: string[] = ['@libp2p/transport']
   readonly #inner: Transport

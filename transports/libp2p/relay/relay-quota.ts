@@ -1,4 +1,5 @@
 // A token bucket per peer for relayed traffic. A peer over its quota is paused; no data is dropped.
+import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { SecureConnection } from '../secure-connection.ts'
@@ -20,7 +21,7 @@ export class RelayQuota {
   readonly traffic: { bytes: number; throttledBytes: number } = { bytes: 0, throttledBytes: 0 }
   readonly #clock: Clock
   readonly #bytesPerSecond: number
-  readonly #buckets = new Map<PeerId, TokenBucket>()
+  readonly #buckets = new BoundedMap<PeerId, TokenBucket>(relayPeersMax)
   readonly #paused = new WeakSet<SecureConnection>()
 
   constructor(clock: Clock, bytesPerSecond: number) {
@@ -51,17 +52,7 @@ export class RelayQuota {
     const bucket = this.#buckets.get(peer) ?? { bytes: most, atMs: nowMs }
     bucket.bytes = Math.min(most, bucket.bytes + ((nowMs - bucket.atMs) / 1_000) * this.#bytesPerSecond)
     bucket.atMs = nowMs
-    // Reinsert to keep the map in LRU order.
-    this.#buckets.delete(peer)
-    this.#buckets.set(peer, bucket)
-    if (this.#buckets.size > relayPeersMax) this.#evictOldest()
+    this.#buckets.refresh(peer, bucket)
     return bucket
-  }
-
-  #evictOldest(): void {
-    for (const peer of this.#buckets.keys()) {
-      this.#buckets.delete(peer)
-      return
-    }
   }
 }

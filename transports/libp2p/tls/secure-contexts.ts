@@ -10,11 +10,10 @@ import {
 import { verifyLeaf } from '../identity/verify-peer.ts'
 import { certificateFromPem } from '../identity/certificate-reader.ts'
 import { thrownError } from '../thrown-error.ts'
-import type { SecureContext } from 'node:tls'
+import type { ConnectionOptions, SecureContext, SecureContextOptions, TlsOptions } from 'node:tls'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { Credentials, CredentialSource } from '../credentials.ts'
-import type { ClientOptions, ContextOptions, ServerOptions } from '../identity/tls-options.ts'
 import type { PeerCheck } from '../identity/verify-peer.ts'
 
 export interface ContextsInit {
@@ -52,7 +51,7 @@ export class SecureContexts {
   }
 
   /** All dials share the parsed context until the credentials change. */
-  client(): ClientOptions & { readonly secureContext: SecureContext } {
+  client(): ConnectionOptions {
     return {
       ...clientOptions(this.#credentials),
       ALPNProtocols: [this.protocol],
@@ -60,13 +59,13 @@ export class SecureContexts {
     }
   }
 
-  server(options: { readonly takesJoiners: boolean }): ServerOptions {
+  server(options: { readonly takesJoiners: boolean }): TlsOptions {
     const server = serverOptions(this.#credentials, options)
     return this.protocol === peerProtocol ? server : { ...server, ALPNProtocols: [this.protocol] }
   }
 
   /** The context served to joining nodes, which includes the CA certificate. */
-  forJoiners(): ContextOptions {
+  forJoiners(): SecureContextOptions {
     return joinContextOptions(this.#credentials, this.#ownRoot())
   }
 

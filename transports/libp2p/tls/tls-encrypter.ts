@@ -1,4 +1,5 @@
 // Runs the mutual TLS handshake over any libp2p stream, giving relayed connections end-to-end encryption.
+import { addAbortListener } from 'node:events'
 import { serviceCapabilities } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { messageDuplex } from '../message-duplex.ts'
@@ -26,11 +27,7 @@ export interface EncrypterInit {
 
 export const encrypterProtocol = '/troupe/tls/1'
 
-export function tlsEncrypter(init: EncrypterInit): ConnectionEncrypter {
-  return new TlsEncrypter(init)
-}
-
-class TlsEncrypter implements ConnectionEncrypter {
+export class TlsEncrypter implements ConnectionEncrypter {
   readonly protocol: string = encrypterProtocol
   readonly [serviceCapabilities]: string[] = ['@libp2p/connection-encryption']
   readonly #init: EncrypterInit
@@ -59,8 +56,7 @@ class TlsEncrypter implements ConnectionEncrypter {
     const below = messageDuplex(stream, this.#init.clock)
     below.on('error', ignored)
     const signal = options?.signal ?? new AbortController().signal
-    const onAbort = (): void => void below.destroy(signal.reason as Error)
-    signal.addEventListener('abort', onAbort, { once: true })
+    using _ = addAbortListener(signal, () => below.destroy(signal.reason as Error))
     try {
       const { contexts, clock, muxer, expiry } = this.#init
       const expected = options?.remotePeer?.toString()
@@ -71,8 +67,6 @@ class TlsEncrypter implements ConnectionEncrypter {
     } catch (error) {
       stream.abort(thrownError(error))
       throw withCode(error)
-    } finally {
-      signal.removeEventListener('abort', onAbort)
     }
   }
 }

@@ -1,5 +1,6 @@
 // The client side of the TLS handshake: connects to a host and port and authenticates the server.
 import { connect } from 'node:tls'
+import { addAbortListener } from 'node:events'
 import { handshakeFault } from '../identity/handshake-fault.ts'
 import { isRefusal } from '../dial-failure.ts'
 import { joinClientOptions } from '../identity/tls-options.ts'
@@ -70,8 +71,7 @@ async function secured(options: ConnectionOptions, signal: AbortSignal): Promise
   socket.setKeepAlive(true, keepAliveMsDefault)
   // An error must not crash the process before the socket's next owner adds its handler.
   socket.on('error', ignored)
-  const onAbort = (): void => void socket.destroy(signal.reason as Error)
-  signal.addEventListener('abort', onAbort, { once: true })
+  using _ = addAbortListener(signal, () => socket.destroy(signal.reason as Error))
   try {
     await new Promise<void>((resolve, reject) => {
       socket.once('secureConnect', resolve)
@@ -83,8 +83,6 @@ async function secured(options: ConnectionOptions, signal: AbortSignal): Promise
   } catch (error) {
     socket.destroy()
     throw error
-  } finally {
-    signal.removeEventListener('abort', onAbort)
   }
 }
 

@@ -5,6 +5,7 @@ import { joinProtocol, joinServerName } from '../identity/tls-options.ts'
 import { verifyPeer } from '../identity/verify-peer.ts'
 import { keepAliveMsDefault } from './tls-handshake.ts'
 import { sendHandshakeStatus } from './handshake-status.ts'
+import { KeyedLimit } from '../../../runtime/keyed-limit.ts'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Server, TLSSocket } from 'node:tls'
@@ -43,10 +44,9 @@ export class TlsListener {
   readonly #init: TlsListenerInit
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  /** The remote address of each pending handshake, keyed by address and port. */
-  readonly #pending = new Map<string, string>()
-  /** Pending handshake count by address. */
-  readonly #handshakes = new Map<string, number>()
+  /** The slot of each pending handshake, keyed by address and port. */
+  readonly #pending = new Map<string, Disposable>()
+  readonly #handshakes = new KeyedLimit(handshakesPerAddressMax)
   readonly #stopWatching: () => void
   #tunnels = 0
 
@@ -113,15 +113,14 @@ export class TlsListener {
   /** Checks the handshake limits before any byte is read. */
   #beginHandshake(socket: Socket): boolean {
     const address = socket.remoteAddress ?? 'unknown'
-    const count = this.#handshakes.get(address) ?? 0
-    if (this.#pending.size >= handshakesMax || count >= handshakesPerAddressMax) {
+    const slot = this.#pending.size < handshakesMax ? this.#handshakes.acquire(address) : undefined
+    if (slot === undefined) {
       this.#init.refusals.add('handshakes-full', address)
       socket.destroy()
       return false
     }
     const key = `${address} ${socket.remotePort}`
-    this.#handshakes.set(address, count + 1)
-    this.#pending.set(key, address)
+    this.#pending.set(key, slot)
     this.#sockets.add(socket)
     socket.once('close', () => {
       this.#endHandshake(key)
@@ -132,12 +131,8 @@ export class TlsListener {
 
   /** Releases the slot of a completed or failed handshake. */
   #endHandshake(key: string): void {
-    const address = this.#pending.get(key)
-    if (address === undefined) return
+    this.#pending.get(key)?.[Symbol.dispose]()
     this.#pending.delete(key)
-    const count = (this.#handshakes.get(address) ?? 1) - 1
-    if (count === 0) this.#handshakes.delete(address)
-    else this.#handshakes.set(address, count)
   }
 
   #onSecureConnection(socket: TLSSocket): void {

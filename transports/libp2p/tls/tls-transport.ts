@@ -9,6 +9,7 @@ import { TlsConnection } from './tls-connection.ts'
 import { TlsListener, remoteOf } from './tls-listener.ts'
 import { dialTls } from './tls-handshake.ts'
 import { thrownError } from '../thrown-error.ts'
+import { KeyedLimit } from '../../../runtime/keyed-limit.ts'
 import type { TLSSocket } from 'node:tls'
 import type {
   Connection,
@@ -25,7 +26,6 @@ import type {
 } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { VerifiedPeer } from '../identity/verify-peer.ts'
 import type { JoinEndpoint } from '../join-endpoint.ts'
 import type { Refusals } from '../refusals.ts'
@@ -50,15 +50,11 @@ export interface TlsTransportInit {
 }
 
 /** Handles all direct connections, inbound and outbound. */
-export function tlsTransport(init: TlsTransportInit): Transport {
-  return new TlsTransport(init)
-}
-
-class TlsTransport implements Transport {
+export class TlsTransport implements Transport {
   readonly [transportSymbol] = true
   readonly [serviceCapabilities]: string[] = ['@libp2p/transport']
   readonly init: TlsTransportInit
-  readonly #inbound = new Map<PeerId, number>()
+  readonly #inbound = new KeyedLimit(peerConnectionsMax)
 
   constructor(init: TlsTransportInit) {
     this.init = init
@@ -98,15 +94,9 @@ class TlsTransport implements Transport {
   }
 
   #admit({ socket, proven, welcome, signal }: InboundSocket, upgrader: Upgrader): boolean {
-    const { peer } = proven
-    const count = this.#inbound.get(peer) ?? 0
-    if (count >= peerConnectionsMax) return false
-    this.#inbound.set(peer, count + 1)
-    socket.once('close', () => {
-      const left = (this.#inbound.get(peer) ?? 1) - 1
-      if (left === 0) this.#inbound.delete(peer)
-      else this.#inbound.set(peer, left)
-    })
+    const slot = this.#inbound.acquire(proven.peer)
+    if (slot === undefined) return false
+    socket.once('close', () => slot[Symbol.dispose]())
     welcome()
     const remote = remoteOf(socket)
     const tcp = ipPortToMultiaddr(remote.remoteAddress ?? '0.0.0.0', remote.remotePort ?? 0)
