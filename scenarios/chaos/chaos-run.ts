@@ -69,7 +69,6 @@ export interface ChaosOutcome {
   readonly log: RunLog
   readonly done: readonly DoneStep[]
   readonly judgements: readonly Judgement[]
-  readonly convergence: Convergence
 }
 
 /** @throws {Fault} `command-cancelled` */
@@ -152,7 +151,7 @@ class ChaosRun {
         app === undefined && { metWork: hasMetWrite(log, step.number) },
       ),
     )
-    return { log, done, judgements, convergence }
+    return { log, done, judgements }
   }
 
   /** Starts each fault at its scheduled time, or as soon as its lane is free. */

@@ -8,11 +8,12 @@ import { diskHook } from './disk-faults.ts'
 import { isConverged } from './health.ts'
 import { nodeMoveSteps } from '../../node/cluster/moves/move-step.ts'
 import { voterIdOf } from '../../node/cluster/consensus/voter-id.ts'
-import type { DiskFaultKind } from './disk-faults.ts'
 import type { InjectedFault } from './injected-fault.ts'
 import type { MoveStep } from '../../node/cluster/moves/move-step.ts'
 import type { RunRecorder } from './run-recorder.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { DiskHook } from '../testing/disk/fault-injector.ts'
 
 export interface NemesisDeps {
   readonly cluster: TestCluster
@@ -161,8 +162,10 @@ export class Nemesis {
         return this.#secondRelease(injected)
       case 'disk-slow':
       case 'disk-full':
-      case 'disk-failing':
-        return this.#disk(injected, victim)
+      case 'disk-failing': {
+        const { kind, other } = injected
+        return this.#hookDisk(victim, (clock) => diskHook(kind, clock, 5 + 10 * other, flavour === 'reset'))
+      }
       case 'wall-clock':
         return this.#wallClock(injected, victim)
       case 'thread-kill':
@@ -331,13 +334,10 @@ export class Nemesis {
   }
 
   #slowSyncs(name: string): Heal | undefined {
-    const { cluster } = this.#deps
-    const disk = cluster.diskOf(name)
-    const running = cluster.running.find((one) => one.name === name)
-    if (disk === undefined || running === undefined) return undefined
-    const slow = diskHook('disk-slow', running.clock, 2_000)
-    disk.hook = (operation) => (operation.op === 'sync' ? slow(operation) : undefined)
-    return () => void (disk.hook = undefined)
+    return this.#hookDisk(name, (clock) => {
+      const slow = diskHook('disk-slow', clock, 2_000)
+      return (operation) => (operation.op === 'sync' ? slow(operation) : undefined)
+    })
   }
 
   /** The rollback begins once the fault is healed and every node runs the release. */
@@ -370,15 +370,13 @@ export class Nemesis {
     if (this.frozen.delete(name)) this.#deps.cluster.thaw(name)
   }
 
-  #disk({ kind, other, flavour }: InjectedFault, name: string): Heal | undefined {
+  #hookDisk(name: string, hookOf: (clock: Clock) => DiskHook): Heal | undefined {
     const { cluster } = this.#deps
     const disk = cluster.diskOf(name)
     const running = cluster.running.find((one) => one.name === name)
-    if (disk === undefined || running === undefined || !isOfDisk(kind)) return undefined
-    disk.hook = diskHook(kind, running.clock, 5 + 10 * other, flavour === 'reset')
-    return () => {
-      disk.hook = undefined
-    }
+    if (disk === undefined || running === undefined) return undefined
+    disk.hook = hookOf(running.clock)
+    return () => void (disk.hook = undefined)
   }
 
   /** Shifts the wall clock temporarily. No guarantee may depend on it. */
@@ -433,8 +431,4 @@ function healTogether(heals: readonly (Heal | undefined)[]): Heal {
   return () => {
     for (const heal of heals) heal?.()
   }
-}
-
-function isOfDisk(kind: InjectedFault['kind']): kind is DiskFaultKind {
-  return kind.startsWith('disk-')
 }

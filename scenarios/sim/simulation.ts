@@ -18,6 +18,7 @@ import { seededRandom } from '../../runtime/contracts/random.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import { MarginChecker } from './margin-checker.ts'
 import { hasFloor } from '../../runtime/cluster/state/redundancy.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
 import type { ClusterNode, ClusterNodeOptions, ClusterProcess } from '../testing/test-cluster.ts'
 import type { Judgement } from '../testing/judge-run.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
@@ -142,8 +143,7 @@ class Simulation implements Arena {
   }
 
   sleep(ms: number): Promise<void> {
-    const { clock } = this.cluster
-    return new Promise((resolve) => void clock.alarm(clock.now() + ms, resolve))
+    return pause(this.cluster.clock, ms)
   }
 
   ref(path: string): LocalRef {

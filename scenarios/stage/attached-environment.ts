@@ -48,24 +48,17 @@ export class AttachedEnvironment implements Environment {
     const [requiredKind] = Object.entries(kinds)
     if (requiredKind !== undefined)
       throw missing(`${requiredKind[0]} has to be of the kind ${requiredKind[1]}`)
-    const folder = await mkdtempDisposable(join(tmpdir(), 'troupe-scenario-'))
-    try {
-      const node = await startNode({ log: false, ...ownOptions(options, cluster, folder.path) })
-      const environment = new AttachedEnvironment(node, folder, options)
-      try {
-        if (environment.names.length < count)
-          throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
-        if (act !== undefined && !environment.#members.some(hasOptedIn)) throw notOptedIn(act, 'no node has')
-        await forgetEarlierRuns(node)
-        return environment
-      } catch (fault) {
-        await node.stop()
-        throw fault
-      }
-    } catch (fault) {
-      await folder[Symbol.asyncDispose]()
-      throw fault
-    }
+    await using onFailure = new AsyncDisposableStack()
+    const folder = onFailure.use(await mkdtempDisposable(join(tmpdir(), 'troupe-scenario-')))
+    const node = await startNode({ log: false, ...ownOptions(options, cluster, folder.path) })
+    onFailure.defer(() => node.stop())
+    const environment = new AttachedEnvironment(node, folder, options)
+    if (environment.names.length < count)
+      throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
+    if (act !== undefined && !environment.#members.some(hasOptedIn)) throw notOptedIn(act, 'no node has')
+    await forgetEarlierRuns(node)
+    onFailure.move()
+    return environment
   }
 
   get names(): readonly string[] {
@@ -91,14 +84,6 @@ export class AttachedEnvironment implements Environment {
   disrupt(name: string, disruption: Disruption): Promise<void> {
     return this.#faults.disrupt(name, disruption)
   }
-
-  // Unreachable: the stage rejects these operations in attach mode.
-  stop = nothing
-  freeze = nothing
-  thaw = nothing
-  cut = nothing
-  cutLink = nothing
-  heal = nothing
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#stopOwnRoots()
@@ -164,8 +149,6 @@ function journalKept(keys: readonly string[], folder: string): Fault {
     },
   )
 }
-
-const nothing = (): Promise<void> => Promise.resolve()
 
 function missing(what: string): Fault {
   return new Fault('nodes-missing', `Cannot run the scenario: ${what}`, {

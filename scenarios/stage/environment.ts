@@ -64,18 +64,19 @@ export interface Environment extends AsyncDisposable {
   service?(name: string): Promise<ServiceAddress | undefined>
   /** Returns what went wrong in the scenario's app test, or undefined if it has none. */
   testApp?(disrupt: () => Promise<unknown>): Promise<string[]> | undefined
-  kill(name: string): Promise<void>
-  stop(name: string): Promise<void>
+  // A mode leaves out the operations that `unsupportedActs` lists for it.
+  kill(name: string): Promise<void> | void
+  stop?(name: string): Promise<void>
   /** Starts a node that was killed or stopped, and waits until it is up. */
   start(name: string): Promise<void>
-  freeze(name: string): Promise<void>
-  thaw(name: string): Promise<void>
+  freeze?(name: string): void
+  thaw?(name: string): void
   /** Resolves when the disruption has ended. Without this method, the stage uses `freeze` and `thaw`. */
   disrupt?(name: string, disruption: Disruption): Promise<void>
-  cut(names: readonly string[]): Promise<void>
+  cut?(names: readonly string[]): Promise<void> | void
   /** Cuts one link, in addition to earlier cuts. */
-  cutLink(one: string, other: string): Promise<void>
-  heal(): Promise<void>
+  cutLink?(one: string, other: string): Promise<void> | void
+  heal?(): Promise<void> | void
 }
 
 /** The unsupported operations of each mode, with reasons. */

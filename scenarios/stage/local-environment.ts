@@ -11,7 +11,6 @@ import { StoreNodes } from './store-nodes.ts'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
 import type { DisposableTempDir } from 'node:fs'
-import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { LocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import type { Node } from '../../node/node.ts'
@@ -20,29 +19,24 @@ import type { Environment, EnvironmentOptions, ServiceAddress } from './environm
 
 export class LocalEnvironment implements Environment {
   readonly node: Node
-  readonly clock: Clock
-  readonly #nodes: LocalNodes | StoreNodes | undefined
+  readonly clock: Clock = new SystemClock()
   readonly #folder: DisposableTempDir
-  readonly #signal: CancelSignal
+  readonly #options: EnvironmentOptions
+  readonly #nodes: LocalNodes | StoreNodes | undefined
   readonly #test: RealAppTest | undefined
-  readonly #seed: number
 
-  private constructor(parts: {
-    node: Node
-    clock: Clock
-    nodes: LocalNodes | StoreNodes | undefined
-    folder: DisposableTempDir
-    signal: CancelSignal
-    test: RealAppTest | undefined
-    seed: number
-  }) {
-    this.node = parts.node
-    this.clock = parts.clock
-    this.#nodes = parts.nodes
-    this.#folder = parts.folder
-    this.#signal = parts.signal
-    this.#test = parts.test
-    this.#seed = parts.seed
+  private constructor(
+    node: Node,
+    folder: DisposableTempDir,
+    options: EnvironmentOptions,
+    nodes: LocalNodes | StoreNodes | undefined,
+    test: RealAppTest | undefined,
+  ) {
+    this.node = node
+    this.#folder = folder
+    this.#options = options
+    this.#nodes = nodes
+    this.#test = test
   }
 
   static async open(given: EnvironmentOptions): Promise<LocalEnvironment> {
@@ -69,15 +63,7 @@ export class LocalEnvironment implements Environment {
         ...ownOptions(options, folder.path),
         ...(await entry(nodes)),
       })
-      return new LocalEnvironment({
-        node,
-        clock,
-        nodes,
-        folder,
-        signal: options.signal,
-        test,
-        seed: options.seed,
-      })
+      return new LocalEnvironment(node, folder, options, nodes, test)
     } catch (fault) {
       test?.[Symbol.dispose]()
       await close(nodes, folder)
@@ -90,7 +76,7 @@ export class LocalEnvironment implements Environment {
   }
 
   through<T>(work: Promise<T>): Promise<T> {
-    return unlessAborted(this.#signal, work)
+    return unlessAborted(this.#options.signal, work)
   }
 
   service(name: string): Promise<ServiceAddress | undefined> {
@@ -99,7 +85,7 @@ export class LocalEnvironment implements Environment {
 
   testApp(disrupt: () => Promise<unknown>): Promise<string[]> | undefined {
     const { node } = this
-    return this.#test?.run({ nodes: [...this.names, node.name], node, seed: this.#seed, disrupt })
+    return this.#test?.run({ nodes: [...this.names, node.name], node, seed: this.#options.seed, disrupt })
   }
 
   async kill(name: string): Promise<void> {
@@ -114,26 +100,12 @@ export class LocalEnvironment implements Environment {
     await this.#nodes?.start(name)
   }
 
-  freeze(name: string): Promise<void> {
+  freeze(name: string): void {
     this.#send(name, 'SIGSTOP')
-    return Promise.resolve()
   }
 
-  thaw(name: string): Promise<void> {
+  thaw(name: string): void {
     this.#send(name, 'SIGCONT')
-    return Promise.resolve()
-  }
-
-  cut(): Promise<void> {
-    return Promise.resolve()
-  }
-
-  cutLink(): Promise<void> {
-    return Promise.resolve()
-  }
-
-  heal(): Promise<void> {
-    return Promise.resolve()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

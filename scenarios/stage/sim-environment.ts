@@ -97,9 +97,8 @@ export class SimEnvironment implements Environment {
     return this.#test?.run(this.node, disrupt)
   }
 
-  kill(name: string): Promise<void> {
+  kill(name: string): void {
     this.#cluster.kill(name)
-    return Promise.resolve()
   }
 
   async stop(name: string): Promise<void> {
@@ -116,14 +115,12 @@ export class SimEnvironment implements Environment {
     return { ...this.#options, kind: this.#kinds[name] ?? 'trusted', startBlocked: this.#test?.startBlocked }
   }
 
-  freeze(name: string): Promise<void> {
+  freeze(name: string): void {
     if (this.#isRunning(name)) this.#cluster.freeze(name)
-    return Promise.resolve()
   }
 
-  thaw(name: string): Promise<void> {
+  thaw(name: string): void {
     if (this.#isRunning(name)) this.#cluster.thaw(name)
-    return Promise.resolve()
   }
 
   /** A script may kill a node during a stall or a slowdown. */
@@ -131,24 +128,22 @@ export class SimEnvironment implements Environment {
     return this.#cluster.running.some((node) => node.name === name)
   }
 
-  async cut(names: readonly string[]): Promise<void> {
-    await this.heal()
+  cut(names: readonly string[]): void {
+    this.heal()
     this.#heals.push(this.#cluster.cutOff(names))
   }
 
-  cutLink(one: string, other: string): Promise<void> {
+  cutLink(one: string, other: string): void {
     this.#heals.push(this.#cluster.cutOff([one], 'drop', [other]))
-    return Promise.resolve()
   }
 
-  heal(): Promise<void> {
+  heal(): void {
     for (const heal of this.#heals.splice(0)) heal()
-    return Promise.resolve()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     using _ = this.#guards
-    await this.heal()
+    this.heal()
     await this.#cluster[Symbol.asyncDispose]()
   }
 }

@@ -2,6 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { checkActs, checkKnown } from './environment.ts'
 import { applyPauses, checkDisruption } from '../chaos/attach/pauses.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
 import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Act, Mode, Environment, ServiceAddress } from './environment.ts'
 import type { Node } from '../../node/node.ts'
@@ -69,8 +70,7 @@ export class Stage {
   }
 
   async wait(ms: number): Promise<void> {
-    const { clock } = this.#environment
-    await new Promise<void>((resolve) => void clock.alarm(clock.now() + ms, resolve))
+    await pause(this.#environment.clock, ms)
   }
 
   /**
@@ -128,7 +128,7 @@ export class Stage {
 
   /** Stops a node gracefully, draining its actors first. */
   async stop(name: string): Promise<void> {
-    await this.#do('stop', [name], () => this.#environment.stop(name))
+    await this.#do('stop', [name], () => this.#environment.stop?.(name))
     this.say(`${name} has stopped`)
   }
 
@@ -163,12 +163,12 @@ export class Stage {
 
   /** Pauses a node, like SIGSTOP. */
   async freeze(name: string): Promise<void> {
-    await this.#do('freeze', [name], () => this.#environment.freeze(name))
+    await this.#do('freeze', [name], () => this.#environment.freeze?.(name))
     this.say(`${name} is paused`)
   }
 
   async thaw(name: string): Promise<void> {
-    await this.#do('freeze', [name], () => this.#environment.thaw(name))
+    await this.#do('freeze', [name], () => this.#environment.thaw?.(name))
     this.say(`${name} has resumed`)
   }
 
@@ -184,19 +184,19 @@ export class Stage {
 
   /** Partitions nodes from all others, including the script's node. */
   async cut(...names: readonly string[]): Promise<void> {
-    await this.#do('cut', names, () => this.#environment.cut(names))
+    await this.#do('cut', names, () => this.#environment.cut?.(names))
     this.say(`${names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} cut off`)
   }
 
   /** Cuts the link between two nodes, in addition to earlier cuts. One may be the script's node. */
   async cutLink(one: string, other: string): Promise<void> {
     const names = [one, other].filter((name) => name !== this.node.name)
-    await this.#do('cut', names, () => this.#environment.cutLink(one, other))
+    await this.#do('cut', names, () => this.#environment.cutLink?.(one, other))
     this.say(`the link between ${one} and ${other} is cut`)
   }
 
   async heal(): Promise<void> {
-    await this.#do('cut', [], () => this.#environment.heal())
+    await this.#do('cut', [], () => this.#environment.heal?.())
     this.say('the partition is healed')
   }
 
@@ -210,16 +210,16 @@ export class Stage {
         nowMs: () => this.nowMs,
         run: (ms) => this.wait(ms),
         pause: async (ms) => {
-          await environment.freeze(name)
+          environment.freeze?.(name)
           await this.wait(ms)
-          await environment.thaw(name)
+          environment.thaw?.(name)
         },
       })
     })
     this.say(`${name} was ${kind === 'stall' ? 'stalled' : 'slowed'} for ${lastsMs} ms`)
   }
 
-  async #do(act: Act, names: readonly string[], run: () => Promise<void>): Promise<void> {
+  async #do(act: Act, names: readonly string[], run: () => Promise<void> | void): Promise<void> {
     checkActs(this.mode, [act], this.#allowsChaos)
     for (const name of names) checkKnown(name, this.nodes)
     if (!this.#acts.includes(act)) throw undeclared(act)

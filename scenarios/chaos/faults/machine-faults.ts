@@ -63,7 +63,9 @@ function controlOf({ cluster, victim }: Target): ProcessControl {
   return new ProcessControl(cluster.testbed.record, cluster.member(victim).pid)
 }
 
-function processFault(take: (control: ProcessControl) => Promise<Undo>): (target: Target) => Promise<Undo> {
+export function processFault(
+  take: (control: ProcessControl) => Promise<Undo>,
+): (target: Target) => Promise<Undo> {
   return (target) => take(controlOf(target))
 }
 

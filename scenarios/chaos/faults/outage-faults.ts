@@ -1,6 +1,6 @@
 // Faults of one node that last so long that the others must take over, which C-LIVE checks.
-import { ProcessControl } from '../hosts/process-control.ts'
 import { netOf } from './chaos-fault.ts'
+import { processFault } from './machine-faults.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 
 const outage = {
@@ -17,8 +17,7 @@ export const outageFaults: readonly ChaosFault[] = [
     tells: 'fails writes with ENOSPC for half a minute',
     needs: ['strace'],
     store: 'excluded',
-    begin: ({ cluster, victim }) =>
-      new ProcessControl(cluster.testbed.record, cluster.member(victim).pid).inject('pwrite64:error=ENOSPC'),
+    begin: processFault((control) => control.inject('pwrite64:error=ENOSPC')),
   },
   {
     ...outage,

@@ -1,7 +1,7 @@
 // Lasting faults that make a node or the database slow instead of stopping it.
 import { startEmulation } from '../hosts/network-emulation.ts'
-import { ProcessControl } from '../hosts/process-control.ts'
 import { netOf, nothingToUndo } from './chaos-fault.ts'
+import { processFault } from './machine-faults.ts'
 import type { ChaosCluster } from '../members/chaos-cluster.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 
@@ -23,10 +23,7 @@ export const sickFaults: readonly ChaosFault[] = [
     tells: 'delays each disk sync by 2 s for half a minute',
     needs: ['strace'],
     store: 'excluded',
-    begin: ({ cluster, victim }) =>
-      new ProcessControl(cluster.testbed.record, cluster.member(victim).pid).inject(
-        'fdatasync,fsync:delay_enter=2000000',
-      ),
+    begin: processFault((control) => control.inject('fdatasync,fsync:delay_enter=2000000')),
   },
   {
     ...lasting,

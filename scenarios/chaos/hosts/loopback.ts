@@ -1,7 +1,7 @@
 // Runs all nodes on the loopback interface. Needs no privileges, but supports no network faults.
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:net'
-import { processOf } from '../../../node/platform/process-identity.ts'
+import { once } from 'node:events'
 import { RunRecord } from './run-record.ts'
 import type { AddressInfo } from 'node:net'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
@@ -40,12 +40,8 @@ export class Loopback implements Testbed {
   ): ChildProcessWithoutNullStreams {
     const child = spawn(process.execPath, args, { env: { ...process.env, ...variables } })
     // The child exits with this process unless it is paused at that time.
-    if (child.pid !== undefined) void this.#note(child.pid)
+    void this.record.noteProcess(child)
     return child
-  }
-
-  async #note(pid: number): Promise<void> {
-    await this.record.note({ made: 'process', process: await processOf(pid) })
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -55,14 +51,8 @@ export class Loopback implements Testbed {
 
 /** Binds all ports at once so that they are distinct. */
 async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer().listen(0, '127.0.0.1')
-      await new Promise((resolve) => server.once('listening', resolve))
-      return server
-    }),
-  )
-  const ports = servers.map((server) => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
+  await using bound = new AsyncDisposableStack()
+  const servers = Array.from({ length: count }, () => bound.use(createServer().listen(0, '127.0.0.1')))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  return servers.map((server) => (server.address() as AddressInfo).port)
 }

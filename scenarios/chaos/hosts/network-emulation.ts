@@ -1,7 +1,6 @@
 // Temporarily routes traffic between hosts through a switch that delays, drops and duplicates packets.
 import { execFile, spawn } from 'node:child_process'
 import { promisify } from 'node:util'
-import { processOf } from '../../../node/platform/process-identity.ts'
 import { programArgs } from '../members/program-args.ts'
 import type { Revert } from './process-control.ts'
 import type { Namespaces } from './namespaces.ts'
@@ -37,7 +36,7 @@ export async function startEmulation(
 async function startSwitch({ record }: Namespaces, args: readonly string[]): Promise<Revert> {
   const quiet = '--disable-warning=ExperimentalWarning'
   const child = spawn(process.execPath, [quiet, ...programArgs('../hosts/packet-switch'), ...args])
-  if (child.pid !== undefined) await record.note({ made: 'process', process: await processOf(child.pid) })
+  await record.noteProcess(child)
   const ended = new Promise<void>((resolve) => child.on('close', () => resolve()))
   let stderr = ''
   child.stderr.setEncoding('utf8').on('data', (text: string) => {

@@ -1,9 +1,9 @@
 // Injects faults into a process of this run using cgroups, prlimit and strace.
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { removeCgroup } from './run-record.ts'
-import { processOf } from '../../../node/platform/process-identity.ts'
 import type { RunRecord } from './run-record.ts'
 
 /** The cgroup v1 mount point. */
@@ -48,8 +48,8 @@ export class ProcessControl {
     const limits = await readFile(`/proc/${this.#pid}/limits`, 'utf8')
     const [, soft = '', hard = ''] = /^Max open files\s+(\d+)\s+(\d+)/m.exec(limits) ?? []
     const open = (await readdir(`/proc/${this.#pid}/fd`)).length
-    const limit = (count: string | number): Promise<void> =>
-      runCommand('prlimit', ['--pid', String(this.#pid), `--nofile=${count}:${hard}`])
+    const limit = async (count: string | number): Promise<void> =>
+      void (await promisify(execFile)('prlimit', ['--pid', String(this.#pid), `--nofile=${count}:${hard}`]))
     await limit(open)
     return () => limit(soft)
   }
@@ -72,8 +72,7 @@ export class ProcessControl {
       `inject=${injection}`,
     ]
     const child = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] })
-    if (child.pid !== undefined)
-      await this.#record.note({ made: 'process', process: await processOf(child.pid) })
+    await this.#record.noteProcess(child)
     const ended = new Promise<void>((resolve) => child.on('close', () => resolve()))
     let stderr = ''
     await new Promise<void>((resolve, reject) => {
@@ -99,10 +98,4 @@ export class ProcessControl {
     await mkdir(path)
     return path
   }
-}
-
-async function runCommand(program: string, args: readonly string[]): Promise<void> {
-  const child = spawn(program, args, { stdio: 'ignore' })
-  const code = await new Promise((resolve, reject) => child.on('error', reject).on('close', resolve))
-  if (code !== 0) throw new Error(`${program} ${args.join(' ')} exited with ${String(code)}`)
 }

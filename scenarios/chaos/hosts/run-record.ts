@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../../runtime/fault.ts'
-import { isRunning, thisProcess } from '../../../node/platform/process-identity.ts'
+import { isRunning, processOf, thisProcess } from '../../../node/platform/process-identity.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { tryParseJson } from '../../../node/platform/parse-json.ts'
 import type { ProcessIdentity } from '../../../node/platform/process-identity.ts'
@@ -18,7 +18,6 @@ export type Resource =
   | { readonly made: 'device'; readonly name: string }
   /** A v1 cgroup. Removal thaws its tasks and moves them to the parent. */
   | { readonly made: 'group'; readonly path: string }
-  | { readonly made: 'mount'; readonly path: string }
   /** A process outside any namespace. */
   | { readonly made: 'process'; readonly process: ProcessIdentity }
 
@@ -74,6 +73,11 @@ export class RunRecord {
     await this.#writing.run(() => this.#write())
   }
 
+  /** Does nothing for a process that could not start. */
+  async noteProcess({ pid }: { readonly pid?: number | undefined }): Promise<void> {
+    if (pid !== undefined) await this.note({ made: 'process', process: await processOf(pid) })
+  }
+
   /** Removes the resources in reverse order, then the record. Ignores missing resources. */
   async clear(): Promise<void> {
     for (const trace of this.#traces.toReversed()) await undo(trace)
@@ -101,9 +105,6 @@ async function undo(trace: Resource): Promise<void> {
       return
     case 'group':
       await removeCgroup(trace.path)
-      return
-    case 'mount':
-      await output('umount', ['--lazy', trace.path])
       return
     case 'process':
       if (await isRunning(trace.process)) end(trace.process.pid)

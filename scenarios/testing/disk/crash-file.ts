@@ -1,5 +1,5 @@
 // An open file of a CrashDisk.
-import { diskFault } from '../../../runtime/contracts/disk-fault.ts'
+import { checkOffset, diskFault } from '../../../runtime/contracts/disk-fault.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import type { DiskFile, OpenMode } from '../../../runtime/contracts/disk.ts'
 import type { Fault } from '../../../runtime/fault.ts'
@@ -93,11 +93,4 @@ export class CrashFile implements DiskFile {
 interface Parts<T> {
   readonly begin: (injected: InjectedDiskFault) => () => T
   readonly fail?: (injected: InjectedDiskFault) => void
-}
-
-function checkOffset(offset: number): void {
-  invariant(
-    Number.isSafeInteger(offset) && offset >= 0,
-    'An offset or length of a file must be a non-negative integer',
-  )
 }
