@@ -2,6 +2,7 @@
 import pg from 'pg'
 import { expect } from 'vitest'
 import { dice } from '../../../properties/patches/changes.ts'
+import { withMarkedDates } from './clinic.ts'
 import { dayOf, names, priceOf, statementOf } from './statements.ts'
 
 /** A client, or a node's own calls. */
@@ -71,8 +72,8 @@ export async function openOracle(url: string, seed: number) {
         values,
       )
       // A command's result reaches a client as JSON.
-      const found = JSON.stringify(await call('statement', { parts, values }))
-      expect(JSON.parse(found), `${text} with ${values.join()}`).toEqual(JSON.parse(JSON.stringify(rows)))
+      const found = JSON.stringify(await call('statement', { parts, values, marksDates: true }))
+      expect(JSON.parse(found), `${text} with ${values.join()}`).toEqual(withMarkedDates(rows))
       return rows.length
     },
     [Symbol.asyncDispose]: () => peer.end(),

@@ -38,6 +38,12 @@ const anything: any = {
   '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
 }
 
+/** JSON would not tell a date from its text. */
+export const withMarkedDates = (rows: readonly object[]): unknown[] =>
+  rows.map((row) =>
+    Object.entries(row).map(([column, cell]) => [column, cell instanceof Date ? { ms: +cell } : cell]),
+  )
+
 export const app = defineApp({
   name: 'clinic',
   entities: [customer, calendar, account],
@@ -76,8 +82,10 @@ export const app = defineApp({
       name: 'statement',
       role: 'user',
       input: anything,
-      run: ({ parts, values = [] }: any, { sql }) =>
-        sql(Object.assign([...parts], { raw: parts }), ...values),
+      async run({ parts, values = [], marksDates = false }: any, { sql }) {
+        const rows = await sql(Object.assign([...parts], { raw: parts }), ...values)
+        return marksDates ? withMarkedDates(rows) : rows
+      },
     }),
   ],
 })
