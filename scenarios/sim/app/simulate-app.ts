@@ -56,6 +56,7 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   )
   const { failureReport, unrepeatableReport } = await import('./report/failure-report.ts')
   const { takeAssignments } = await import('./report/assignment-tracer.ts')
+  const { fitsByChance } = await import('./report/changes/wrong-change.ts')
   const play = async (plan: Plan): Promise<Outcome> => {
     using story = new AppStory(app, options, required)
     return await runSimulation(plan, story)
@@ -88,7 +89,11 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     // Tracing may change the run, and its failure must not replace the seed's.
     const traced = await replay(least.plan, 'assignments').catch(() => undefined)
     if (traced !== undefined) takeAssignments(replayed.recording, traced.recording)
-    throw new Error(failureReport({ drawn, least, isCutShort }, replayed))
+    const otherSeed = selectFaults(planOf(seed + 1, options, false), [])
+    const isChance =
+      least.plan.mishaps.length === 0 &&
+      (await fitsByChance(replayed.recording, async () => (await replay(otherSeed)).recording))
+    throw new Error(failureReport({ drawn, least, isCutShort, isChance }, replayed))
   }
 }
 

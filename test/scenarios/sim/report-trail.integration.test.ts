@@ -1,7 +1,7 @@
 // A report follows a wrong number or id to the entity in which it went wrong, and accuses no line that only passed it on.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { defineApp, defineEntity } from 'troupe'
+import { defineApp, defineEntity, Fault } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
 type Crate = { id: string; kg: number }
@@ -129,3 +129,80 @@ test.for(['amount', 'test'])(
     expect(report).toMatch(new RegExp(`its netCents \\d+ comes from \\S+:${lineOf('amount')}\n`))
   },
 )
+
+function cellar(bug: string) {
+  const rack = defineEntity('rack', {
+    state: () => ({ held: [] as string[], bottles: 0 }),
+    on: {
+      hold: ({ state }, id: string) => void state.held.push(id),
+      free: ({ state }, id: string) => void (state.held = state.held.filter((one) => one !== id)),
+      stock: ({ state }, count: number) => void (state.bottles += count), // stock
+      pour({ state }, count: number) {
+        if (count > state.bottles) throw new Fault('rack-empty', 'Too few bottles')
+        state.bottles -= count
+      },
+      get: ({ state }) => state,
+    },
+  })
+  const order = defineEntity('order', {
+    state: (id: string) => ({ id, own: '', other: '' }),
+    on: {
+      place(self, racks: { own: string; other: string }) {
+        Object.assign(self.state, racks)
+        self.entity(rack, racks.own).tell('hold', self.state.id, reliable)
+      },
+      collect: (self) => self.entity(rack, self.state.own).tell('free', self.state.id, reliable),
+      cancel(self) {
+        self.entity(rack, self.state[bug === 'stray' ? 'other' : 'own']).tell('free', self.state.id, reliable) // stray
+      },
+    },
+  })
+  const app = defineApp({ name: 'cellar', entities: [rack, order] })
+  const run = (setup, check) =>
+    simulateApp(app, { seeds: 1, only: [], troubleMs: 100, setup, workload() {}, check }).then(
+      () => 'passed',
+      ({ message }) => message as string,
+    )
+  return { rack, order, run }
+}
+
+test('names the line that has sent the removal of an id to another entity', async () => {
+  const { rack, order, run } = cellar('stray')
+  const report = await run(
+    async ({ node }) => {
+      for (const [n, name] of ['collect', 'cancel'].entries()) {
+        await node.entity(order, uuid(n)).ask('place', { own: 'red', other: 'white' })
+        await node.entity(order, uuid(n)).ask(name)
+      }
+    },
+    async ({ node }) => expect((await node.entity(rack, 'red').ask('get')).held).toEqual([]),
+  )
+  expect(report).toMatch(new RegExp(`^first wrong change, probably: \\S+:${lineOf('stray')}: free`))
+})
+
+test('a refusal that fails the test shows the changes of the entity that has refused', async () => {
+  const { rack, run } = cellar('')
+  const report = await run(
+    ({ node }) => node.entity(rack, 'red').ask('stock', 5),
+    ({ node }) => node.entity(rack, 'red').ask('pour', 6),
+  )
+  expect(report).toMatch(new RegExp(`no wrong change was found.*\\n *last change: \\S+:${lineOf('stock')}: `))
+})
+
+test('an amount that fits the difference in one seed alone is no evidence', async () => {
+  const { rack, run } = cellar('')
+  const reportOfExcess = (excessOf: (isFirstSeed: boolean) => number) => {
+    let first: number | undefined
+    return run(
+      async ({ node, random }) => {
+        await node.entity(rack, 'red').ask('stock', 100)
+        await node.entity(rack, 'red').ask('pour', 30)
+        const drawn = random.next()
+        return excessOf(drawn === (first ??= drawn))
+      },
+      async ({ node, state }) => expect((await node.entity(rack, 'red').ask('get')).bottles).toBe(70 - state),
+    )
+  }
+  expect(await reportOfExcess(() => -30)).toMatch(/first wrong change.*pour\(30\)/)
+  expect(await reportOfExcess((isFirst) => (isFirst ? -30 : -17))).not.toContain('first wrong change')
+})

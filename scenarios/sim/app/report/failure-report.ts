@@ -32,7 +32,7 @@ export interface Replayed {
 
 /** @param least the failing run with the fewest faults @param replayed the same run, recorded */
 export function failureReport(
-  of: { drawn: Plan; least: Outcome; isCutShort: boolean },
+  of: { drawn: Plan; least: Outcome; isCutShort: boolean; isChance: boolean },
   { outcome, recording }: Replayed,
 ): string {
   const { drawn, least } = of
@@ -42,9 +42,9 @@ export function failureReport(
   const time = (atMs: number): string => `${Math.round(atMs - startMs)} ms`
   const { flaws, brokenGuarantees = [] } = least
   const isTroupesOwn = flaws.every((flaw) => brokenGuarantees.includes(flaw))
-  const focus = focusOf(flaws, recording)
+  const focus = { ...focusOf(flaws, recording), ...(of.isChance && { excess: undefined }) }
   const findings = isTroupesOwn ? noFindings : findingsOf(recording, focus, time)
-  const { suspicions, shown: shownSuspicions, wrongChange, changes } = findings
+  const { suspicions, shown: shownSuspicions, wrongChange, accusation, changes } = findings
   const pointers = indented(findings.pointers)
   // A long line is cut, so the subject's fields come first.
   for (const one of recording.handled) {
@@ -66,7 +66,7 @@ export function failureReport(
     outcome.digest === least.digest
       ? []
       : ['  The recorded replay differed from the failed run, so the history may not show the failure.']
-  const causeLines = [...guarantee, ...suspicions.flatMap(suspicionLines), ...hints]
+  const causeLines = [...guarantee, ...accusation, ...suspicions.flatMap(suspicionLines), ...hints]
   const summary = [...causeLines, ...withValues(failure.split('\n'), compared), ...pointers, ...doubt].join(
     '\n',
   )
@@ -82,7 +82,12 @@ export function failureReport(
   ])
   writeFileSync(page, historyPage({ summary, source, nodes: drawn.nodes, history, evidence }))
 
-  const causes = [...guarantee, ...shownSuspicions.flatMap(suspicionLines), ...hints.slice(0, hintsShown)]
+  const causes = [
+    ...guarantee,
+    ...accusation,
+    ...shownSuspicions.flatMap(suspicionLines),
+    ...hints.slice(0, hintsShown),
+  ]
   const hidden = suspicions.length - shownSuspicions.length
   const others = hidden === 0 ? [] : [`  less likely causes in the history: ${hidden}`]
   const notes = [`  page: ${page}`, ...others, ...pointers, ...doubt]

@@ -33,6 +33,8 @@ export interface Findings {
   readonly changes: readonly Handled[]
   /** What the assertion has compared, and where that was read. */
   readonly compared: readonly string[]
+  /** The wrong change, if no cause explains the failure. */
+  readonly accusation: readonly string[]
   /** The lines that follow the failure. */
   readonly pointers: readonly string[]
 }
@@ -43,6 +45,7 @@ export const noFindings: Findings = {
   wrongChange: undefined,
   changes: [],
   compared: [],
+  accusation: [],
   pointers: [],
 }
 
@@ -65,19 +68,23 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
     changes,
     compared: [...comparedLines(recording), ...subjectLines(focus)].map((line) => cut(line, 300)),
   }
-  if (explanation !== undefined) return { ...found, pointers: [] }
+  if (explanation !== undefined) return { ...found, accusation: [], pointers: [] }
   const computed = computedValueOf(focus, time)
-  // Beside an accusation, these would look like further suspects. The timeline has them too.
-  const trail = [
+  const accusation = [
+    ...(wrong ? [wrongChangeText(wrong, time), `  ${wrong.reason}.`, ...quoted(wrong.place)] : []),
+    ...(computed ? [computed.text, ...quoted(computed.place)] : []),
+  ]
+  const path = [
     ...lastChangesOf(changes, focus).flatMap((one) => lastChangeLines(one, recording, focus, time)),
     ...lastMessageLines(recording, focus, time),
   ]
-  const pointers = [
-    ...(wrong ? [wrongChangeText(wrong, time), `  ${wrong.reason}.`, ...quoted(wrong.place)] : []),
-    ...(computed ? [computed.text, ...quoted(computed.place)] : []),
-    ...((wrong ?? first) === undefined ? trail : []),
-  ]
-  return { ...found, pointers: pointers.map((line) => cut(withShortIds(line), 300)) }
+  // Beside an accusation, these would look like further suspects. The timeline has them too.
+  const isShown = (wrong ?? first) === undefined && path.length > 0
+  const pointers = isShown
+    ? ['no wrong change was found; these lines are on the path to the failure:', ...path]
+    : []
+  const fitted = (lines: string[]): string[] => lines.map((line) => cut(withShortIds(line), 300))
+  return { ...found, accusation: fitted(accusation), pointers: fitted(pointers) }
 }
 
 /** What the assertion has compared, if its message leaves that out. */

@@ -37,7 +37,9 @@ export function focusOf(flaws: readonly string[], recording: Recording): Focus {
   const namesOf = (values: ReadonlySet<string>): string[] =>
     [...values].flatMap(namesIn).filter((word) => isId(word) || keys.has(word))
   const present = new Set([...stated, ...namesOf(found)])
-  const byPath = paths.filter((path) => words.has(path))
+  // The test may have failed with an entity's refusal.
+  const refusal = handled.findLast((one) => one.outcome === 'refused' && text.includes(`Fault: ${one.reply}`))
+  const byPath = paths.filter((path) => words.has(path) || path === refusal?.to)
   const byKey = paths.filter(
     (path) => present.has(keyOf(path)) || `${text} `.includes(` ${typeOf(path)} ${keyOf(path)} `),
   )

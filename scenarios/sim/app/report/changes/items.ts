@@ -4,6 +4,7 @@ import { shapeOf } from '../fields.ts'
 import { isId } from '../focus.ts'
 import { changeCauseText, placeText } from '../recording.ts'
 import { byField, has, usual } from './writes.ts'
+import type { Change } from '../fields.ts'
 import type { Handled } from '../recording.ts'
 import type { Write, Writes, WrongChange } from './writes.ts'
 
@@ -22,28 +23,34 @@ export function foreignRemoval({ all, own: ofSubject }: Writes): WrongChange | u
   return undefined
 }
 
-/** A missing id has gone into the same field of another entity, although its sender knew the subject's key. */
+/** A message that would store a missing id, or remove a surplus one, went to another entity, although its sender knew the subject's key. */
 export function misdirectedMessage({
-  all,
   handled,
-  focus: { subject, missing },
+  focus: { subject, found, missing },
 }: Writes): WrongChange | undefined {
   const [path, otherPath] = subject.entities
   if (path === undefined || otherPath !== undefined || !subject.isCertain) return undefined
-  const strays = all.filter(({ handled: { to, name, sent }, change: { field, after = '' } }) => {
-    if (to === path || typeOf(to) !== typeOf(path) || !subject.fields.has(shapeOf(field))) return false
-    if (!missing.has(after) || !isId(after) || sent === undefined || sent.isFromTest) return false
-    const carriers = handled.filter((one) => one.name === name && has(one, after))
+  const key = `'${keyOf(path)}'`
+  const isOfField = ({ field }: Change): boolean => subject.fields.has(shapeOf(field))
+  const alike = handled.filter(({ to, isLost }) => typeOf(to) === typeOf(path) && !isLost)
+  const strays = alike.flatMap((one) => {
+    const { to, name, sent, changes, payload } = one
+    if (to === path || sent === undefined || sent.isFromTest) return []
+    const change = changes.find((each) => isOfField(each) && missing.has(each.after ?? ''))
+    const removes = (other: Handled): boolean =>
+      other.name === name && other.changes.some((each) => isOfField(each) && has(other, each.before ?? ''))
+    const id = change?.after ?? payload.values().find((value) => found.has(value) && alike.some(removes))
+    if (id === undefined || !isId(id) || (change === undefined && changes.some(isOfField))) return []
+    const carriers = handled.filter((other) => other.name === name && has(other, id))
     // A line that sends the id to several entities has left one out, or its message was lost.
-    if (carriers.length === 0 || carriers.some((one) => one.to !== to)) return false
-    const key = `'${keyOf(path)}'`
-    return sent.command?.command.includes(key) ?? handled.some((one) => one.to === sent.from && has(one, key))
+    if (carriers.length === 0 || carriers.some((other) => other.to !== to)) return []
+    const knowsKey =
+      sent.command?.command.includes(key) ??
+      handled.some((other) => other.to === sent.from && has(other, key))
+    const reason = `The check expects ${change ? '' : 'no '}${id} in ${path}, but this line has sent it to another entity`
+    return knowsKey ? { handled: one, change, place: sent.place, reason } : []
   })
-  const [first] = strays
-  const place = first?.handled.sent?.place
-  if (first === undefined || strays.some((one) => one.handled.sent?.place !== place)) return undefined
-  const reason = `The check expects ${first.change.after} in ${path}, but this line has sent it to another entity`
-  return { ...first, place, reason }
+  return new Set(strays.map(({ place }) => place)).size === 1 ? strays[0] : undefined
 }
 
 /** The subject had the expected text, and another has replaced it. */

@@ -4,7 +4,6 @@ import { changesText, stepOf } from '../fields.ts'
 import { carries, isId } from '../focus.ts'
 import { changeCauseText, senderText, tookEffect } from '../recording.ts'
 import { commonValues, isOfSubject } from '../subject.ts'
-import { codeAt } from '../source-lines.ts'
 import { trailOf } from './items.ts'
 import { has } from './writes.ts'
 import type { TimeText } from '../causes/suspicion.ts'
@@ -84,12 +83,7 @@ function originLines(
     .findLast(({ change }) => change.after === value)
   if (origin !== undefined) return [`  its value comes from ${lineOf(origin.by, [origin.change], time)}`]
   if (place === undefined || (parent !== undefined && has(parent, value))) return []
-  return [
-    `  its ${field || 'payload'} ${value} comes from ${place}`,
-    ...codeAt(place)
-      .slice(0, 1)
-      .map((code) => `  > ${code}`),
-  ]
+  return [`  its ${field || 'payload'} ${value} comes from ${place}`]
 }
 
 /** The handler that has returned the failed assertion's value, if the state did not have that value. */

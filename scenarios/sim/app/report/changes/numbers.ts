@@ -110,7 +110,8 @@ export function accountingLine({ all, own, focus }: Writes): WrongChange | undef
     const changes = writes.length === 1 ? 'this change' : `the ${writes.length} changes of this line`
     const reason =
       (sum === excess && !mayLackUndo && `Without ${changes}, the check would have found its number`) ||
-      (2 * sum === excess && `With the other sign in ${changes}, the check would have found its number`)
+      (2 * sum === excess &&
+        `The check would have found its number if ${changes} had ${sumOf(writes) > 0 ? 'subtracted' : 'added'} instead`)
     const [first] = writes
     return reason === false || first === undefined
       ? []

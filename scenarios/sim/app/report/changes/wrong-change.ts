@@ -2,6 +2,7 @@
 //
 // Only the test knows what is right, and only at the end. So each rule needs evidence, which the report states.
 import { changesText, stepOf } from '../fields.ts'
+import { focusOf } from '../focus.ts'
 import { changeCauseText, placeText, senderText, tookEffect } from '../recording.ts'
 import { isOfSubject } from '../subject.ts'
 import {
@@ -62,6 +63,21 @@ export function wrongChangeOf(
       return { ...found, reason: found.reason + uncancelledText(found.handled, handled) }
   }
   return undefined
+}
+
+/**
+ * Amounts can add up to an assertion's difference by chance. They have if another seed fails in the same line, and
+ * does not lead to the same handler.
+ */
+export async function fitsByChance(
+  own: Recording,
+  recordOtherSeed: () => Promise<Recording>,
+): Promise<boolean> {
+  const handlerOf = (recording: Recording, known: Partial<Focus> = {}): unknown =>
+    wrongChangeOf(recording, { ...focusOf([], recording), ...known }, undefined)?.handled.place
+  if (handlerOf(own) === handlerOf(own, { excess: undefined })) return false
+  const other = await recordOtherSeed()
+  return other.failure?.site?.line() === own.failure?.site?.line() && handlerOf(other) !== handlerOf(own)
 }
 
 export function wrongChangeText({ handled, change, place }: WrongChange, time: TimeText): string {
