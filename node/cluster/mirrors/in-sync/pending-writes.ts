@@ -1,4 +1,4 @@
-// Holds back the acknowledgement of locally durable records until their write quorum has them.
+// Holds back the acknowledgement of locally durable records until every replica that is in sync has them.
 import { invariant } from '../../../../runtime/invariant.ts'
 import { notOwnerFault } from '../ownership.ts'
 import type { ReplicationContext } from '../replication-context.ts'

@@ -83,7 +83,7 @@ export class ReadLeases {
     return untilMs
   }
 
-  /** Call while a change is applied. Without one, a snapshot has skipped any number of them. */
+  /** Call while a change is applied. Pass none after a snapshot, which may hide any number of changes. */
   changed(change?: ClusterChange): void {
     if (change === undefined) this.#stopped.clear()
     if (change === undefined || change.type === 'shard-changed')

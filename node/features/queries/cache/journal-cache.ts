@@ -86,7 +86,7 @@ export class JournalCache implements IndexListener {
   #rowsFromMs = 0
   /** When a query that accepts a stale result last waited for the table's catch-up. */
   #caughtUpMs = -Infinity
-  /** After the last records of one entity that were applied together. A later one may have undone an earlier one. */
+  /** The position after the last write that merged several records, of which one may have undone another. */
   #mergedEnd = 0
   /** The records before this position are applied or pending. */
   #position = 0
@@ -186,7 +186,7 @@ export class JournalCache implements IndexListener {
     if (!this.catchUp(shards)) return { ...(await this.#deps.read(plan, shards, false)), isFromTable: true }
     const found = await this.#findInRows(plan, shards)
     if (found !== undefined) return found
-    // A cached result may be older than the call by now, but not older than the writes before it.
+    // A cached result may lack writes that came after the call, but has all earlier ones.
     let isFromTable = false
     const matches = await this.results.through(resultKey(plan, shards.key), plan, () => {
       isFromTable = true

@@ -154,7 +154,7 @@ export class ResultCache<Result extends Cached> {
   }
 
   /**
-   * Drops the results that an entity is a part of now.
+   * Drops or extends the results that an entity is a part of now.
    * @param extend for an entity that was not in the index: returns the result to keep instead, if it can be computed
    */
   dropMatching(

@@ -35,7 +35,7 @@ export interface RowCacheDeps {
   readonly codec: CommitCodec
   /** The most rows that one query may load or compute its result from. */
   readonly rowsMost: number
-  /** Whether nearly every write is reported with its fields. Each other write makes all groups partial. */
+  /** Whether nearly every write is reported with its fields. A write without them makes all groups partial. */
   readonly reportsFields: boolean
   readonly bytesMax?: number | undefined
   readonly budget?: RowBudget | undefined

@@ -32,7 +32,7 @@ export type RecordName = readonly [path: string, seq: number]
 export interface CopyAnswer {
   /** Null if the reader's grant still holds. */
   readonly grant: CopyGrant | null
-  /** For each type of the request, its uncommitted records; null if they are too many. All others are committed. */
+  /** For each type of the request, its uncommitted records; all others are committed. Null confirms none. */
   readonly uncommitted: readonly (readonly RecordName[] | null)[]
   /** Whether the reader has a read lease on the grant's shards that have records. */
   readonly isLeased: boolean

@@ -6,7 +6,7 @@
 // 1. The grant is unchanged. The node was then in sync from before the read until after it, so the read lacks nothing.
 // 2. No record that the read may have seen is uncommitted.
 //
-// A read lease stands in for the first. A read then needs a check only if records have arrived since the last one.
+// A read lease stands in for the first. A read then needs a check only for records that the last one has not confirmed.
 //
 // One instance belongs to one shard layout. docs/internals/queries.md explains the protocol.
 import { pause } from '../../../../runtime/scheduling/pause.ts'
@@ -199,7 +199,7 @@ export class HeldCopies {
     return found
   }
 
-  /** A read through the owners commits those records. */
+  /** Inherited records may be uncommitted. A read through the owners commits them. */
   #hasInherited(scope: StreamScope): boolean {
     return !this.#deps.reads.areCommitted(scope)
   }
@@ -212,7 +212,7 @@ export class HeldCopies {
     return hasRecords && this.#unconfirmed(read, member, Infinity).some(({ isOverdue }) => isOverdue)
   }
 
-  /** A read from the owners need not make a check, so nothing else may bring a grant or a confirmation. */
+  /** Starts a check that brings a grant or a confirmation, because a read from the owners may make none. */
   #askSoon(member: number): void {
     const { clock, cluster, journal, layout, check } = this.#deps
     if (cluster.facts.member(member)?.mirrors.includes(cluster.member) !== true) return

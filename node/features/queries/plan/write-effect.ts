@@ -1,4 +1,4 @@
-// Decides what a write does to a cached result that its entity matches, before or after. Every backend uses this.
+// Decides what a write does to a cached result that its entity matches, before or after.
 import { withNewRow } from './new-rows.ts'
 import { hasWords, usedFields } from './query-plan.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
@@ -22,11 +22,11 @@ export function writeEffect<Result extends { readonly rows: readonly { readonly 
 ): WriteEffect<Result> {
   if (write.kind === 'other') return 'drop'
   if (write.kind === 'changed') {
-    // A like, for example, changes no count of tags, and only the pages that show its article.
+    // A change of fields that the query does not use matters only if the result shows that row.
     const keepsItsPlace = !hasWords(plan) && !usedFields(plan).some((field) => write.moved.has(field))
     return keepsItsPlace && !result.rows.some(({ id }) => id === write.id) ? 'keep' : 'drop'
   }
-  // Only the table can tell whether `ne` still fits its field.
+  // Only the table can tell whether the value of an `ne` has the type that its field has now.
   if (!('total' in result) || plan.conditions.some(({ operator }) => operator === '<>')) return 'drop'
   const extended = withNewRow(result as Result & Found, plan, write)
   return extended === result ? 'keep' : { extended }
