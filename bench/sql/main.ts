@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { cpuMsOf, serve } from '../e2e/service.ts'
 import { Servers } from '../e2e/servers.ts'
+import { median } from '../quantile.ts'
 import { clinicOf, statementsOf } from './clinic.ts'
 import { holds } from './holds.ts'
 import type { Client } from '../e2e/service.ts'
@@ -33,6 +34,22 @@ async function onceMs(servers: Servers, work: () => Promise<unknown>): Promise<n
   const fromMs = servers.cpuMs
   await work()
   return servers.cpuMs - fromMs
+}
+
+/** Two peers take turns. Reports their medians, and that of the first's time divided by the second's. */
+async function inRounds(
+  report: Report,
+  metric: string,
+  runs: number,
+  peers: Record<string, () => Promise<number>>,
+): Promise<void> {
+  const all = Object.entries(peers).map(([peer, measure]) => ({ peer, measure, values: [] as number[] }))
+  for (let round = 0; round < runs; round++) for (const one of all) one.values.push(await one.measure())
+  const ratios = all[0]?.values.map((value, round) => value / (all[1]?.values[round] ?? NaN)) ?? []
+  for (const { peer, values } of [...all, { peer: 'ratio', values: ratios }]) {
+    const range = [Math.min(...values), Math.max(...values)] as const
+    report({ peer, metric, value: median(values), unit: peer === 'ratio' ? '×' : 'ms', runs, range })
+  }
 }
 
 /** Waits until the failover and the new copies, which SQL does not cause, have ended. */
@@ -99,10 +116,13 @@ async function oneNode(report: Report): Promise<void> {
   note('first-load', await onceMs(servers, () => loaded(client)))
 
   const peer = await openPostgres(database)
+  let lastTurn = 0
   for (const [name, text] of Object.entries(statementsOf('postgres'))) {
     deepEqual(cellsOf(await run(client, name)), cellsOf((await peer.query(text)).rows))
-    note(name, await cpuMsOf(servers, (turn) => run(client, name, turn + 1)))
-    note(name, await cpuMsOf(database, () => peer.query(text)), 'postgres')
+    await inRounds(report, name, 5, {
+      troupe: () => cpuMsOf(servers, () => run(client, name, ++lastTurn)),
+      postgres: () => cpuMsOf(database, () => peer.query(text)),
+    })
   }
   const { rows } = await peer.query<{ bytes: string }>(
     "select pg_total_relation_size('customer') + pg_total_relation_size('visit') as bytes",
@@ -146,7 +166,7 @@ async function threeNodes(report: Report): Promise<void> {
 /** 100,000 customers, by `troupe import` and by asks within the process. */
 async function imports(report: Report): Promise<void> {
   const five = [0, 1, 2, 3, 4]
-  for (const metric of ['import', 'asks']) {
+  const measure = async (metric: string): Promise<number> => {
     await using servers = new Servers()
     const { client } = await serve(servers, app, withoutColumns)
     const file = join(servers.folder, 'customers.jsonl')
@@ -156,9 +176,10 @@ async function imports(report: Report): Promise<void> {
       if (metric === 'import') await client.call('import', { type: 'customer', file })
       else for (const clinic of five) await client.call('add customers', { clinic })
     })
-    report({ peer: 'troupe', metric, value, unit: 'ms' })
-    report({ peer: 'troupe', metric: `${metric}-memory`, value: servers.memoryMiB, unit: 'MiB' })
+    report({ peer: metric, metric: 'memory', value: servers.memoryMiB, unit: 'MiB' })
+    return value
   }
+  await inRounds(report, 'customers', 3, { import: () => measure('import'), asks: () => measure('asks') })
 }
 
 export const workloads: Workloads = { 'one-node': oneNode, 'three-nodes': threeNodes, holds, imports }
