@@ -206,3 +206,18 @@ test('an amount that fits the difference in one seed alone is no evidence', asyn
   expect(await reportOfExcess(() => -30)).toMatch(/first wrong change.*pour\(30\)/)
   expect(await reportOfExcess((isFirst) => (isFirst ? -30 : -17))).not.toContain('first wrong change')
 })
+
+test('shows a message that the app has sent to the subject in vain', async () => {
+  const { rack, order, run } = cellar('')
+  const report = await run(
+    async ({ node }) => {
+      await node.entity(order, uuid(0)).ask('place', { own: 'red', other: 'white' })
+      for (const name of ['collect', 'cancel']) await node.entity(order, uuid(0)).ask(name)
+    },
+    async ({ node }) => expect((await node.entity(rack, 'red').ask('get')).bottles).toBe(12),
+  )
+  expect(report).not.toContain('first wrong change')
+  expect(report).toMatch(
+    new RegExp(`without effect: .* free\\(.*, sent at \\S+:${lineOf('stray')}: no change`),
+  )
+})

@@ -4,6 +4,7 @@ import { cut, withShortIds } from '../timeline.ts'
 import { sidesOf } from './assertion.ts'
 import {
   computedValueOf,
+  idleMessageLines,
   lastChangeLines,
   lastChangesOf,
   lastMessageLines,
@@ -77,14 +78,18 @@ export function findingsOf(recording: Recording, focus: Focus, time: TimeText): 
   const path = [
     ...lastChangesOf(changes, focus).flatMap((one) => lastChangeLines(one, recording, focus, time)),
     ...lastMessageLines(recording, focus, time),
+    ...idleMessageLines(recording, focus, time),
   ]
   // Beside an accusation, these would look like further suspects. The timeline has them too.
   const isShown = (wrong ?? first) === undefined && path.length > 0
   const pointers = isShown
     ? ['no wrong change was found; these lines are on the path to the failure:', ...path]
     : []
-  const fitted = (lines: string[]): string[] => lines.map((line) => cut(withShortIds(line), 300))
   return { ...found, accusation: fitted(accusation), pointers: fitted(pointers) }
+}
+
+function fitted(lines: readonly string[]): string[] {
+  return lines.map((line) => cut(withShortIds(line), 300))
 }
 
 /** What the assertion has compared, if its message leaves that out. */

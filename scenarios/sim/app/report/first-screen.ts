@@ -1,5 +1,6 @@
 // Chooses the few lines of a history that the first screen of a report shows.
 import { cut, withShortIds } from '../timeline.ts'
+import { isIdle } from './changes/last-changes.ts'
 import { carries, mentions } from './focus.ts'
 import { folded } from './folding.ts'
 import type { Suspicion } from './causes/suspicion.ts'
@@ -64,7 +65,7 @@ export function firstScreenOf(
     if (isNamed(line))
       return source === undefined || !('changes' in source) || source.sent?.isFromCheck !== true
     if (source && 'changes' in source && source.changes.length === 0 && source.outcome === 'returned')
-      return false
+      return isIdle(source) && focus.subject.entities.has(source.to)
     if (focus.subject.entities.size === 0)
       return source === undefined || focus.actors.size === 0 || involves(line, focus.actors)
     return involves(line, focus.subject.entities) || involves(line, suspects)

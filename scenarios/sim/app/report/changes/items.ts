@@ -17,7 +17,7 @@ export function foreignRemoval({ all, own: ofSubject }: Writes): WrongChange | u
     const own = writes.filter(removesOwnId)
     if (own.length < Math.max(usual.count, writes.length / 2)) continue
     const found = writes.find((one) => !removesOwnId(one) && ofSubject.includes(one))
-    const reason = `It has removed an id that is not in its message. In ${own.length} of ${writes.length} cases, this line removes the message's own id`
+    const reason = `It has removed an id that is not in its message. Of this line's ${writes.length} removals, ${own.length} take the message's own id`
     if (found !== undefined) return { ...found, isSelfEvident: true, reason }
   }
   return undefined
@@ -44,10 +44,21 @@ export function misdirectedMessage({
     const carriers = handled.filter((other) => other.name === name && has(other, id))
     // A line that sends the id to several entities has left one out, or its message was lost.
     if (carriers.length === 0 || carriers.some((other) => other.to !== to)) return []
+    // A move rightly tells one entity to add an id, and another to remove it.
+    if (
+      sent.parent &&
+      alike.some((other) => other.to === path && other.sent?.parent === sent.parent && has(other, id))
+    )
+      return []
+    // A sender that has failed to store the key has made its mistake earlier.
+    const earlier = handled.filter(
+      (other) => other.to === sent.from && other.order < sent.order && !other.isLost,
+    )
     const knowsKey =
       sent.command?.command.includes(key) ??
-      handled.some((other) => other.to === sent.from && has(other, key))
-    const reason = `The check expects ${change ? '' : 'no '}${id} in ${path}, but this line has sent it to another entity`
+      (has(sent.parent ?? earlier[0] ?? one, key) ||
+        earlier.reduce((sum, other) => sum + gain(other, key), 0) > 0)
+    const reason = `This message would have ${change ? 'added' : 'removed'} ${id} as the check expects, if it had gone to ${path}`
     return knowsKey ? { handled: one, change, place: sent.place, reason } : []
   })
   return new Set(strays.map(({ place }) => place)).size === 1 ? strays[0] : undefined

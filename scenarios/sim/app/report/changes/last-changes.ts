@@ -1,5 +1,4 @@
 // Finds the lines that last changed the subject of a failure, and where their values have come from.
-import { typeOf } from '../causes/suspicion.ts'
 import { changesText, stepOf } from '../fields.ts'
 import { carries, isId } from '../focus.ts'
 import { changeCauseText, senderText, tookEffect } from '../recording.ts'
@@ -27,8 +26,23 @@ export function subjectHistoryOf({ handled }: Recording, focus: Focus): Handled[
 /** Where the first missing or surplus id was last seen. */
 export function lastMessageLines({ handled }: Recording, focus: Focus, time: TimeText): string[] {
   const [id] = wrongIdsOf(focus)
-  const last = id === undefined ? undefined : trailOf(id, handled).at(-1)
+  const trail = id === undefined ? [] : trailOf(id, handled)
+  const last = trail.findLast(({ to }) => focus.subject.entities.has(to)) ?? trail.at(-1)
   return last === undefined ? [] : [`last message with ${id}: ${lineOf(last, last.changes, time)}`]
+}
+
+/** The last message that the app has sent to the subject, and that has done nothing. */
+export function idleMessageLines({ handled, sent }: Recording, { subject }: Focus, time: TimeText): string[] {
+  const senders = new Set(sent.map(({ parent }) => parent))
+  const idle = handled.findLast(
+    (one) =>
+      subject.entities.has(one.to) && one.sent?.isFromTest === false && isIdle(one) && !senders.has(one),
+  )
+  return idle === undefined ? [] : [`without effect: ${lineOf(idle, [], time)}`]
+}
+
+export function isIdle({ outcome, changes, reply }: Handled): boolean {
+  return outcome === 'returned' && changes.length === 0 && reply === ''
 }
 
 function wrongIdsOf({ found, missing }: Focus): string[] {
@@ -37,9 +51,9 @@ function wrongIdsOf({ found, missing }: Focus): string[] {
 
 /** The last change by each handler and sending line. Those with a value that the failure names come first. */
 export function lastChangesOf(history: readonly Handled[], focus: Focus): Handled[] {
-  const types = new Set(Array.from(focus.subject.entities, typeOf))
+  const { entities } = focus.subject
   const ranked = history
-    .filter(({ to }) => types.size === 0 || types.has(typeOf(to)))
+    .filter(({ to }) => entities.size === 0 || entities.has(to))
     .toReversed()
     .toSorted((a, b) => Number(carries(focus, b)) - Number(carries(focus, a)))
   const byLine = Map.groupBy(
@@ -82,8 +96,8 @@ function originLines(
     .flatMap((by) => by.changes.map((change) => ({ by, change })))
     .findLast(({ change }) => change.after === value)
   if (origin !== undefined) return [`  its value comes from ${lineOf(origin.by, [origin.change], time)}`]
-  if (place === undefined || (parent !== undefined && has(parent, value))) return []
-  return [`  its ${field || 'payload'} ${value} comes from ${place}`]
+  if (place === undefined || applied.has(value) || (parent !== undefined && has(parent, value))) return []
+  return [`  its ${field === '' ? 'payload' : field} ${value} comes from ${place}`]
 }
 
 /** The handler that has returned the failed assertion's value, if the state did not have that value. */

@@ -164,11 +164,13 @@ function omissions({ handled, focus }: Writes, share: number): WrongChange[] {
 
 /** By how much a message has changed the sum of some numbers, or else the count of some items. */
 function growthOf({ changes }: Handled, shape: string): number {
-  const countOf = ({ before, after }: Change): number =>
-    Number(before === undefined) - Number(after === undefined)
   return changes
     .filter(({ field }) => shapeOf(field) === shape)
     .reduce((sum, one) => sum + (Number.isNaN(stepOf(one)) ? countOf(one) : stepOf(one)), 0)
+}
+
+function countOf({ before, after }: Change): number {
+  return Number(before === undefined) - Number(after === undefined)
 }
 
 /** Whether it has stored, added or subtracted a value of its message. */

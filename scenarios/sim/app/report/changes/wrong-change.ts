@@ -73,11 +73,14 @@ export async function fitsByChance(
   own: Recording,
   recordOtherSeed: () => Promise<Recording>,
 ): Promise<boolean> {
-  const handlerOf = (recording: Recording, known: Partial<Focus> = {}): unknown =>
-    wrongChangeOf(recording, { ...focusOf([], recording), ...known }, undefined)?.handled.place
   if (handlerOf(own) === handlerOf(own, { excess: undefined })) return false
   const other = await recordOtherSeed()
   return other.failure?.site?.line() === own.failure?.site?.line() && handlerOf(other) !== handlerOf(own)
+}
+
+/** Where the handler of the wrong change begins. */
+function handlerOf(recording: Recording, known: Partial<Focus> = {}): string | undefined {
+  return wrongChangeOf(recording, { ...focusOf([], recording), ...known }, undefined)?.handled.place
 }
 
 export function wrongChangeText({ handled, change, place }: WrongChange, time: TimeText): string {
