@@ -26,6 +26,8 @@ const deadRowsLeast = 10_000
 
 /** Letters that have no accent to strip, as they are usually typed. */
 const foldedLetters = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i', ς: 'σ' }
+/** A text of these characters needs none of those replacements, which take a third of a search's time. */
+const plainLetters = ' -~À-ÅÇ-ÏÑ-ÖÙ-Ýà-åç-ïñ-öù-ý'
 
 interface Table extends TableColumns {
   rows: number
@@ -71,7 +73,8 @@ export class DuckDbEngine {
     await writer.run(`SET GLOBAL TimeZone = 'UTC'; SET GLOBAL Calendar = 'gregorian';
       SET enable_external_access = false; SET lock_configuration = true;
       CREATE TABLE "$snapshot" (one INTEGER);
-      CREATE MACRO fold(text) AS CASE WHEN strlen(text) = length(text) THEN lower(text) ELSE ${folded} END`)
+      CREATE MACRO fold(text) AS CASE WHEN strlen(text) = length(text) THEN lower(text)
+        WHEN regexp_matches(text, '[^${plainLetters}]') THEN ${folded} ELSE lower(strip_accents(text)) END`)
     const functions = await writer.runAndReadAll(`SELECT function_name, macro_definition,
       has_side_effects OR stability <> 'CONSISTENT' FROM duckdb_functions() WHERE function_name <> 'error'`)
     const rows = functions.getRows() as [name: string, macro: string | null, isUnrepeatable: boolean | null][]

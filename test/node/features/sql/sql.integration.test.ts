@@ -54,6 +54,15 @@ test('a read joins, searches and sorts, and its watch follows the writes', async
   watch.close()
 })
 
+test('fold treats each letter alike, whatever the other letters of its text are', async () => {
+  const differing = `select chr(code::integer) as letter from range(1, 1200) as t(code)
+    where fold(letter) || 'ess' <> fold(letter || 'éß') or fold(letter) || 'e' <> fold(letter || 'é')`
+  expect(await read(differing)).toEqual([])
+  expect(await read("select fold('ÉMILE Ñ') as a, fold('Søren') as b, fold(null::text) as c")).toEqual([
+    { a: 'emile n', b: 'soren', c: null },
+  ])
+})
+
 test('a node loads the types with columns when it starts', async () => {
   using loaded = vi.spyOn(TypeCopy.prototype, 'load')
   using data = mkdtempDisposableSync(join(tmpdir(), 'troupe-sql-'))
