@@ -118,7 +118,7 @@ function inThread(local: ThreadContext): CommandRunner {
       const query =
         streamProbes.find((one) => one.name === name) ??
         queryOf<unknown, AsyncIterable<unknown>>(builtInNamed(name, 'stream'))
-      return query.run(local, input as never, { signal })
+      return query.run(local, input, { signal })
     },
   }
 }
