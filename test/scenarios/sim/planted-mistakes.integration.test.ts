@@ -55,9 +55,9 @@ test.for([
 test.for([
   ['branch', 'In 11 of 12 cases, "deposit" adds its payload instead'],
   ['event', `${lineOf('persist')} via ${lineOf('event')}: sell(11) in till/main`],
-  ['index', "free[1] 'bike2' → none\n    It has removed 'bike2', which the check expects"],
+  ['index', "free[1] 'bike2' → none\n  It has removed 'bike2', which the check expects"],
   ['cancel', ', from the timer set at test/scenarios/sim/rental.ts:'],
-  ['omission', 'a change is missing\n    In 11 of 12 cases, "deposit" changes cents'],
+  ['omission', 'a change is missing\n  In 11 of 12 cases, "deposit" changes cents'],
 ])('the first wrong change of the mistake "%s"', async ([bug, expected]) => {
   const { report, place, file } = await reportOf(bug)
   expect(place).toBe(lineOf(bug))
