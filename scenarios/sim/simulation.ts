@@ -68,18 +68,19 @@ export interface Outcome {
 export async function runSimulation(plan: Plan, story: Story): Promise<Outcome> {
   const simulation = new Simulation(plan, story)
   let uninstall: (() => void) | undefined
+  let refusal: Fault | undefined
   try {
     await simulation.load()
     uninstall = installDeterminismGuard((what) => simulation.flaw(what), story.substitutes?.(simulation))
     await simulation.run()
   } catch (error) {
+    // No seed can start such an app.
+    if (error instanceof Fault && error.code === 'app-invalid') refusal = error
     simulation.flaw(error instanceof Error ? String(error.stack) : String(error))
   }
-  try {
-    return await simulation.close()
-  } finally {
-    uninstall?.()
-  }
+  const outcome = await simulation.close().finally(uninstall)
+  if (refusal !== undefined) throw refusal
+  return outcome
 }
 
 class Simulation implements Arena {
