@@ -26,6 +26,8 @@ test.skipIf(!hasChromium)(
     await service.call('pipeline project create', { name: 'sales' })
     await using ui = await openInspector(service, 'connectors?project=sales')
     const { page } = ui
+    // The page asks before an upload replaces a file.
+    page.on('dialog', (dialog) => dialog.accept())
     const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click()
     const saved = () => service.call('pipeline show', { project: 'sales', name: 'report' })
     async function upload(contents) {
