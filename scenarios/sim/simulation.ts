@@ -79,7 +79,8 @@ export async function runSimulation(plan: Plan, story: Story): Promise<Outcome> 
     simulation.flaw(error instanceof Error ? String(error.stack) : String(error))
   }
   const outcome = await simulation.close().finally(uninstall)
-  if (refusal !== undefined) throw refusal
+  // Test runners print only the message.
+  if (refusal !== undefined) throw new TypeError(`${refusal.message}\n${refusal.hint}`, { cause: refusal })
   return outcome
 }
 

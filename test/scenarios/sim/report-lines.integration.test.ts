@@ -335,7 +335,7 @@ test('the line whose changes account for the difference, in the entity whose rep
   expect(report).not.toMatch(/oven\/oven(?!17)/)
 })
 
-test('the item that makes a list too long, and a durable timer that has not fired', async () => {
+test('the last item of a list that is too long, and a durable timer that has not fired', async () => {
   const queue = defineEntity('line-up', {
     state: () => ({ guests: [] as number[] }),
     accepts: { join: anything },
@@ -354,6 +354,6 @@ test('the item that makes a list too long, and a durable timer that has not fire
     { check: async ({ node }) => assert.equal((await node.entity(queue, 'q').ask('read')).guests.length, 2) },
     defineApp({ name: 'doors', entities: [queue], access }),
   )
-  expect(report).toMatch(new RegExp(`probably: ${at('surplus')}: join\\(13\\)`))
+  expect(report).toMatch(new RegExp(`no wrong change.*\\n *last change: ${at('surplus')}: join\\(14\\)`))
   expect(report).toMatch(new RegExp(`\\(${at('late')}\\), which has not fired before the check`))
 })

@@ -87,7 +87,7 @@ test('code that cannot be repeated is named', async () => {
   await expect(simulateApp(app, { ...once, seed: 3 })).rejects.toThrow('there is no option "seed"')
 })
 
-test('an app that no node can use gets its own fault, and fails no seed', async () => {
+test('an app that no node can use is refused with the remedy, and fails no seed', async () => {
   const counter = defineEntity('counter', { state: () => ({}), on: { add: (_, by) => by } })
   const unchecked = defineApp({
     name: 'clicks',
@@ -95,10 +95,7 @@ test('an app that no node can use gets its own fault, and fails no seed', async 
     entities: [counter],
     access: { counter: { role: 'user', messages: ['add'] } },
   })
-  await expect(simulateApp(unchecked, keyed)).rejects.toMatchObject({
-    code: 'app-invalid',
-    hint: expect.stringContaining('accepts'),
-  })
+  await expect(simulateApp(unchecked, keyed)).rejects.toThrow(/^Cannot use the app "clicks".*\n.*accepts/)
 })
 
 test('a run that neither ends nor waits for a reason fails the seed', async () => {

@@ -1,7 +1,8 @@
 // Decides whether a possible cause lies on the recorded path to the subject of a failure.
 import { keyOf, typeOf } from './causes/suspicion.ts'
+import { trailOf } from './changes/items.ts'
 import { shapeOf, stepOf } from './fields.ts'
-import { carries, mentions } from './focus.ts'
+import { carries, isId, mentions } from './focus.ts'
 import { counterpartsOf, isOfSubject } from './subject.ts'
 import type { Suspicion } from './causes/suspicion.ts'
 import type { Change } from './fields.ts'
@@ -24,6 +25,9 @@ export function relevanceIn(
   const upstream = new Set([...linkedActors(recording, focus)].filter((path) => types.has(typeOf(path))))
   const unrelated = unrelatedHandlers(recording, focus)
   const counterparts = counterpartsOf(recording, focus, subject)
+  const trailEnds = new Set<Recorded>(
+    [...focus.missing].filter(isId).flatMap((id) => trailOf(id, recording.handled).slice(-1)),
+  )
   return (one, alike) => {
     const { actors, evidence, text, weight } = one
     const isNamed = mentions(focus, text) || evidence.some((each) => isMessage(each) && carries(focus, each))
@@ -41,6 +45,8 @@ export function relevanceIn(
     if (weight < weights.unusual) {
       if (isInSubject && weight >= weights.suspicious) return isNamed ? 'named' : 'subject'
       if (accountsForDifference(one, alike, focus)) return 'named'
+      // A missing id has got no further than this.
+      if (weight >= weights.suspicious && evidence.some((each) => trailEnds.has(each))) return 'named'
       if (!subject.isCertain && isNamed) return 'named'
       if (!subject.isCertain)
         return focus.actors.size === 0 && weight >= weights.suspicious ? 'unknown' : 'none'

@@ -50,8 +50,7 @@ export function subjectOf(recording: Recording, comparison: Comparison, named: r
     [ofLastType, comparison],
   ] as const
   for (const [some, compared] of candidates) {
-    const match =
-      byValues(some, compared) ?? byTotal(some, compared) ?? byMissingValues(some, comparison, recording)
+    const match = byContent(some, compared) ?? byMissingValues(some, comparison, recording)
     // The workload's requests run side by side, so its last request need not be that of the assertion.
     if (match !== undefined) return subject(match, isInCheck)
   }
@@ -60,7 +59,7 @@ export function subjectOf(recording: Recording, comparison: Comparison, named: r
     return { entities: new Set(named), fields: new Set(), isCertain: false, reads: [] }
   const earlier = namedReads.length > 0 ? namedReads : reads
   const guessed = namedReads.length > 0 || !isInCheck ? namedReads : ofLastType
-  const match = byValues(earlier, comparison) ?? byTotal(earlier, comparison)
+  const match = byContent(earlier, comparison)
   return subject(match ?? { reads: guessed, fields: [] }, false)
 }
 
@@ -74,7 +73,7 @@ export function counterpartsOf(
   const expected = { ...comparison, found: comparison.missing, all: comparison.missing }
   const others = readsOf(recording).filter(({ to }) => !types.has(typeOf(to)))
   const matches = [...Map.groupBy(others, ({ to }) => typeOf(to)).values()].flatMap(
-    (reads) => (byValues(reads, expected) ?? byTotal(reads, expected))?.reads ?? [],
+    (reads) => byContent(reads, expected)?.reads ?? [],
   )
   return new Set(matches.map(({ to }) => to))
 }
@@ -90,6 +89,15 @@ export function readsOf({ handled, failure, end }: Recording): Handled[] {
 
 export function isOfSubject({ entities, fields }: Subject, path: string, field: string): boolean {
   return entities.has(path) && (fields.size === 0 || fields.has(shapeOf(field)))
+}
+
+/** A number can be both one field's value and another's total or length. The assertion's words then decide. */
+function byContent(reads: readonly Handled[], comparison: Comparison): Match | undefined {
+  const matches = [byValues, byTotal].flatMap((find) => find(reads, comparison) ?? [])
+  // A reply that has computed the value has no field.
+  const isPlausible = ({ fields }: Match): boolean =>
+    fields.length === 0 || fields.some((field) => isNamedField(field, comparison))
+  return matches.find(isPlausible) ?? matches[0]
 }
 
 /** The replies have the values that differ, and every other text that the assertion has found. */

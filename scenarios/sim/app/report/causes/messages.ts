@@ -25,6 +25,7 @@ const requestMs = 2_000
 
 export const messageFinders: readonly Finder[] = [
   lostTells,
+  unreachedEntities,
   changedRetries,
   repeatedEffects,
   repeatedCalls,
@@ -54,6 +55,23 @@ function* lostTells({ sent, handled, end }: Recording, time: TimeText): Generato
       weight: volatile.has(typeOf(one.to)) ? 1.5 : 3,
     }
   }
+}
+
+/** A reliable message waits for good if its receiver's node does not know the type. */
+function* unreachedEntities({ sent, handled, end }: Recording, time: TimeText): Generator<Suspicion> {
+  const reached = new Set(
+    handled.flatMap(({ to, sent: own }) => (own?.isFromCheck === true ? [] : [to, own?.to])),
+  )
+  for (const one of sent)
+    if (one.kind === 'reliable' && hasLeft(one) && one.atMs < end.atMs && !reached.has(one.to))
+      yield {
+        place: one.place,
+        text: `${one.to} has handled nothing, although ${one.from} sent it the reliable message ${messageText(one)} at ${time(one.atMs)}`,
+        advice: `Check that the app's "entities" list "${typeOf(one.to)}".`,
+        actors: [one.from, one.to],
+        evidence: [...(one.parent ? [one.parent] : []), one],
+        weight: 2.5,
+      }
 }
 
 function* repeatedEffects({ sent, handled }: Recording, time: TimeText): Generator<Suspicion> {

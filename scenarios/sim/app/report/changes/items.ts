@@ -151,30 +151,6 @@ export function keptItem({
   return undefined
 }
 
-/** A list that has as many items as the assertion has found, and should have fewer. */
-export function surplusItem({ own, focus }: Writes): WrongChange | undefined {
-  const [actual, expected] = [focus.found, focus.missing].map(([value, other]) =>
-    other ? NaN : Number(value),
-  )
-  if (!(Number(actual) > Number(expected))) return undefined
-  const items = own.flatMap((write) => {
-    const [, list, index] = /^(.*?)\[(\d+)]/.exec(write.change.field) ?? []
-    return list === undefined ? [] : { write, list: `${write.handled.to} ${list}`, length: Number(index) + 1 }
-  })
-  const [found, other] = Map.groupBy(items, ({ list }) => list)
-    .values()
-    .filter(
-      (all) => all.every(({ write }) => write.change.after !== undefined) && all.at(-1)?.length === actual,
-    )
-  const first = other === undefined ? found?.find(({ length }) => length > Number(expected)) : undefined
-  return (
-    first && {
-      ...first.write,
-      reason: `It has made the list longer than the ${expected} items that the check expects`,
-    }
-  )
-}
-
 /** The app's messages that have carried, stored or removed a value. */
 export function trailOf(value: string, handled: readonly Handled[]): Handled[] {
   return handled.filter(

@@ -26,8 +26,7 @@ export function subjectHistoryOf({ handled }: Recording, focus: Focus): Handled[
 /** Where the first missing or surplus id was last seen. */
 export function lastMessageLines({ handled }: Recording, focus: Focus, time: TimeText): string[] {
   const [id] = wrongIdsOf(focus)
-  const trail = id === undefined ? [] : trailOf(id, handled)
-  const last = trail.findLast(({ to }) => focus.subject.entities.has(to)) ?? trail.at(-1)
+  const last = id === undefined ? undefined : trailOf(id, handled).at(-1)
   return last === undefined ? [] : [`last message with ${id}: ${lineOf(last, last.changes, time)}`]
 }
 

@@ -57,7 +57,7 @@ export function misappliedAmount({
         const reason =
           count >= Math.max(usual.count, usual.share * alike.length)
             ? `In ${count} of ${alike.length} cases, ${effect} instead`
-            : `The check finds its number if ${effect} each time`
+            : `The check's number is reached if ${effect} each time`
         return { ...first, isSelfEvident: true, reason }
       }
   }
@@ -85,7 +85,7 @@ export function brokenTotal({
         const first = some.find((one) => errorOf(one) !== 0)
         if (first === undefined || some.reduce((sum, one) => sum + errorOf(one), 0) !== excess) return []
         const change = first.changes.find((one) => shapeOf(one.field) === field)
-        const reason = `"${inStep[0]?.handled.name}" keeps ${field} in step with ${other}. The check finds its number if "${name}" does that too`
+        const reason = `"${inStep[0]?.handled.name}" keeps ${field} in step with ${other}. The check would pass if "${name}" did that too`
         return { handled: first, change, place: change?.place ?? first.place, reason }
       })
     }),

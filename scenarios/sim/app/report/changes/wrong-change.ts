@@ -5,14 +5,7 @@ import { changesText, stepOf } from '../fields.ts'
 import { focusOf } from '../focus.ts'
 import { changeCauseText, placeText, senderText, tookEffect } from '../recording.ts'
 import { isOfSubject } from '../subject.ts'
-import {
-  droppedItem,
-  foreignRemoval,
-  keptItem,
-  misdirectedMessage,
-  overwrittenValue,
-  surplusItem,
-} from './items.ts'
+import { droppedItem, foreignRemoval, keptItem, misdirectedMessage, overwrittenValue } from './items.ts'
 import { accountingLine, brokenTotal, misappliedAmount, missingChange, repeatedMessage } from './numbers.ts'
 import type { Suspicion, TimeText } from '../causes/suspicion.ts'
 import type { Focus } from '../focus.ts'
@@ -32,7 +25,6 @@ const rules: readonly Rule[] = [
   misappliedAmount,
   brokenTotal,
   accountingLine,
-  surplusItem,
 ]
 const rulesWithoutValues = 2
 
