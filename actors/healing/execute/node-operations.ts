@@ -1,5 +1,6 @@
 // The steps that node actions share. Each can be repeated after a failover.
 import { isUnder } from '../finding.ts'
+import { workersPath } from '../loop-worker.ts'
 import { waitFor } from '../wait-for.ts'
 import { actionFailed } from './action.ts'
 import type { ManagedNode, RestartRequest } from '../providers/provider.ts'
@@ -28,7 +29,8 @@ export function memberNumber({ app }: Loop, name: string): number | undefined {
 /** The roots of a node, without those that every node has. */
 export function movableRoots({ app }: Loop, name: string): string[] {
   const perNode = app.node.apps.specs.flatMap((spec) => Object.keys(spec.perNode ?? {}))
-  return app.cluster.rootsOf(name).filter((root) => !perNode.some((key) => isUnder(root, key)))
+  const staying = [...perNode, workersPath]
+  return app.cluster.rootsOf(name).filter((root) => !staying.some((key) => isUnder(root, key)))
 }
 
 /** Roots that cannot move stay, and follow their loss policy if the node stops. */
