@@ -268,15 +268,20 @@ describe.skipIf(kubernetesBin === undefined)('Kubernetes', { timeout: 900_000 },
           .poll(() => call('proposal show', { id: proposal }), patience)
           .toMatchObject({ status: 'open' })
         await call('proposal vote', { id: proposal, choice: 'yes' })
-        await expect
-          .poll(() => call('healing incident', { id: incident }), patience)
-          .toMatchObject({ status: 'resolved' })
+        let shown
+        const status = async () => (shown = await call('healing incident', { id: incident })).status
+        await expect.poll(status, patience).toMatch(/^(resolved|failed)$/)
+        expect(shown.status, JSON.stringify(shown)).toBe('resolved')
       }
 
       await expect.poll(readyImages, patience).toEqual(['troupe:v1'])
       await approve('add-node', {})
       await expect.poll(readyImages, patience).toEqual(['troupe:v1', 'troupe:v1'])
-      await approve('upgrade', { release: 'troupe:v2' })
+      {
+        // A release that has served no request is undone. A request fails while its pod stops.
+        using _ = setInterval(() => void call('ledger list').catch(() => undefined), 200)
+        await approve('upgrade', { release: 'troupe:v2' })
+      }
       await expect.poll(readyImages, patience).toEqual(['troupe:v2', 'troupe:v2'])
       await approve('remove-node', { node: 'live-1' })
       await expect.poll(() => pods.exitCodes, patience).toEqual([0, 0, 0])

@@ -45,7 +45,7 @@ function loopOf(provider, name: string, number: number | undefined) {
       findings: [],
       diagnoses: [],
       targets: [name],
-      nodes: [{ node: name, isComplete: true, atMs: performance.now() }],
+      nodes: [{ node: name, isComplete: true, atMs: performance.now(), operations: [{ succeeded: 1 }] }],
     }),
     findProvider: async () => provider,
     addAction: (action) => actions.set(action.name, action),

@@ -53,11 +53,12 @@ test.for([
     if (count === 1) await victim.restart()
     else service = nodes.find((node) => node !== victim)!
     const mails = await startMailServer(port)
-    const results = () => mails().filter((mail) => mail.includes('To: boss@example.com'))
+    const received = () => mails().filter((mail) => mail.includes('To: boss@example.com'))
+    const results = () => received().filter((mail) => mail.includes('sales.xlsx'))
     await expect.poll(() => results().length, { ...eventually, timeout: 200_000 }).toBe(runs)
 
     expect((await run(service, 'city,amount,secret\n')).fault?.code).toBe('rows-missing')
-    await expect.poll(() => mails().join(), eventually).toContain('The fault is rows-missing')
+    await expect.poll(() => mails().join(), eventually).toContain('(rows-missing)')
     expect(await service.call('pipeline results', {}, reader)).toMatchObject([
       { run: runs + 1, failed: expect.any(String) },
     ])
@@ -70,7 +71,9 @@ test.for([
     expect((await response.json()).rows).toEqual(totals)
     expect(files.sql('default/out.sqlite', 'SELECT * FROM totals')).toEqual(totals)
     expect([results().length, new Set(results().map(messageIdOf)).size]).toEqual([runs, runs])
-    expect(results().filter((mail) => !mail.includes('sales.xlsx'))).toHaveLength(0)
+    await expect
+      .poll(() => received().filter((mail) => !mail.includes('sales.xlsx')), eventually)
+      .toEqual([expect.stringContaining('not updated since')])
     files.put('mailed.xlsx', workbookOf(results()[0]!))
     expect((await files.read({ path: 'mailed.xlsx' })).rows).toEqual(totals)
   },

@@ -4,6 +4,7 @@ import { PostgresIndexDatabase } from '../../../../../node/stores/postgres/index
 import { EntityIndex } from '../../../../../node/features/queries/indexes/entity-index.ts'
 import { StoreFollower } from '../../../../../node/features/queries/freshness/store-follower.ts'
 import { SharedReads } from '../../../../../node/features/queries/backends/shared-reads.ts'
+import { resultKey } from '../../../../../node/features/queries/plan/query-text.ts'
 import { postgresBin, startPostgres } from '../../../../support/postgres.ts'
 import { playReordered } from './reordered-store.ts'
 
@@ -27,11 +28,12 @@ const mistakes = {
   },
   'a caller joins a running read'() {
     const running = new Map()
-    vi.spyOn(SharedReads.prototype, 'run').mockImplementation((key, read) => {
+    vi.spyOn(SharedReads.prototype, 'run').mockImplementation((type, plan, read) => {
+      const key = `${type} ${resultKey(plan, 'all')}`
       if (!running.has(key))
         running.set(
           key,
-          read(false).finally(() => running.delete(key)),
+          read(plan, false).finally(() => running.delete(key)),
         )
       return running.get(key)
     })
