@@ -134,7 +134,7 @@ export function appWith({ clubs, queries, signals }: Rules) {
     expose: expose.map(({ rule }) => ({ ...rule, path: 'club/*' })),
     topics: expose
       .filter(({ hasTopic }) => hasTopic)
-      .map(({ rule: { role, allows } }) => ({ topic: 'club/*', role, allows })),
+      .map(({ rule: { role, allows } }) => ({ topic: 'club/*', role, ...(allows && { allows }) })),
     sockets: { '/clubs/:key': { entity: club } },
   })
 }
