@@ -112,6 +112,9 @@ describe('on three nodes', () => {
     const config = { identity: { registration: 'shopper' } }
     const env = { TROUPE_THREADS: '0' }
     ;({ nodes } = cleanup.use(await serveProcesses({ count: 3, apps, config, env, sharesOrigins: false })))
+    // A node's shards get their replicas with its first durable entity, and `replicated` expects them on every node.
+    const client = nodes[0]!.client()
+    for (let key = 0; key < 30; key++) await client.entity('draft', `first${key}`).ask('save', key)
   }, 180_000)
 
   const ownerOf = async (actor: string) => {
