@@ -62,7 +62,7 @@ export function addUpgradeAction(loop: Loop): void {
         const percent = Math.ceil((100 * (index + 1)) / before.nodes.length)
         if (!(await judge(loop, { name, percent, known: before.findings }, signal))) untried.push(name)
       }
-      const problem = `The release is untried on ${untried.join(', ')}, where no request has succeeded`
+      const problem = `The release is untried on ${untried.join(', ')}, where no request has succeeded, or none to the types whose version it changes`
       const needsTrial = args.isRollback !== true
       if (needsTrial && untried.length === before.nodes.length) throw actionFailed(problem)
       const notes = [...(untried.length > 0 ? [problem] : []), ...unmanagedNotes(loop, before)]

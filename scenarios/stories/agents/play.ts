@@ -24,9 +24,9 @@ export const agents = defineScenario({
   config: {
     gateway: { providers: { scripted: { url: `http://127.0.0.1:${port}/v1`, models: ['scripted'] } } },
     pipelines: { files: join(folder, 'files'), artifacts: join(folder, 'artifacts') },
-    agents: { model: 'scripted', mode: 'team', adversarialCases: 3 },
+    agents: { model: 'scripted', mode: 'team', adversarialCases: 3, explore: true },
   },
-  promise: '9 model calls, 0 repeated; no output before approval; first row: 2025-01,France,200',
+  promise: '8 model calls, 0 repeated; no output before approval; first row: 2025-01,France,200',
 
   async play(stage) {
     const { apps, admin } = stage.node
@@ -50,6 +50,7 @@ export const agents = defineScenario({
       answered.length = 0
       const { id } = (await apps.call('agents start', {
         request: 'monthly revenue by country',
+        name: 'revenue',
         file: { name: 'invoices.csv', text: invoices },
       })) as Generation
       await stage.until('the analyst has used a tool', () => isWaiting, withinMs)

@@ -3,7 +3,7 @@ import { defineApp, defineEntity } from 'troupe'
 
 export const basket = defineEntity('basket', {
   state: () => ({ count: 0 }),
-  on: { add: ({ state }) => ++state.count },
+  on: { add: ({ state }) => ++state.count, count: ({ state }) => state.count },
 })
 
 export const app = defineApp({ name: 'baskets', entities: [basket] })

@@ -6,7 +6,7 @@ export const basket = defineEntity('basket', {
   state: () => ({ totals: { items: 0 } }),
   upgrade: (old) => ({ totals: { items: (old as { count: number }).count } }),
   downgrade: ({ totals }) => ({ count: totals.items }),
-  on: { add: ({ state }) => ++state.totals.items },
+  on: { add: ({ state }) => ++state.totals.items, count: ({ state }) => state.totals.items },
 })
 
 export const app = defineApp({ name: 'baskets', entities: [basket] })

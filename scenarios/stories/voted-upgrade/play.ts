@@ -57,6 +57,12 @@ export const votedUpgrade = defineScenario({
     await addToAll()
     {
       using _ = setInterval(() => {
+        // A release is undone unless the entities that it converts serve a request.
+        const customer = customers[requests.length % customers.length] ?? ''
+        node
+          .entity(basket, customer)
+          .ask('count', undefined, { timeoutMs })
+          .catch(() => undefined)
         requests.push(
           service.ask('quote', undefined, { timeoutMs }).then(
             () => 1,
