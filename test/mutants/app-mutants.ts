@@ -66,6 +66,12 @@ export const appMutants = [
     file: 'node/apps/access-decision.ts',
     find: 'rule?.allows &&',
     plant: 'undefined &&',
+    // The rule's `query` function alone would hide the other tenant's seats too.
+    also: {
+      file: 'examples/tickets/app.ts',
+      find: '{ org: { in: rows.map(({ key }) => key) } }',
+      plant: '{}',
+    },
     seenAs: /A tenant sees another/,
   },
 ]
