@@ -37,8 +37,8 @@ export const appMutants = [
   {
     name: 'a repeated key is applied again',
     file: 'runtime/durable/keys/idempotent-ask.ts',
-    find: '    return lookUpKey(cell, durable, request)\n',
-    plant: '    return []\n',
+    find: 'const found = lookUpResults(cell, durable, request)',
+    plant: 'const found = []',
     seenAs: /applied the key .* twice/,
   },
   {
