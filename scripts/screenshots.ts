@@ -6,7 +6,7 @@ import { openInspector } from '../test/support/browser.ts'
 import { root } from './source-tree.ts'
 import type { Page } from 'playwright-core'
 
-/** Lets the charts fill, and the latencies of the demo's start leave the overview's window of 30 s. */
+/** Lets the charts fill. */
 const warmUpMs = 35_000
 
 const images: Readonly<Record<string, { route: string; prepare?: (page: Page) => Promise<void> }>> = {
