@@ -17,9 +17,11 @@ const inspector = defineAgent('tool-user', {
   instructions: 'You are the tool-user.',
   tools: dataTools,
 })
+/** Only such a request goes through the planner and the coder. */
+const planned = { full: false }
 
 test('repairs a draft from its real error, writes only after approval, and remembers the pipeline', async () => {
-  const { id, error } = await generate({ image: { name: 'a.png', base64: 'iVBORw0KGgo=' } })
+  const { id, error } = await generate({ ...planned, image: { name: 'a.png', base64: 'iVBORw0KGgo=' } })
   expect(error).toBeUndefined()
   expect(seen[0].messages[1].content[1].image_url.url).toMatch(/^data:image\/png/)
   expect(seen.find((body) => senderOf(body) === 'reflector').messages[1].content).toMatch(/failed.*amount/s)
@@ -31,7 +33,7 @@ test('repairs a draft from its real error, writes only after approval, and remem
 
   const votes = ['Да', 'NO', '**Yes**']
   script({ vote: () => votes.shift(), 'sql-expert': () => revenueSql })
-  const second = await generate({ request: 'выручка (revenue) по странам' })
+  const second = await generate({ ...planned, request: 'выручка (revenue) по странам' })
   expect(second.messages.find(({ from }) => from === 'memory').text).toContain(revenueSql)
   await expect(service.call('pipeline approve', { id: second.id })).rejects.toMatchObject({
     code: 'pipeline-name-taken',
@@ -47,7 +49,7 @@ test('never votes on or approves code that fails on the source', async () => {
     'sql-expert': () => revenueSql,
     coder: () => 'function transform(row) { return { country: row.missing.toUpperCase() } }',
   })
-  const { id, error } = await generate()
+  const { id, error } = await generate(planned)
   expect(error).toContain('toUpperCase')
   expect(seen.map(senderOf)).not.toContain('vote')
   await expect(service.call('pipeline approve', { id })).rejects.toMatchObject({
@@ -70,7 +72,7 @@ test('asks again for an unreadable plan or vote, with structured output if the p
     'schema-analyst': ({ response_format }, response) =>
       response_format ? void response.writeHead(400).end() : '```json\n{"vote":"yes"}\n```',
   })
-  const { pipeline, messages } = await generate()
+  const { pipeline, messages } = await generate(planned)
   expect(pipeline.name).toBe('second')
   expect(messages.at(-1).text).toContain('2 of 3')
   expect(seen.filter((body) => body.response_format && body.tools)).toEqual([])
@@ -93,7 +95,12 @@ test('generates Python over a connection and loads a database table', async () =
     'sql-expert': () => 'SELECT email, n FROM "Наши заказы"',
     coder: () => '```python\ndef transform(row):\n    return {**row, "n": (row["n"] or 0) * 2}\n```',
   })
-  const { id, error } = await generate({ source: 'shop', target: 'result.sqlite', table: 'doubled' })
+  const { id, error } = await generate({
+    ...planned,
+    source: 'shop',
+    target: 'result.sqlite',
+    table: 'doubled',
+  })
   expect([error, existsSync(file('result.sqlite'))]).toEqual([undefined, false])
   await service.call('pipeline approve', { id })
   await service.call('pipeline run', { name: 'doubled', wait: true })
@@ -102,7 +109,7 @@ test('generates Python over a connection and loads a database table', async () =
 })
 
 test('refuses bad input and callers without the role, and stops on rejection', async () => {
-  const input = { request, source: 'invoices.csv' }
+  const input = { ...planned, request, source: 'invoices.csv' }
   for (const bad of [
     { target: './invoices.csv' },
     { target: 'a.sqlite' },
