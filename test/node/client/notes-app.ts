@@ -1,14 +1,13 @@
 // A board of notes for each user, whose token is the user's name.
 import { defineApp, defineEntity, defineRead, defineWorkflow } from 'troupe'
 import { z } from 'zod'
-import { anything } from '../../support/schemas.ts'
 
 const board = defineEntity('board', {
   state: () => ({ notes: [] as string[], due: new Date(0) }),
   view: (state) => state,
   index: ({ notes }) => ({ size: notes.length }),
   accepts: {
-    echo: anything,
+    echo: z.any(),
     add: z.string().min(1),
     plan: z.object({ due: z.coerce.date() }).meta({ id: 'Plan' }),
   },
@@ -21,7 +20,7 @@ const board = defineEntity('board', {
 const double = defineWorkflow(
   'double',
   async (flow, value: number) => await flow.step('double', () => 2 * value),
-  { accepts: { start: anything } },
+  { accepts: { start: z.any() } },
 )
 const myNotes = defineRead({
   name: 'my notes',
