@@ -9,18 +9,8 @@ import { temporaryFolder } from '../actors/ledger/support.ts'
 import { postgresBin, startPostgres } from '../support/postgres.ts'
 import { releaseFolder } from '../support/programs.ts'
 import { MixedCluster } from './mixed-cluster.ts'
+import { previous, releases } from './releases.ts'
 
-const previous = 'c106c6e4'
-const earlier = [
-  { version: '0.1.0', commit: 'ae06ed8' },
-  { version: '0.2.0', commit: '6582be52' },
-  { version: '0.3.0', commit: 'cea627fa' },
-  { version: '0.4.0', commit: '5cc15380' },
-  { version: '0.5.0', commit: 'b5fe44e1' },
-  { version: '0.6.0', commit: '70f0c378' },
-  { version: '0.7.0', commit: '252c4515' },
-  { version: '0.8.0', commit: previous },
-]
 const hasHistory = releaseFolder(previous) !== undefined
 const names = ['a', 'b', 'c']
 
@@ -127,7 +117,7 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
       await load.verify()
     })
 
-    test.each(earlier)(
+    test.each(releases)(
       'a node refuses to run beside $version without a setting, and a full stop keeps exact totals',
       async ({ commit }) => {
         const old = releaseFolder(commit)!
