@@ -47,6 +47,7 @@ describe.each(
     '252c4515',
     'c106c6e4-pinned',
     'c106c6e4',
+    '7a56f662',
   ]),
 )('commit %s', (release) => {
   const { disk, postgres } = loadFixture(`${release}-apps.json.br`)

@@ -27,6 +27,7 @@ const releases = [
   '252c4515',
   'c106c6e4-pinned',
   'c106c6e4',
+  '7a56f662',
 ]
 
 describe.each(releases)('commit %s', (release) => {
