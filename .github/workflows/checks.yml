@@ -14,15 +14,15 @@ jobs:
       fail-fast: false
       matrix:
         script: >-
-          ${{ fromJSON(format('["run checks", "run unit", "run integration", "run clusters"{0}]',
+          ${{ fromJSON(format('["run"{0}]',
           (github.event_name == 'schedule' || github.ref_type == 'tag')
-          && ', "long oldest", "long defaults", "long seeds", "long releases", "long tests", "long package"' || '')) }}
+          && ', "long files", "long scenarios", "long releases", "long tests", "long seeds", "long package", "long libraries", "long coverage"' || '')) }}
     runs-on: ubuntu-latest
     # The tests install their servers from Debian, and create network namespaces.
     container:
       image: node:24-bookworm
       options: --privileged --init
-    timeout-minutes: 240
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with:

@@ -4,7 +4,7 @@ import { runtimeScenarios } from '../../scenarios/stage/catalogue.ts'
 import { playScenario } from 'troupe/testing'
 import { expectKept } from '../support/scenario.ts'
 
-/** Takes 30 CPU seconds; `.ci/long` runs it. */
+/** Takes 30 CPU seconds, so only `shipped.long.test.ts` plays it. */
 const large = 'hundred'
 
 test.each(runtimeScenarios.filter((name) => name !== large))('%s passes in the simulator', async (name) => {

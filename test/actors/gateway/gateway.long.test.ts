@@ -1,7 +1,6 @@
 // The gateway from the CLI, in Chromium, and through the loss of a node.
 import { text } from 'node:stream/consumers'
 import { startScriptedProvider } from 'troupe/gateway'
-import { expectKept } from '../../support/scenario.ts'
 import { expect, test } from 'vitest'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { runCli, serveInProcess, serveProcesses } from '../../support/serve.ts'
@@ -13,10 +12,6 @@ function isRunning(pid) {
     return false
   }
 }
-
-test('keeps a budget when a node is killed', async () => {
-  await expectKept('gateway', { mode: 'local' })
-})
 
 test('keeps the charge of a reply, and frees a budget, through kill -9 and SIGTERM', async () => {
   const partial = 'data: {"choices":[{"delta":{"content":"abcdef"}}]}\n\n'

@@ -1,5 +1,5 @@
-// Prints the slowest files, the failures and the counts of Vitest's JSON reports: test-summary.ts REPORT...
-import { existsSync, readFileSync } from 'node:fs'
+// Prints the slowest files, the failures and the counts of Vitest's JSON reports: summary.ts REPORT...
+import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 
 interface FileReport {
@@ -12,12 +12,9 @@ interface FileReport {
 }
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
-const { found = [], missing = [] } = Object.groupBy(process.argv.slice(2), (path) =>
-  existsSync(path) ? 'found' : 'missing',
-)
-const files = found.flatMap(
-  (path) => (JSON.parse(readFileSync(path, 'utf8')) as { testResults: FileReport[] }).testResults,
-)
+const files = process.argv
+  .slice(2)
+  .flatMap((path) => (JSON.parse(readFileSync(path, 'utf8')) as { testResults: FileReport[] }).testResults)
 const seconds = ({ startTime, endTime }: FileReport): number => Math.round((endTime - startTime) / 1_000)
 print('The slowest files:')
 for (const file of files.toSorted((a, b) => seconds(b) - seconds(a)).slice(0, 20))
@@ -28,8 +25,7 @@ function fail(name: string, why: string): void {
   counts.failed++
   print(`failed: ${name}\n  ${why.slice(0, 2_000)}`)
 }
-// A missing report, or a file that failed outside its tests, counts as one failure.
-for (const path of missing) fail(path, 'no report')
+// A file that failed outside its tests counts as one failure.
 for (const file of files) {
   const before = counts.failed
   for (const { status, fullName, failureMessages } of file.assertionResults)
