@@ -38,8 +38,6 @@ export interface NodeOptions {
    * are answered. The node connects only to nodes that hold their work too. Default false.
    */
   readonly holdWork?: boolean
-  /** Has no effect. */
-  readonly compatibility?: '0.7' | '0.8'
   /**
    * How long the replaced states of entities without events are kept, for `revert` and their history. Default: not
    * kept. Expired states are deleted once an hour, without activating their entities. If you remove the option, an

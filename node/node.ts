@@ -1,6 +1,6 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
 import { transactOn } from '../runtime/durable/transaction/transact.ts'
-import { checkCompatibility, upgradeNotice } from './platform/compatibility-option.ts'
+import { upgradeNotice } from '../runtime/format-level.ts'
 import { anyInput, rpcMethod } from './hosting/thread-rpc/rpc-table.ts'
 import { Apps } from './apps/apps.ts'
 import { Definitions } from './platform/modules/definitions.ts'
@@ -143,7 +143,6 @@ export class Node implements AsyncDisposable {
     this.#options = options
     this.#contracts = contracts
     checkName(this.name)
-    checkCompatibility(options.compatibility)
     readQuarantine(options.quarantine)
     checkThreadOptions(options)
     checkStopTimeout(options.stopTimeoutMs)

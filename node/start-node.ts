@@ -3,7 +3,6 @@ import { outsideOfActors } from '../runtime/context.ts'
 import { Fault } from '../runtime/fault.ts'
 import { journalOfData } from './stores/backup/data-journal.ts'
 import { Node } from './node.ts'
-import { checkCompatibility } from './platform/compatibility-option.ts'
 import { requireNodeJs } from './platform/require-node.ts'
 import { SystemClock } from './platform/system/system-clock.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
@@ -58,7 +57,6 @@ export async function openNode(
   requireNodeJs()
   checkOptions(given)
   const options = isForCommand || given.holdWork === true ? holding(given, isForCommand) : given
-  checkCompatibility(options.compatibility)
   if (options.cluster !== undefined)
     (await import('./enter-cluster.ts')).requireClusterFolder(options.cluster)
   killProgramsAtExit()
@@ -243,7 +241,6 @@ const optionNames: readonly string[] = [
   'log',
   'strict',
   'holdWork',
-  'compatibility',
   'historyKeepMs',
   'latencies',
   'threads',

@@ -1,27 +1,20 @@
 // The format level: the one number that says what a node may store. docs/internals/formats.md lists the formats.
 import { Fault } from './fault.ts'
 
-/** The oldest level at which this release runs actors, that of 0.8.0. A cluster below it raises itself first. */
-export const oldestFormatLevel = 9
+/** The oldest level at which this release runs actors, that of 0.9.0. A cluster below it raises itself first. */
+export const oldestFormatLevel = 10
 /** The level of this release. A lone node and a new cluster have it, and `cluster finalize` raises a cluster to it. */
-export const newestFormatLevel = 10
+export const newestFormatLevel = 11
 
 /**
  * The features that may store their data only once the cluster is finalized, with their format levels. Compare
  * `node.formatLevel` with an entry, or pass the entry to `requireFormatLevel`.
  */
-export const formatLevels = {
-  idSecrets: 10,
-  statePatches: 10,
-  sql: 10,
-  entityImports: 10,
-  roomAttributeRequests: 10,
-  markedCreations: 10,
-  storedDeadLetters: 10,
-  staleResultMails: 10,
-  lateCancellations: 10,
-  withdrawnTypes: 10,
-} as const
+export const formatLevels = {} as const
+
+/** Logged once for data that was last used with a release before 0.9.0, whose defaults may have differed. */
+export const upgradeNotice: string =
+  'This data was last used with an earlier release of Troupe, whose defaults may differ. The upgrade steps are in docs/operations/upgrade-troupe.md.'
 
 /**
  * Refuses a feature whose data the previous release could not read, while the cluster may still return to it.

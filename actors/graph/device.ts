@@ -47,8 +47,6 @@ export interface DeviceOptions extends SyncOptions {
    * ISO dates and whole numbers are compared; for any other notation, the file that was saved later wins.
    */
   readonly stamps?: readonly string[] | undefined
-  /** Has no effect. */
-  readonly compatibility?: '0.7' | '0.8' | undefined
   /** Receives background failures. Default `process.emitWarning`. */
   readonly warn?: (message: string) => void
 }

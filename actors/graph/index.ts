@@ -1,5 +1,4 @@
 // A local-first knowledge graph with encrypted sync, chat and sandboxed agents. Its libraries load on first use.
-import { checkCompatibility } from 'troupe'
 import type { Device, DeviceOptions } from './device.ts'
 
 export { app } from './app.ts'
@@ -24,7 +23,6 @@ export type { PeerStatus, Sync } from './sync/sync.ts'
  * @throws {Fault} `graph-locked` `graph-unavailable`
  */
 export async function openDevice(folder: string, options: DeviceOptions = {}): Promise<Device> {
-  checkCompatibility(options.compatibility)
   const { startDevice, unlockDevice } = await import('./device.ts')
   return startDevice(folder, await unlockDevice(folder, options.passphrase), options)
 }

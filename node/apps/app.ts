@@ -1,5 +1,4 @@
 // Declares an app: its actors, configuration, commands, routes, metrics and pages.
-import { checkCompatibility } from '../platform/compatibility-option.ts'
 import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
@@ -93,8 +92,6 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   /** Lower-case letters, digits and dashes. */
   readonly name: string
   readonly summary?: string
-  /** Has no effect. */
-  readonly compatibility?: '0.7' | '0.8'
   /** Apps that start first. Built-in ones are loaded automatically. */
   readonly requires?: readonly string[]
   /** Definitions besides those in `entities`, `singletons` and `perNode`. */
@@ -170,7 +167,6 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
 const specKeys: readonly string[] = [
   'name',
   'summary',
-  'compatibility',
   'requires',
   'actors',
   'entities',
@@ -260,7 +256,6 @@ export function defineApp<
   const unknown = Object.keys(spec).find((key) => !specKeys.includes(key))
   if (unknown !== undefined)
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
-  checkCompatibility(spec.compatibility)
   for (const [path, endpoint] of Object.entries(spec.sockets ?? {})) {
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)

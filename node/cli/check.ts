@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
 import { loadedApps } from '../apps/app.ts'
-import { checkCompatibility } from '../platform/compatibility-option.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
 import { file, flag, option, repeated, text } from '../commands/framework/parameters.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
@@ -56,7 +55,6 @@ export const check: CliCommand = defineCliCommand({
       throw new Fault('argument-missing', 'Cannot check a release: no app is given', {
         hint: 'Add --app FILE or --config FILE.',
       })
-    checkCompatibility(settings.compatibility)
     const definitions = await loadDefinitions({ apps: settings.app, load: settings.load })
     const clock = new SystemClock()
     await using cleanup = new AsyncDisposableStack()

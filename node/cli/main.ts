@@ -13,7 +13,6 @@ import { familyNames } from '../platform/modules/families.ts'
 import { targetOf } from './target.ts'
 import { nodesOnMachine } from '../platform/system/machine-share.ts'
 import { preventExitDeadlock } from '../platform/system/garbage-collector.ts'
-import { checkCompatibility } from '../platform/compatibility-option.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
@@ -80,7 +79,6 @@ async function optionsFrom(
   }
   const topic = rest[0]?.text === 'help' && rest.length === 2 ? (rest[1]?.text ?? '') : ''
   if (!isHelp && topic !== 'options') {
-    checkCompatibility(input.compatibility)
     return { input, isJson, words: rest }
   }
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })

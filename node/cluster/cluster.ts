@@ -1,4 +1,5 @@
 // A node's cluster service: wires together discovery, membership, consensus and remote messaging.
+import { newIdSecret } from '../../runtime/durable/keys/id-secret.ts'
 import { newestFormatLevel } from '../../runtime/format-level.ts'
 import { anyInput, rpcMethod } from '../hosting/thread-rpc/rpc-table.ts'
 import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
@@ -525,7 +526,7 @@ export class Cluster {
         connection: (member) => this.#links.connection(member),
         monitorDriver: () => this.monitorDriver,
       }),
-      advanceUpgrade: () => advanceUpgrade(this, deps.clock),
+      advanceUpgrade: () => advanceUpgrade(this, deps.clock, newIdSecret(deps.random, deps.clock.wall())),
       say: (to, bytes) => this.#links.connection(to)?.sendIfConnected('failure', bytes),
       became: (number) => {
         this.#threads.setMember(number)

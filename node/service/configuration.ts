@@ -140,6 +140,8 @@ function settingNamed(name: string, file: string): [string, AnyParameter] {
   for (const [key, parameter] of parameters)
     if (camelCase(name) === key || (parameter.isRepeated === true && camelCase(name) === `${key}s`))
       return [key, parameter]
+  if (name === 'compatibility')
+    throw configInvalid(name, 'this key no longer exists; remove it', { [name]: file })
   const near = suggestName(name, [...parameters.keys(), 'config'])
   const advice = near === undefined ? `an app's settings belong under "config"` : `did you mean "${near}"?`
   throw configInvalid(name, `there is no such key; ${advice}`, { [name]: file })

@@ -26,7 +26,6 @@ export interface ProgramInput {
   readonly config: string | undefined
   readonly set: readonly string[]
   readonly exec: readonly string[]
-  readonly compatibility?: string | undefined
   readonly noStrict: boolean
   readonly color: boolean
   readonly noColor: boolean
@@ -62,7 +61,6 @@ export const program: Signature<ProgramInput> = {
     config: option(file('YAML or JSON configuration; default TROUPE_CONFIG')),
     set: repeated(text('configure an app: APP.KEY=VALUE; repeatable')),
     exec: repeated({ ...option(text('run a command and exit; repeatable')), short: 'e' }),
-    compatibility: { ...option(text('has no effect')), isHidden: true },
     noStrict: flag('do not freeze payloads or check that they are serializable'),
     color: flag('use colour even without a terminal'),
     noColor: flag('disable colour; same as NO_COLOR=1'),

@@ -1,5 +1,4 @@
 // The settings of `troupe serve`. One table defines the flags, the variables and the keys of the file.
-import { checkCompatibility } from '../platform/compatibility-option.ts'
 import * as param from '../commands/framework/param.ts'
 import { hostOf, proxyHopsMax } from '../server/http/http-options.ts'
 import { clusterFrom, nodeNameFrom } from './cluster-input.ts'
@@ -60,7 +59,6 @@ export const settingTable = {
     param.choice('default TROUPE_LOG, or info', ['debug', 'info', 'warn', 'error', 'silent']),
   ),
   holdWork: param.flag('start no stored timer, step or message, and refuse the changes of users'),
-  compatibility: { ...param.option(param.text('has no effect')), isHidden: true },
   strict: param.flag('freeze payloads and check that they are serializable'),
   noStrict: param.flag('override --strict'),
   noLatencies: param.flag('do not time handlers for the latency histograms'),
@@ -141,7 +139,6 @@ export function serviceOptionsOf(
     requestsPerSecondMax,
     socketsMax,
   } = settings
-  checkCompatibility(settings.compatibility)
   const nodeName = nodeNameFrom(settings)
   const store = storeFrom(settings)
   const clusterOptions = store === undefined ? clusterFrom(settings, env) : undefined

@@ -1,6 +1,5 @@
 // Decides whether an entity whose definition has `creates` exists, and whether it may be created again.
 import { Fault } from '../fault.ts'
-import { formatLevels } from '../format-level.ts'
 import { parseCall } from '../messaging/call-message.ts'
 import { isSystemTimer } from './timers/durable-timer.ts'
 import type { Cell } from '../cell.ts'
@@ -44,13 +43,13 @@ export function entityUnknown({
 }
 
 /** Call for a message to an entity that exists. @throws {Fault} `entity-exists` */
-export function refuseRecreation({ definition, path, host }: Cell, { name, call, origin }: Envelope): void {
+export function refuseRecreation({ definition, path }: Cell, { name, call, origin }: Envelope): void {
   if (definition.creates?.has(name) !== true || definition.spec.recreates?.includes(name) === true) return
-  // Stored work keeps the meaning that it had when it was accepted. Until the cluster is finalized, a node may not mark it.
+  // Stored work keeps the meaning that it had when it was accepted.
   const isUnmarked =
-    origin?.isAsk === false && origin.receipt !== undefined
-      ? parseCall(call?.wrapper.payload)?.isCreation !== true
-      : origin?.keepsKeys === true && host.formatLevel() < formatLevels.markedCreations
+    origin?.isAsk === false &&
+    origin.receipt !== undefined &&
+    parseCall(call?.wrapper.payload)?.isCreation !== true
   if (isUnmarked || call?.metadata?.[recreationMetadata] !== undefined) return
   throw new Fault('entity-exists', `Cannot create "${path}" with "${name}": it already exists`, {
     hint: `Use another key. If this message may repeat, list it in the definition's "recreates".`,

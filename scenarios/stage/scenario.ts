@@ -1,5 +1,4 @@
 // A scenario is a script with an expected result that runs on a simulated or real cluster.
-import { checkCompatibility } from '../../node/platform/compatibility-option.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Act, Kinds, Mode } from './environment.ts'
 import type { Stage } from './stage.ts'
@@ -14,8 +13,6 @@ export interface ScenarioSpec {
    * simulator, where all links are direct.
    */
   readonly kinds?: Kinds
-  /** Has no effect. */
-  readonly compatibility?: '0.7' | '0.8'
   /** Worker threads of each node; default none. */
   readonly threads?: number
   /** Gives each node a journal for durable actors. Default false. */
@@ -60,7 +57,6 @@ export class Scenario {
  * export const hello = defineScenario({ summary: 'Says hello.', promise: 'hello', play: async () => 'hello' })
  */
 export function defineScenario(spec: ScenarioSpec): Scenario {
-  checkCompatibility(spec.compatibility)
   const { summary, promise, play, nodes = 0 } = spec
   const wrong =
     typeof play !== 'function'

@@ -81,8 +81,6 @@ export interface ClusterNodeOptions {
   readonly apps?: readonly App[]
   /** The configuration of each loaded app, by its name. */
   readonly config?: Readonly<Record<string, unknown>>
-  /** Has no effect. */
-  readonly compatibility?: '0.7' | '0.8'
   /** Default `trusted`; the first node is `initial`. */
   readonly kind?: NodeKind
   /** Seed node names. Default: all other nodes started so far. */
@@ -354,10 +352,7 @@ export class TestCluster implements AsyncDisposable {
     const { hasJournal = true } = options
     const contracts = { clock, random, shuffle, threads, ...(hasJournal ? { journal } : {}) }
     preload()
-    const node = new Node(
-      { ...settings, ...(options.compatibility && { compatibility: options.compatibility }) },
-      contracts,
-    )
+    const node = new Node(settings, contracts)
     node.definitions.acceptsCopies = true
     node.definitions.adopt(await this.load(load))
     for (const app of options.apps ?? []) await node.definitions.addApp(app)

@@ -15,8 +15,6 @@ import type { ChildProcess } from 'node:child_process'
 export class MixedCluster {
   /** Starts nodes without a cluster. */
   isLone = false
-  /** `TROUPE_COMPATIBILITY` for the nodes of earlier releases. */
-  compatibility = ''
   readonly #folder = mkdtempSync(join(tmpdir(), 'troupe-mixed-'))
   readonly #store: string | undefined
   readonly #nodes = new Map<string, { http: number; peer: number; child?: ChildProcess; isReady?: boolean }>()
@@ -44,7 +42,7 @@ export class MixedCluster {
       ...secrets,
       TROUPE_ADMIN_TOKEN: adminToken,
       TROUPE_LOG: 'warn',
-      ...(!isCurrent && { NODE_OPTIONS: '', TROUPE_COMPATIBILITY: this.compatibility }),
+      ...(!isCurrent && { NODE_OPTIONS: '' }),
     }
     const options = { cwd: this.#folder, env }
     const run = (...args: string[]) =>

@@ -1,4 +1,4 @@
-// A cluster of 0.8.0 is upgraded node by node, rolled back, upgraded again and finalized, under load. Any other
+// A cluster of 0.9.0 is upgraded node by node, rolled back, upgraded again and finalized, under load. Any other
 // cluster refuses a new node, and is upgraded through a full stop.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -76,11 +76,10 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
   (store) => {
     const startStore = () => (store === 'disks' ? undefined : startPostgres())
 
-    test('a rolling upgrade from 0.8.0 can be undone until it is finalized, with exact totals', async () => {
+    test('a rolling upgrade from 0.9.0 can be undone until it is finalized, with exact totals', async () => {
       const old = releaseFolder(previous)!
       await using server = await startStore()
       await using cluster = new MixedCluster(server?.url)
-      cluster.compatibility = '0.8'
       for (const name of names) await cluster.start(name, old)
       using load = startLoad(cluster)
       const finalize = () => cluster.post('commands/cluster/finalize', {}, 'a')
@@ -103,7 +102,7 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
         }
       await load.progress()
       expect(await advice()).toContain('cluster finalize')
-      expect(await finalize()).toEqual({ previousLevel: 9, formatLevel: 10 })
+      expect(await finalize()).toEqual({ previousLevel: 10, formatLevel: 11 })
       expect(await advice()).not.toContain('cluster finalize')
       await cluster.stop('c')
       await expect(cluster.start('c', old)).rejects.toThrow(/cluster version/)
@@ -117,8 +116,8 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
       await load.verify()
     })
 
-    test.each(releases)(
-      'a node refuses to run beside $version without a setting, and a full stop keeps exact totals',
+    test.each(releases.filter(({ commit }) => commit !== previous))(
+      'a node refuses to run beside $version, and a full stop keeps exact totals',
       async ({ commit }) => {
         const old = releaseFolder(commit)!
         await using server = await startStore()
@@ -134,20 +133,20 @@ describe.skipIf(!hasHistory || postgresBin() === undefined).each(['disks', 'Post
         await load?.progress()
         await Promise.all(names.map((name) => cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')))
         await Promise.all(names.map((name) => cluster.start(name, 'current')))
-        expect(await cluster.post('commands/cluster', {})).toMatchObject({ formatLevel: 9 })
+        expect(await cluster.post('commands/cluster', {})).toMatchObject({ formatLevel: 10 })
         if (load === undefined) expect(await ask('account/ada', 'get')).toBe(105)
         await load?.progress()
         await load?.verify()
         expect(await cluster.post('commands/cluster/finalize', {})).toEqual({
-          previousLevel: 9,
-          formatLevel: 10,
+          previousLevel: 10,
+          formatLevel: 11,
         })
       },
     )
   },
 )
 
-describe.skipIf(!hasHistory)('release 0.8.0', () => {
+describe.skipIf(!hasHistory)('release 0.9.0', () => {
   test('answers the retries and results of this client', async () => {
     await using cluster = new MixedCluster()
     await cluster.start('a', releaseFolder(previous)!)
@@ -163,7 +162,6 @@ describe.skipIf(!hasHistory)('release 0.8.0', () => {
 
   test('is listed, and prevents finalizing while its voter is down', async () => {
     await using cluster = new MixedCluster()
-    cluster.compatibility = '0.8'
     const run = (command: string) => cluster.post(`commands/${command}`, {}, 'a')
     const listed = async () =>
       Object.fromEntries((await run('nodes')).nodes.map(({ name, release }) => [name, release]))
@@ -172,14 +170,14 @@ describe.skipIf(!hasHistory)('release 0.8.0', () => {
       await cluster.stop(name)
       await cluster.start(name, 'current')
     }
-    await expect.poll(listed).toEqual({ a: '0.9.0', b: '0.9.0', c: '0.8.0' })
+    await expect.poll(listed).toEqual({ a: '0.10.0', b: '0.10.0', c: '0.9.0' })
     await expect.poll(async () => (await run('cluster')).voters).toHaveLength(3)
     await cluster.stop('c', 'SIGKILL')
     await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
     await expect.poll(listed).not.toHaveProperty('c')
     await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
     await cluster.start('c', 'current')
-    expect(await run('cluster/finalize')).toEqual({ previousLevel: 9, formatLevel: 10 })
+    expect(await run('cluster/finalize')).toEqual({ previousLevel: 10, formatLevel: 11 })
   })
 
   test('refuses the folder of an upgraded node without a cluster', async () => {

@@ -71,7 +71,7 @@ export function checkRoom(set: RecordSet, changes: readonly StoredChange[]): voi
     'identity-full',
     `Cannot store more than ${identityBytesMax} bytes of identity data in one actor`,
     {
-      hint: 'Remove unused users, tokens or secrets. After an upgrade, "cluster finalize" makes more room.',
+      hint: 'Remove unused users, tokens or secrets.',
     },
   )
 }

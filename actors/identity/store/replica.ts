@@ -49,8 +49,6 @@ export class Replica {
     this.#store = app.ref<typeof store>(storePath)
     // A configured key is never sent, because the receiver would write it to its disk.
     app.peers.provide('key', () => (app.config.key === undefined ? readKeyText(app) : undefined))
-    // Nodes of 0.8.0 ask this before they rotate a key or add a second factor.
-    app.peers.provide('format', () => 2)
   }
 
   get key(): ClusterKey {

@@ -396,8 +396,6 @@ export function registerConnector(connector: Connector): void {
   registry.set(connector.name, connector)
 }
 
-export const isBuiltIn = (name: string): boolean => builtIn.some((each) => each.name === name)
-
 export function listConnectors(): Connector[] {
   return [...registry.values()]
 }

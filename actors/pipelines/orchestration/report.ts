@@ -1,5 +1,5 @@
 // Reports a finished run to the log, the alert targets and the exports.
-import { appSettings, formatLevels } from 'troupe'
+import { appSettings } from 'troupe'
 import { alertActor } from './alert-actor.ts'
 import { exportEvents } from './export-actor.ts'
 import { failureText } from './failure-text.ts'
@@ -59,8 +59,7 @@ export function mailReaders(
   const queue = resultQueue(self, state)
   if (results.length > 0)
     return queue.tell('add', { ...mail, runId: run.runId ?? '', asOfMs: asOfMsOf(run) }, { reliable: true })
-  if (run.status !== 'failed' || last === undefined || self.node.formatLevel < formatLevels.staleResultMails)
-    return
+  if (run.status !== 'failed' || last === undefined) return
   if (state.failingSince !== undefined) return
   const notice = { ...mail, runId: `${last.runId}-stale`, asOfMs: asOfMsOf(last), isStale: true }
   queue.tell('add', notice, { reliable: true })

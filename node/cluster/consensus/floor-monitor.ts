@@ -1,5 +1,4 @@
 // Raises the cluster's `Redundancy` setting once the cluster is large enough. Only the leader does so.
-import { rpcMethod, anyInput } from '../../hosting/thread-rpc/rpc-table.ts'
 import {
   floorVoters,
   openJournals,
@@ -8,12 +7,10 @@ import {
 } from '../../../runtime/cluster/state/redundancy.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
 import type { CouncilClient } from './council-client.ts'
-import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 
 export interface FloorContext {
   readonly councilClient: CouncilClient
   readonly member: number
-  readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
 }
 
 export class FloorMonitor {
@@ -22,11 +19,6 @@ export class FloorMonitor {
 
   constructor(cluster: FloorContext) {
     this.#cluster = cluster
-    // A leader of 0.8.0 asks this before it raises the setting.
-    cluster.peerRpc.extraMethods.set(
-      'keeps-floor',
-      rpcMethod('trusted', anyInput, () => true),
-    )
   }
 
   /** Call periodically, which also repeats a failed proposal. */

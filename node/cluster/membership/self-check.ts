@@ -1,11 +1,10 @@
-// Gathers the reasons why this node cannot host actors: its disks, its connections and its cluster's release.
+// Gathers the reasons why this node cannot host actors: its disks and its connections.
 import { Fault } from '../../../runtime/fault.ts'
 import { isOpen, isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { beatEveryMs, leaseMsDefault, leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'
 import { mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
 import { Connectivity } from './connectivity.ts'
 import { describeSlowLink, slowLinkOf } from './slow-link.ts'
-import { upgradeProblem } from '../releases/troupe-upgrade.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Impairment } from '../../journal/write-health.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
@@ -60,9 +59,6 @@ export class SelfCheck {
   }
 
   whileHosting(member: number, hasLease: boolean): Diagnosis | undefined {
-    // A node of 0.8.0 has started with another compatibility, and has stored it.
-    const outdated = upgradeProblem(this.#deps.councilClient.facts)
-    if (outdated !== undefined) return { fault: outdated, action: 'fail' }
     const fault = this.#connectivity.reasonToYield(member, hasLease) ?? this.#lostLease(member, hasLease)
     return this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
   }

@@ -1,29 +1,29 @@
 // Brings the cluster of an earlier release to the state in which this release runs actors, and refuses a mix of releases.
 //
-// That state is format level 10, or level 9 with the setting that makes nodes of 0.8.0 behave like this release. A
-// joining node that finds another state asks the connected members for their releases. If one is older, the node gives
-// up. Otherwise all nodes have been stopped, and it takes the next of these steps:
+// That state is `oldestFormatLevel` or a higher one. A joining node that finds a lower level asks the connected members
+// for their releases. If one is older, the node gives up. Otherwise all nodes have been stopped, and it takes the next
+// of these steps:
 //
 // 1. Below level 3, it joins again. Only a join migrates that state, and only once no member of 0.1.0 is listed.
-// 2. It raises the level to 9, so that no release before 0.8.0 can join.
-// 3. It stores the setting.
+// 2. It fences off the nodes of 0.2.0, and gives the cluster the secret of its ids.
+// 3. It raises the level, so that no release before 0.9.0 can join. This comes last, because nodes then run actors.
 //
 // Each step is idempotent, so several nodes may take it at once, and any may crash between two steps.
 import { Fault } from '../../../runtime/fault.ts'
 import { fenceFor, joinedLevelMax } from '../../../runtime/cluster/state/cluster-version.ts'
-import { hasSameBehaviour, sameBehaviour } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
+import { idSecretKey } from '../../../runtime/durable/keys/id-secret.ts'
+import { newestFormatLevel, oldestFormatLevel, upgradeNotice } from '../../../runtime/format-level.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { upgradeNotice } from '../../platform/compatibility-option.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { IdSecret } from '../../../runtime/durable/keys/id-secret.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 
 const answerMs = 1_000
 const wayForward =
-  'Run Troupe 0.8.0 with the compatibility "0.8" and finalize it, or back up, stop all nodes, and start them all with this release. See docs/operations/upgrade-troupe.md.'
+  'Run Troupe 0.9.0 and finalize it, or back up, stop all nodes, and start them all with this release. See docs/operations/upgrade-troupe.md.'
 
 export interface UpgradedCluster {
   readonly councilClient: CouncilClient
@@ -41,14 +41,16 @@ export type UpgradeStep =
 
 /** Why this release must not run actors in the cluster as it is. */
 export function upgradeProblem(facts: ClusterFacts): Fault | undefined {
-  const { formatLevel } = facts
-  if (formatLevel > oldestFormatLevel || (formatLevel === oldestFormatLevel && hasSameBehaviour(facts)))
-    return undefined
+  if (facts.formatLevel >= oldestFormatLevel) return undefined
   return new Fault('member-outdated', `Cannot host actors: ${stateOf(facts)}`, { hint: wayForward })
 }
 
 /** Call while `upgradeProblem` finds one, once every member that hosts actors is connected or removed. Never rejects. */
-export async function advanceUpgrade(cluster: UpgradedCluster, clock: Clock): Promise<UpgradeStep> {
+export async function advanceUpgrade(
+  cluster: UpgradedCluster,
+  clock: Clock,
+  idSecret: IdSecret,
+): Promise<UpgradeStep> {
   const { facts } = cluster.councilClient
   const { lastMember } = facts
   const self = facts.member(cluster.member)
@@ -68,7 +70,7 @@ export async function advanceUpgrade(cluster: UpgradedCluster, clock: Clock): Pr
     return { action: isListed ? 'wait' : 'rejoin' }
   }
   // The council refuses the raise if a node has joined meanwhile, and the next step then asks that node too.
-  await raise(cluster, members, lastMember).catch(() => undefined)
+  await raise(cluster, members, lastMember, idSecret).catch(() => undefined)
   return { action: 'wait' }
 }
 
@@ -90,13 +92,14 @@ async function raise(
   cluster: UpgradedCluster,
   members: readonly Member[],
   lastMember: number,
+  idSecret: IdSecret,
 ): Promise<void> {
   const { proposals } = cluster.councilClient
-  await proposals.order({ type: 'finalize', level: oldestFormatLevel, lastMember })
   for (const member of members)
     if (member.supportedLevel <= joinedLevelMax) await proposals.order(fenceFor(member, oldestFormatLevel))
-  if (hasSameBehaviour(cluster.councilClient.facts)) return
-  await proposals.order(sameBehaviour)
+  if (cluster.councilClient.facts.setting(idSecretKey) === undefined)
+    await proposals.order({ type: 'set', key: idSecretKey, value: idSecret })
+  await proposals.order({ type: 'finalize', level: oldestFormatLevel, lastMember })
   cluster.warn(upgradeNotice)
 }
 
@@ -109,7 +112,5 @@ function mixRefused({ name }: Member, facts: ClusterFacts): Fault {
 }
 
 function stateOf({ formatLevel }: ClusterFacts): string {
-  return formatLevel < oldestFormatLevel
-    ? `the cluster is at format level ${formatLevel} instead of ${oldestFormatLevel}`
-    : 'the compatibility of the cluster is not "0.8"'
+  return `the cluster is at format level ${formatLevel} instead of ${oldestFormatLevel}`
 }

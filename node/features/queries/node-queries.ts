@@ -7,7 +7,6 @@ import { allShards, servesShard } from '../changes/shard-owners.ts'
 import { EntityChanges } from '../changes/entity-changes.ts'
 import { EntityWalk } from '../changes/entity-walk.ts'
 import { WholeSums } from '../changes/whole-sums.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { runQuery } from './backends/run-query.ts'
 import { SqliteDatabase } from './indexes/sqlite/sqlite-database.ts'
 import { hasWords, queryInvalid, queryTimeoutMsDefault, usedFields } from './plan/query-plan.ts'
@@ -169,8 +168,7 @@ export class NodeQueries {
   query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
     const run = (): Promise<QueryResult> => this.#backend.query(type, query, access)
     const { sum = null, staleMs, timeoutMs } = Object(query) as Query
-    // The members of the previous release do not count their transactions.
-    if (sum === null || (staleMs ?? 0) > 0 || this.#deps.host.formatLevel() < formatLevels.sql) return run()
+    if (sum === null || (staleMs ?? 0) > 0) return run()
     return this.#sums.run(type, run, timeoutMs ?? queryTimeoutMsDefault)
   }
 

@@ -2,7 +2,6 @@
 // recovery, the room asks the nodes that hold its sockets.
 import { BoundedMap } from '../../../runtime/bounded-map.ts'
 import { outOfContext } from '../../../runtime/context.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { edgeRef } from './edge-channel.ts'
 import { beatMs } from './room-protocol.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -34,7 +33,6 @@ export class LoginAttributes {
 
   /** Never rejects. The room closes a socket whose attributes it then lacks, and a client joins again with them. */
   async fetch(members: readonly Member[]): Promise<void> {
-    if (this.#host.formatLevel() < formatLevels.roomAttributeRequests) return
     const answers = Array.from(
       Map.groupBy(members, ({ link }) => link),
       async ([link, linked]) => {

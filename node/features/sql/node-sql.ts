@@ -2,7 +2,6 @@
 // a type has `columns`.
 import { Fault } from '../../../runtime/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { tablesOf } from '../../../runtime/sql-tables.ts'
@@ -60,10 +59,8 @@ export class NodeSql {
     this.#deps = deps
   }
 
-  /** @throws {Fault} `query-invalid` `query-too-large` `query-timeout` `index-incomplete` `library-missing` `cluster-unfinalized` */
+  /** @throws {Fault} `query-invalid` `query-too-large` `query-timeout` `index-incomplete` `library-missing` */
   async run(statement: Statement): Promise<SqlResult> {
-    // The members of the previous release do not count their transactions.
-    requireFormatLevel({ formatLevel: this.#deps.host.formatLevel() }, formatLevels.sql, 'run SQL')
     if (!statement.values.every(isBindable))
       throw sqlInvalid(
         'a bound value is not a string, number, boolean, bigint, date, null or a list of these',
@@ -77,7 +74,7 @@ export class NodeSql {
 
   /** Loads these types in the background, and keeps the engine. The first statement reports a failure that lasts. */
   async keep(definitions: readonly ActorDefinition[]): Promise<void> {
-    if (this.#isClosed || this.#deps.host.formatLevel() < formatLevels.sql) return
+    if (this.#isClosed) return
     const session = this.#open()
     this.#kept = definitions
     try {

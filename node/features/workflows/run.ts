@@ -8,7 +8,6 @@ import { leavingMetadata } from './child.ts'
 import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { lastingStep, stuckCompensations, uncertainStep } from './compensation.ts'
-import { formatLevels } from '../../../runtime/format-level.ts'
 import { mayRepeatUncertain, stuckRunOf } from './stuck-run.ts'
 import { ticketsIn } from './tickets.ts'
 import { RunDriver } from './driver.ts'
@@ -153,7 +152,7 @@ export class WorkflowRun {
     if (state.status === 'new')
       return await this.#change(() => log.record('ended', { status: 'cancelled', fault: fault.toJSON() }))
     const call = metadata[parentMetadata]
-    const isLate = call === undefined && isFirstLateCancellation(state, this.#self.node.formatLevel)
+    const isLate = call === undefined && isFirstLateCancellation(state)
     const recordLate = (): void =>
       log.record('cancelledLate', { endsCancelled: state.divergence?.code === 'step-uncertain' })
     if (isLate && !isActive(state)) return await this.#change(recordLate)
@@ -485,10 +484,8 @@ function hasFailed({ status, abort, divergence }: History): boolean {
 }
 
 /** A run that has failed could still be continued with `retry`. */
-function isFirstLateCancellation({ abort, isCancelledLate }: History, formatLevel: number): boolean {
-  return (
-    abort?.isCancelled === false && isCancelledLate !== true && formatLevel >= formatLevels.lateCancellations
-  )
+function isFirstLateCancellation({ abort, isCancelledLate }: History): boolean {
+  return abort?.isCancelled === false && isCancelledLate !== true
 }
 
 function takesSignals(history: History): boolean {

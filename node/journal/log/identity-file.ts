@@ -15,8 +15,10 @@ const name = 'identity.json'
 const copyHint =
   'If only this file is affected, copy it from a restored backup of this node, which loses no writes.'
 const firstFormat = 1
-/** Formats 2 to 8 are the same files, with records of format levels 4 to 10. Earlier releases refuse them. */
-const newestFormat = 8
+/** Formats 2 to 9 are the same files, with records of format levels 4 to 11. Earlier releases refuse them. */
+const newestFormat = 9
+/** The first format whose release had no setting for the behaviour of earlier releases. */
+const oneBehaviourFormat = 8
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
@@ -62,7 +64,7 @@ export async function raiseFormat(
   const { format, compatibility, idSecret: stored } = parsed(file, (await readText(disk, file)) ?? '')
   if (format !== newestFormat || stored !== idSecret)
     await writeIdentity(disk, folder, own, { format: newestFormat, idSecret })
-  return format !== newestFormat && compatibility !== '0.8'
+  return Number(format) < oneBehaviourFormat && compatibility !== '0.8'
 }
 
 /** Undefined unless a node without a cluster has used the journal at format level 10 or later. */

@@ -19,8 +19,6 @@ export type OpenedSnapshot = {
   readonly id: string
   readonly files: readonly SnapshotFile[]
   readonly leftOut?: readonly string[] | undefined
-  /** A backup of 0.8.0 pauses only the nodes that say so. */
-  readonly canPause?: boolean
 } | null
 
 interface Session {
@@ -91,7 +89,7 @@ export class BackupServer {
     this.#sessions.set(id, { snapshot, active, timeout: this.#releaseWhenIdle(id) })
     const [oldest = id] = this.#sessions.keys()
     if (this.#isClosed || this.#sessions.size > openSnapshotsMax) await this.#release(oldest)
-    return { id, files: snapshot.files, canPause: true }
+    return { id, files: snapshot.files }
   }
 
   #releaseWhenIdle(id: string): Alarm {

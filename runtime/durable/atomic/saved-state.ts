@@ -5,7 +5,6 @@
 import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { recordBytesMax } from '../../contracts/journal.ts'
 import { Fault } from '../../fault.ts'
-import { formatLevels } from '../../format-level.ts'
 import { copyData } from '../state/copy-data.ts'
 import { patchPolicy, recordsPerChainMost } from '../state/patches/policy.ts'
 import { StateTree } from '../state/patches/state-tree.ts'
@@ -60,8 +59,7 @@ export class SavedState {
     return (
       this.#committed instanceof StateTree &&
       (this.#patchBytesLeft ?? 0) > 0 &&
-      this.#stored.recordsSinceSnapshot(this.#stored.log.appendedSeq + 1) < recordsPerChainMost &&
-      this.#cell.host.formatLevel() >= formatLevels.statePatches
+      this.#stored.recordsSinceSnapshot(this.#stored.log.appendedSeq + 1) < recordsPerChainMost
     )
   }
 

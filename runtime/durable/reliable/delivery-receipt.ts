@@ -35,8 +35,8 @@ export interface Mark {
   /** Records the mark for a non-durable actor. */
   recordInMemory(): void
   readonly isRecorded: boolean
-  /** Adds a dead letter to the commit that marks a refusal. @returns whether it has done so */
-  stageLetter?(staged: Staged, fault: StuckFault): boolean
+  /** Adds a dead letter to the commit that marks a refusal. */
+  stageLetter?(staged: Staged, fault: StuckFault): void
   /** The handler has succeeded and its record is durable. Not called if the actor runs ahead. */
   committed?(): Promise<void>
   /** The attempt has ended with this fault, and the mark is not recorded. */
@@ -166,9 +166,9 @@ export class DeliveryReceipt implements Origin, Receipt {
   async #recordFailure(durable: DurableContext, error: unknown): Promise<void> {
     const [cell, mark] = [this.#cell, this.#mark]
     this.stage()
-    const hasLetter =
-      this.#verdict?.type === 'refused' &&
-      mark.stageLetter?.(durable.stage(), stuckFaultOf(handlerFault(error, mark.name, cell.path))) === true
+    const hasLetter = this.#verdict?.type === 'refused' && mark.stageLetter !== undefined
+    if (hasLetter)
+      mark.stageLetter?.(durable.stage(), stuckFaultOf(handlerFault(error, mark.name, cell.path)))
     await durable.settle(false)
     this.isStored = hasLetter
     if (hasLetter) await writeLetters(cell, durable)

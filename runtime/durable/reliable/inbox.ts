@@ -7,7 +7,6 @@ import { detached, ended } from '../../cell-flags.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
 import { drop } from '../../messaging/router.ts'
 import { DeliveryReceipt } from './delivery-receipt.ts'
-import { formatLevels } from '../../format-level.ts'
 import { letterKey, letterTimer } from './stored-letters.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { outsideOfActors } from '../../context.ts'
@@ -290,13 +289,11 @@ class ReliableMark implements Mark {
     ;(staged.handled ??= []).push(this.#handled)
   }
 
-  stageLetter(staged: Staged, fault: StuckFault): boolean {
+  stageLetter(staged: Staged, fault: StuckFault): void {
     const { host } = this.#cell
-    if (host.formatLevel() < formatLevels.storedDeadLetters) return false
     const { from, sender, number, name, payload } = this.#message
     const letter = { from, sender, number, name, payload, fault, atMs: host.clock.wall() }
     ;(staged.timers ??= []).push(letterTimer(this.#cell, letterKey(this.#message), letter))
-    return true
   }
 
   recordInMemory(): void {

@@ -8,8 +8,8 @@ import { userEnvironment } from '../../docs/program.ts'
 import { edits } from './edits.ts'
 import { implementation, PublicImports } from './public-imports.ts'
 
-/** Release 0.8.0. */
-const commit = 'c106c6e4'
+/** Release 0.9.0. */
+const commit = '7a56f662'
 
 export const hasHistory = spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0
 

@@ -25,7 +25,7 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   tail: ['tail --since 1m --count 1', { kind: 'spawned' }],
   trace: ['trace clicks --count 1', { kind: 'sent', path: 'clicks' }],
   top: ['top --once', { node: 'local', sort: 'mailbox' }],
-  'cluster finalize': ['cluster finalize', { isAlone: true, formatLevel: 10 }],
+  'cluster finalize': ['cluster finalize', { isAlone: true, formatLevel: 11 }],
   dead: ['dead', { total: 1, kept: 1 }],
   audit: ['audit', { isBalanced: true }],
   events: ['events --actor bank/* --count 1', { actor: 'bank/ada', event: 'deposited', payload: 5 }],

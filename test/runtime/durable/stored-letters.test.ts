@@ -198,10 +198,3 @@ test('more letters than a page are all listed, and replayed in order', async () 
   await t.dead({ replay: 'all' })
   expect(await t.ask('ada', 'credits')).toEqual(amounts)
 })
-
-test('nothing is stored below format level 10', async () => {
-  await using t = await setUp(undefined, (host) => (host.formatLevel = () => 9))
-  expect((await t.dead()).letters).toMatchObject([{ id: 1 }])
-  const heads = await t.node.runtime.host.durability.journal.heads(undefined, 100)
-  expect(heads.filter(({ id }) => id.includes('$dead'))).toEqual([])
-})

@@ -2,7 +2,6 @@
 import { importName } from '../../../../runtime/durable/system-messages.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { formatLevels, requireFormatLevel } from '../../../../runtime/format-level.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { ExportReader } from '../../../journal/import-export/export-file.ts'
@@ -70,12 +69,7 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
       ].join('\n'),
   },
   async run(input, context) {
-    const { node, disk = new SystemDurableDisk() } = context
-    requireFormatLevel(
-      { formatLevel: node.runtime.host.formatLevel() },
-      formatLevels.entityImports,
-      'import entities',
-    )
+    const { disk = new SystemDurableDisk() } = context
     const definition = importedType(context, input.type)
     await using reader = await ExportReader.open(disk, input.file)
     try {

@@ -98,7 +98,7 @@ test('stops a replica that does not support the cluster version', () => {
 test('only finalize raises the level of 0.2.0, and only for the members that were checked', () => {
   const log = new Log()
   const { facts } = log.directory
-  expect(declaredVersion(facts)).toBe(10)
+  expect(declaredVersion(facts)).toBe(11)
   for (const name of ['a', 'b']) log.take(join(name, 3))
   for (const name of ['a', 'b'])
     log.take({ ...join(name, declaredVersion(facts)), uid: `new-${name}` } as Command)

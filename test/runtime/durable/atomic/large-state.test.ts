@@ -45,15 +45,6 @@ test('patches follow a whole state, and an idle entity ends with one whole recor
   expect(await forms()).toEqual(['whole'])
 })
 
-test('nothing is stored as a patch before the cluster is finalized', async () => {
-  await using node = await startTestNode()
-  Object.assign(node.runtime.host, { formatLevel: () => 9 })
-  for (const id of [1, 2, 3]) await (node.entity(book, 'one') as any).ask('edit', id)
-  expect((await recordsOf(node, 'book/one')).map(({ state }) => state.data.lines[3].note)).toEqual([
-    'Line 3!',
-  ])
-})
-
 test('the limits of size and depth apply to the resulting state', async () => {
   const [opened, ref] = await started({ strict: false })
   await using node = opened

@@ -5,14 +5,9 @@ import { voterIdOf } from '../../../../cluster/consensus/voter-id.ts'
 import { levelOf } from '../../../../cluster/releases/troupe-upgrade.ts'
 import { defineCommand } from '../../../framework/define.ts'
 import { voterName } from '../status.ts'
-import { newIdSecret } from '../../../../../runtime/durable/keys/id-secret.ts'
-import { shareIdSecret } from '../../../../cluster/releases/share-id-secret.ts'
 import type { Member } from '../../../../../runtime/cluster/state/member.ts'
 import type { Cluster } from '../../../../cluster/cluster.ts'
 import type { Command } from '../../../framework/define.ts'
-
-/** A timer that is due within this time may run on a node that has yet to learn the secret of the ids. */
-const secretSpreadMs = 60_000
 
 export interface Finalized {
   readonly previousLevel: number
@@ -31,7 +26,7 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
   parameters: {},
   examples: ['cluster finalize'],
   view: async () => (await import('../status.view.ts')).clusterFinalize,
-  async run(_input, { node: { cluster, runtime } }) {
+  async run(_input, { node: { cluster } }) {
     if (cluster === undefined)
       return { previousLevel: newestFormatLevel, formatLevel: newestFormatLevel, isAlone: true as const }
     const { council, proposals } = cluster.councilClient
@@ -42,9 +37,6 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
       await checkReleases(cluster, members)
       await proposals.order({ type: 'finalize', level: newestFormatLevel, lastMember })
     }
-    // Also when the level has risen already, since an earlier attempt may have been interrupted here.
-    const { random, clock } = runtime.host
-    await shareIdSecret(cluster, newIdSecret(random, clock.wall() + secretSpreadMs))
     // The reply tells the operator that the new features work, on whichever node. One that is lost learns it later.
     await Promise.allSettled(members.map((member) => levelOf(cluster, member)))
     return { previousLevel, formatLevel: newestFormatLevel }

@@ -15,7 +15,6 @@ import {
   unconvertedShards,
 } from '../../../../../runtime/cluster/placement/shard-rollout.ts'
 import { withdrawnKey } from '../../../../../runtime/cluster/placement/withdrawn-types.ts'
-import { formatLevels, requireFormatLevel } from '../../../../../runtime/format-level.ts'
 import type { UpgradeRequest } from '../../../../../runtime/cluster/placement/upgrade-plan.ts'
 import { readOutcomes } from './reversible-types.ts'
 import { executeShifts } from './shard-shifts.ts'
@@ -60,12 +59,6 @@ export const clusterRollback: Command<RollbackInput, RolledBack> = defineCommand
     const request = { definition: name, label, towards: 'oldest', share: 1, nameless } as const
     const withdrawals = typesToWithdraw(cluster.facts, request)
     const withdrawn = [...withdrawals.values()].flat()
-    if (withdrawn.length > 0)
-      requireFormatLevel(
-        cluster.facts,
-        formatLevels.withdrawnTypes,
-        `roll back a release that adds "${withdrawn.join('", "')}"`,
-      )
     const plan = planUpgrade(cluster.facts, request, perNodeMatcher(node.definitions))
     const { moves } = dryRun
       ? await dryRunMoves(cluster, plan, context)

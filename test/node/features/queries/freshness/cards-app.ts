@@ -1,4 +1,4 @@
-// Cards with a saved state and cards with events. It runs on release 0.8.0 too.
+// Cards with a saved state and cards with events. It runs on release 0.9.0 too.
 import { defineApp, defineEntity, defineRead } from 'troupe'
 import { z } from 'zod'
 

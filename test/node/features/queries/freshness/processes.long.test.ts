@@ -1,4 +1,4 @@
-// Queries, reads and watches of real nodes agree with a map, beside a node of release 0.8.0 and through crashes.
+// Queries, reads and watches of real nodes agree with a map, beside a node of release 0.9.0 and through crashes.
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { MixedCluster } from '../../../../compatibility/mixed-cluster.ts'
@@ -7,7 +7,7 @@ import { releaseFolder } from '../../../../support/programs.ts'
 import { CardModel, keys } from './card-model.ts'
 import { withLateCommit } from './late-commit.ts'
 
-const previous = releaseFolder('c106c6e4')
+const previous = releaseFolder('7a56f662')
 
 /** @returns a function that waits until the watches show the model's values */
 async function watchAll(client, model) {
@@ -29,7 +29,6 @@ test.skipIf(previous === undefined).for(['disks', 'PostgreSQL'])('on %s', async 
   skip(store === 'PostgreSQL' && postgresBin() === undefined)
   await using server = store === 'PostgreSQL' ? await startPostgres() : undefined
   await using cluster = new MixedCluster(server?.url, join(import.meta.dirname, 'cards-app.ts'))
-  cluster.compatibility = '0.8'
   await cluster.start('a', previous)
   for (const name of ['b', 'c']) await cluster.start(name, 'current')
   using a = cluster.connect('a')

@@ -23,7 +23,7 @@ test('with one mirror, a node asks only the owner whose copy it lacks', async ()
 })
 
 test('a copy answers before and after the cluster is finalized', async () => {
-  const cluster = await ShelfCluster.open({ foundingLevel: 9 })
+  const cluster = await ShelfCluster.open({ foundingLevel: 10 })
   const [a, b] = cluster.running
   expect(await cluster.remoteReadsOf(a)).toEqual([])
   await cluster.through(clusterFinalize.run({}, { node: a.node }))
