@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { writeSalesSample } from './sample.ts'
 import type { DemoContext } from 'troupe'
 
-export const packages = ['@duckdb/node-api@2.0.0-r.1', 'write-excel-file']
+export const packages = ['@duckdb/node-api', 'write-excel-file']
 
 const revenue = `name: revenue
 description: Sums the loaded sales by country.

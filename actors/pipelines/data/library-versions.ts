@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Fault } from 'troupe'
 
 interface Versions {
-  /** As in `devDependencies`: one version, or with `^` also the later ones of its major version. */
+  /** The version of `devDependencies`, and the later ones of its major version. */
   readonly tested: string
   /** Earlier major versions lack a feature that the connector calls. */
   readonly needs?: { readonly major: number; readonly feature: string }
@@ -28,7 +28,7 @@ export type Library =
 
 export const libraryVersions: Readonly<Record<Library, Versions>> = {
   '@clickhouse/client': { tested: '^1.25.0' },
-  '@duckdb/node-api': { tested: '2.0.0-r.1', needs: { major: 2, feature: 'closeSync of a pending query' } },
+  '@duckdb/node-api': { tested: '^2.0.0-r.1', needs: { major: 2, feature: 'closeSync of a pending query' } },
   '@redis/client': { tested: '^6.4.0', needs: { major: 5, feature: 'destroy' } },
   kafkajs: { tested: '^2.2.4' },
   'lz4-napi': { tested: '^2.10.0' },
@@ -42,7 +42,9 @@ export const libraryVersions: Readonly<Record<Library, Versions>> = {
 }
 
 export function installCommand(name: Library): string {
-  return `npm install ${name}@${libraryVersions[name].tested.replace(/^\^(\d+).*/, '$1')}`
+  const { tested } = libraryVersions[name]
+  // A range matches no prerelease, and every version of DuckDB's package is one.
+  return `npm install ${name}@${tested.includes('-') ? 'latest' : tested.replace(/^\^(\d+).*/, '$1')}`
 }
 
 /** Looks for the folder, because a package need not export its manifest. Undefined in a bundle, too. */
@@ -53,7 +55,6 @@ export function installedVersion(name: Library): string | undefined {
 }
 
 function isTested(version: string, tested: string): boolean {
-  if (!tested.startsWith('^')) return version === tested
   const lowest = tested.slice(1)
   const isSameMajor = Number.parseInt(version, 10) === Number.parseInt(lowest, 10)
   return isSameMajor && version.localeCompare(lowest, 'en', { numeric: true }) >= 0

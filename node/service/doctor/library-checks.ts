@@ -2,6 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { Fault } from '../../../runtime/fault.ts'
+import { problem } from './finding.ts'
 import type { Finding } from './finding.ts'
 
 interface Manifest {
@@ -61,6 +63,18 @@ export function libraryChecks(
   return findings.length > 0
     ? findings
     : [{ check: 'libraries', level: 'ok', message: 'all optional libraries are installed' }]
+}
+
+/** An installed DuckDB can still fail to start, as when its binary is for another platform. */
+export async function sqlEngineChecks(): Promise<Finding[]> {
+  if (!isResolvable('@duckdb/node-api')) return []
+  const { probeSqlEngine } = await import('../../features/sql/engine/engine-probe.ts')
+  try {
+    return [{ check: 'sql', level: 'ok', message: `DuckDB ${await probeSqlEngine()} runs statements` }]
+  } catch (error) {
+    if (!Fault.is(error)) throw error
+    return [problem('sql', error.message, error.hint ?? '')]
+  }
 }
 
 function ownManifest(): Manifest {

@@ -18,7 +18,7 @@ import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { passphraseFrom } from '../../cluster/trust/passphrase.ts'
 import { SystemPathGuard } from '../../cluster/trust/path-guard.ts'
 import { TrustFolder } from '../../cluster/trust/trust-folder.ts'
-import { libraryChecks } from './library-checks.ts'
+import { libraryChecks, sqlEngineChecks } from './library-checks.ts'
 import type { ClusterOptions } from '../../cluster/cluster-options.ts'
 import type { HttpOptions } from '../../server/http/http-options.ts'
 import type { ServiceOptions } from '../service-options.ts'
@@ -64,7 +64,7 @@ export async function startupChecks(
     )
     if (cluster !== undefined) checks.push(runCheck('cluster keys', () => checkKeys(cluster)))
   }
-  return [...(await Promise.all(checks)), ...libraryChecks()]
+  return [...(await Promise.all(checks)), ...libraryChecks(), ...(await sqlEngineChecks())]
 }
 
 async function checkRuntime(): Promise<Outcome> {

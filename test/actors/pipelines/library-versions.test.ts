@@ -14,7 +14,7 @@ test('every peer dependency is optional, and accepts any version', () => {
 })
 
 test.each(Object.keys(libraryVersions) as Library[])('names the version of %s that the tests use', (name) => {
-  expect(libraryVersions[name].tested).toBe(manifest.devDependencies[name])
+  expect(libraryVersions[name].tested).toBe(manifest.devDependencies[name].replace(/^\^?/, '^'))
   expect(installedVersion(name)).toMatch(/^\d+\./)
   expect(checkVersion(name, installedVersion(name))).toBeUndefined()
 })
@@ -23,7 +23,7 @@ test('warns of an untested version, and refuses one that cannot work', () => {
   for (const version of ['3.14.0', '3.9.0', '4.0.0'])
     expect(checkVersion('mysql2', version)).toMatch(/npm install mysql2@3$/)
   expect(checkVersion('mysql2', '3.100.0')).toBeUndefined()
-  expect(checkVersion('@duckdb/node-api', '2.0.1-r.1')).toContain('npm install @duckdb/node-api@2.0.0-r.1')
+  expect(checkVersion('@duckdb/node-api', '2.0.1-r.2')).toBeUndefined()
   expect(() => checkVersion('@duckdb/node-api', '1.5.6-r.1')).toThrow('needs @duckdb/node-api 2 or newer')
   expect(() => checkVersion('mqtt', '4.3.8')).toThrow(
     expect.objectContaining({ code: 'library-missing', hint: 'Run: npm install mqtt@5' }),

@@ -2,7 +2,7 @@
 import { DuckDBInstance } from '@duckdb/node-api'
 import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
 import { EngineError } from './protocol.ts'
-import { checkStatement, clockWords } from './statement-check.ts'
+import { checkStatement } from './statement-check.ts'
 import { appendCell, boundValue, resultValue, sqlTypes } from './values.ts'
 import type { DuckDBConnection } from '@duckdb/node-api'
 import type {
@@ -37,22 +37,15 @@ interface Table extends TableColumns {
 export class DuckDbEngine {
   readonly #instance: DuckDBInstance
   readonly #writer: DuckDBConnection
-  readonly #unrepeatable: ReadonlySet<string>
   readonly #onStuck: () => void
   readonly #tables = new Map<string, Table>()
   readonly #reads = new Set<Promise<unknown>>()
   /** A statement's turn ends once it has its snapshot. */
   readonly #turns = new Mutex()
 
-  private constructor(
-    instance: DuckDBInstance,
-    writer: DuckDBConnection,
-    unrepeatable: Set<string>,
-    onStuck: () => void,
-  ) {
+  private constructor(instance: DuckDBInstance, writer: DuckDBConnection, onStuck: () => void) {
     this.#instance = instance
     this.#writer = writer
-    this.#unrepeatable = unrepeatable
     this.#onStuck = onStuck
   }
 
@@ -75,18 +68,7 @@ export class DuckDbEngine {
       CREATE TABLE "$snapshot" (one INTEGER);
       CREATE MACRO fold(text) AS CASE WHEN strlen(text) = length(text) THEN lower(text)
         WHEN regexp_matches(text, '[^${plainLetters}]') THEN ${folded} ELSE lower(strip_accents(text)) END`)
-    const functions = await writer.runAndReadAll(`SELECT function_name, macro_definition,
-      has_side_effects OR stability <> 'CONSISTENT' FROM duckdb_functions() WHERE function_name <> 'error'`)
-    const rows = functions.getRows() as [name: string, macro: string | null, isUnrepeatable: boolean | null][]
-    const direct = [
-      ...clockWords,
-      'current_localtime',
-      'current_localtimestamp',
-      ...rows.flatMap(([name, , is]) => (is === true ? name : [])),
-    ]
-    const usesOne = new RegExp(`\\b(${direct.join('|')})\\b`, 'i')
-    const macros = rows.flatMap(([name, macro]) => (usesOne.test(macro ?? '') ? name : []))
-    return new DuckDbEngine(instance, writer, new Set([...direct, ...macros]), onStuck)
+    return new DuckDbEngine(instance, writer, onStuck)
   }
 
   async respond({ id, method, input }: EngineRequest): Promise<EngineResponse> {
@@ -115,10 +97,7 @@ export class DuckDbEngine {
 
   async #parse(text: string): Promise<Parsed> {
     const tree = await this.#writer.runAndReadAll('SELECT json_serialize_sql($1::VARCHAR)', [text])
-    return checkStatement(
-      JSON.parse(tree.getRows()[0]?.[0] as string) as Record<string, unknown>,
-      this.#unrepeatable,
-    )
+    return checkStatement(JSON.parse(tree.getRows()[0]?.[0] as string) as Record<string, unknown>)
   }
 
   async #define(tables: readonly TableColumns[]): Promise<void> {

@@ -4,9 +4,6 @@ import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { sqlMemoryVariable } from '../sql-limits.ts'
 import type { EngineCalls, EngineLink, EngineProblem } from './protocol.ts'
 
-/** The syntax tree of a statement is no stable format, so the check of statements is tested with this version. */
-const duckDbVersion = '2.0.0-r.1'
-
 export class EngineClient {
   /** The tables are gone, or cannot be trusted. */
   hasEnded = false
@@ -67,7 +64,7 @@ function faultOf(problem: EngineProblem, message: string): Fault {
       return new Fault('query-too-large', 'Cannot run SQL: its engine is out of memory', { hint: memoryHint })
     case 'missing':
       return new Fault('library-missing', `Cannot run SQL without DuckDB: ${text}`, {
-        hint: `Run: npm install @duckdb/node-api@${duckDbVersion}`,
+        hint: 'Run: npm install @duckdb/node-api@latest',
       })
     case 'ended':
       return new Fault(

@@ -3,6 +3,8 @@ import { fork } from 'node:child_process'
 import type { EngineLink, EngineProblem, EngineResponse } from './protocol.ts'
 
 const entry = new URL(`./engine-entry${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url)
+/** Characters of the process's standard error that are kept to explain its end. */
+const errorTextMost = 4_000
 
 export function startEngineProcess(memoryMiB: number): EngineLink {
   // It gets none of the node's secrets. Each running statement takes a thread of the pool.
@@ -11,13 +13,13 @@ export function startEngineProcess(memoryMiB: number): EngineLink {
     env: { PATH, SystemRoot, LD_LIBRARY_PATH, UV_THREADPOOL_SIZE: '6', MALLOC_ARENA_MAX: '2' },
     execArgv: ['--no-warnings'],
     serialization: 'advanced',
-    stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   })
   const pending = new Map<number, (response: EngineResponse) => void>()
-  let [lastId, lastWords] = [0, '']
+  let [lastId, lastWords, errorText, hasAnswered] = [0, '', '', false]
   let ending: { readonly problem: EngineProblem; readonly message: string } | undefined
-  const end = (message: string): void => {
-    ending ??= { problem: 'ended', message }
+  const end = (message: string, problem: EngineProblem = 'ended'): void => {
+    ending ??= { problem, message }
     for (const [id, resolve] of pending) resolve({ id, ...ending })
     pending.clear()
   }
@@ -27,8 +29,19 @@ export function startEngineProcess(memoryMiB: number): EngineLink {
   }
   child.stdout?.on('data', (text: Buffer) => (lastWords += text.toString()))
   child.on('error', ({ message }) => end(message))
-  child.on('close', (code, signal) => end(reasons[lastWords] ?? `its process ended with ${signal ?? code}`))
+  child.stderr?.on(
+    'data',
+    (text: Buffer) => (errorText = (errorText + text.toString()).slice(-errorTextMost)),
+  )
+  child.on('close', (code, signal) => {
+    const lines = errorText.trim().split('\n')
+    const error = lines.find((line) => /^\w*Error\b/.test(line)) ?? lines[0] ?? ''
+    const exit = `its process ended with ${signal ?? code}${error === '' ? '' : `: ${error}`}`
+    // The node, the engine's own limits and the system's memory limit all end it with SIGKILL.
+    end(reasons[lastWords] ?? exit, hasAnswered || signal === 'SIGKILL' ? 'ended' : 'missing')
+  })
   child.on('message', (response: EngineResponse) => {
+    hasAnswered = true
     pending.get(response.id)?.(response)
     pending.delete(response.id)
   })

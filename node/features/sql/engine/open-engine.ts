@@ -6,14 +6,18 @@ export interface OpenEngine {
   close(): void
 }
 
-/** Without the package, every response says so. */
+/** Never rejects. If the engine cannot start, every response says why. */
 export async function openEngine(memoryMiB: number, onStuck: () => void): Promise<OpenEngine> {
+  let version: string | undefined
   try {
-    await import('@duckdb/node-api')
+    version = (await import('@duckdb/node-api')).version()
+    if (/^v?[01]\./.test(version)) throw new Error('SQL needs version 2 or newer')
+    const { DuckDbEngine } = await import('./duckdb-engine.ts')
+    return await DuckDbEngine.open(memoryMiB, onStuck)
   } catch (error) {
-    const [message = ''] = (error as Error).message.split('\n')
-    return { respond: ({ id }) => Promise.resolve({ id, problem: 'missing', message }), close() {} }
+    const [reason = ''] = (error as Error).message.split('\n')
+    const problem = reason.includes('Out of Memory') ? 'memory' : 'missing'
+    const message = version === undefined ? reason : `${version} cannot start: ${reason}`
+    return { respond: ({ id }) => Promise.resolve({ id, problem, message }), close() {} }
   }
-  const { DuckDbEngine } = await import('./duckdb-engine.ts')
-  return await DuckDbEngine.open(memoryMiB, onStuck)
 }

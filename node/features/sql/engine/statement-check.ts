@@ -17,9 +17,9 @@ const tableNodes = new Set([
 const tableFunctions = new Set(['unnest', 'range', 'generate_series', 'json_each', 'json_tree'])
 /** These would show the engine's settings, or run a text that this check has not seen. */
 const forbiddenFunctions =
-  /^(current_setting|getenv|getvariable|json_serialize_plan|json_execute|write_log|sleep)/
+  /^(current_setting|getenv|getvariable|json_serialize_plan|json_execute|write_log|(pg_)?sleep)/
 /** The tree shows these as columns. */
-export const clockWords: readonly string[] = [
+const clockWords: readonly string[] = [
   'current_date',
   'current_time',
   'current_timestamp',
@@ -27,8 +27,21 @@ export const clockWords: readonly string[] = [
   'localtimestamp',
 ]
 
-/** @param unrepeatable the functions that use the clock or random values @throws {EngineError} */
-export function checkStatement(tree: Node, unrepeatable: ReadonlySet<string>): Parsed {
+/**
+ * The functions and macros whose result depends on the clock, on random values or on the connection. DuckDB's own
+ * catalogue cannot serve as this list, because it also marks whatever depends on the time zone, which is fixed here.
+ */
+export const unrepeatableFunctions: ReadonlySet<string> = new Set([
+  ...clockWords,
+  ...`ago current_localtime current_localtimestamp get_current_time get_current_timestamp now today
+    pg_conf_load_time pg_postmaster_start_time transaction_timestamp
+    gen_random_uuid random setseed uuid uuidv4 uuidv7 currval nextval setval
+    current_catalog current_connection_id current_database current_query current_query_id current_schema
+    current_schemas current_transaction_id in_search_path stats txid_current vector_type`.split(/\s+/),
+])
+
+/** @throws {EngineError} */
+export function checkStatement(tree: Node): Parsed {
   const { error, error_message: message, statements } = tree
   if (error === true) refuse(/only select/i.test(String(message)) ? 'it is not a SELECT' : String(message))
   if (!Array.isArray(statements) || statements.length !== 1) refuse('it is not exactly one statement')
@@ -64,7 +77,7 @@ export function checkStatement(tree: Node, unrepeatable: ReadonlySet<string>): P
     if (forbiddenFunctions.test(name)) refuse(`it may not use ${name}()`)
     const [column = '', ...further] = (members['column_names'] ?? []) as string[]
     const argumentCount = ((members['children'] ?? members['arguments'] ?? []) as unknown[]).length
-    if (unrepeatable.has(name) || (name === 'age' && argumentCount === 1)) found.push(`${name}()`)
+    if (unrepeatableFunctions.has(name) || (name === 'age' && argumentCount === 1)) found.push(`${name}()`)
     if (further.length === 0 && clockWords.includes(column.toLowerCase())) found.push(column)
     if ((members['sample'] ?? null) !== null) found.push('a sample')
     const recursive = new Set([...scope, textOf(members['cte_name']).toLowerCase()])

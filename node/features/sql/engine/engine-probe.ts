@@ -1,0 +1,17 @@
+// Starts an SQL engine for one statement, so that `troupe doctor` can say whether it works on this machine.
+import { sqlMemoryMiB, sqlReadMsMax } from '../sql-limits.ts'
+import { EngineClient } from './engine-client.ts'
+import { startEngineProcess } from './engine-process.ts'
+
+/** @returns the version of DuckDB @throws {Fault} `library-missing` `query-too-large` `option-invalid` */
+export async function probeSqlEngine(): Promise<string> {
+  const engine = new EngineClient(startEngineProcess(sqlMemoryMiB()))
+  const text = 'select version() as version'
+  try {
+    await engine.call('parse', text)
+    const request = { text, values: [], timeoutMs: sqlReadMsMax, rowsMax: 1, isOperator: true }
+    return String((await engine.call('run', request)).rows[0]?.['version'])
+  } finally {
+    engine.close()
+  }
+}
