@@ -1,7 +1,6 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
 import { transactOn } from '../runtime/durable/transaction/transact.ts'
 import { upgradeNotice } from '../runtime/format-level.ts'
-import { anyInput, rpcMethod } from './hosting/thread-rpc/rpc-table.ts'
 import { Apps } from './apps/apps.ts'
 import { Definitions } from './platform/modules/definitions.ts'
 import { countersOf, mergeCounters } from './hosting/threads/message-counters.ts'
@@ -43,6 +42,7 @@ import { hostCodec } from './journal/host-codec.ts'
 import { addSystemResources } from './platform/resources/system-resources.ts'
 import type { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
 import { LazySql } from './features/sql/index.ts'
+import { liveCall } from './features/live-views/live-call.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -437,11 +437,9 @@ export class Node implements AsyncDisposable {
     this.sql.serve(cluster)
     this.entityManager.stuck.isElsewhere = (path) =>
       ![undefined, 0, cluster.member].includes(ownerOf(cluster, path))
-    const serveLive = async (request: unknown): Promise<unknown> =>
-      (live ?? (await import('./features/live-views/live-server.ts')).liveServerOf)(this).serve(
-        request as never,
-      )
-    cluster.peerRpc.extraMethods.set('live', rpcMethod('trusted', anyInput, serveLive))
+    cluster.calls.serve(liveCall, async (request) =>
+      (live ?? (await import('./features/live-views/live-server.ts')).liveServerOf)(this).serve(request),
+    )
     cluster.peerRpc.isStarting = false
     this.reminderPoller?.start()
   }

@@ -14,6 +14,7 @@ import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
 import { leakRecoveryOf } from './node-leaks.ts'
 import { killProgramsAtExit } from './platform/resources/orphaned-programs.ts'
 import { holdingLabel } from './features/work-hold.ts'
+import { formatLevelCall } from './cluster/consensus/council-calls.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { StoreOptions } from './store-options.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'
@@ -161,7 +162,7 @@ async function hasRunningService({ cluster }: Node): Promise<boolean> {
   const others = [...cluster.facts.members()].filter(
     ({ number, labels }) => number !== cluster.member && !labels.includes(holdingLabel),
   )
-  return await Promise.any(others.map(({ number }) => cluster.call(number, 'format-level', null))).then(
+  return await Promise.any(others.map(({ number }) => cluster.calls.ask(number, formatLevelCall, null))).then(
     () => true,
     () => false,
   )

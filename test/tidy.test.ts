@@ -1,10 +1,10 @@
 // Checks the source against the architecture rules, and that each rule detects a violation.
 import { expect, test } from 'vitest'
 import { readSources, SourceFile } from '../scripts/source-tree.ts'
-import { cycles, determinism, isInLayer, layers, nodeLayers } from './tidy/rules.ts'
+import { appBorders, cycles, determinism, isInLayer, layers, nodeLayers } from './tidy/rules.ts'
 
 const sources = readSources()
-const rules = { layers, cycles, determinism }
+const rules = { layers, appBorders, cycles, determinism }
 
 test.each(Object.entries(rules))('the source keeps the rule: %s', (_, rule) => {
   expect(sources.length).toBeGreaterThan(500)
@@ -38,6 +38,8 @@ test.each([
   ['layers', 'node/unranked.ts', ''],
   ['layers', 'actors/graph/a.ts', `import '../../runtime/fault.ts'`],
   ['layers', 'scenarios/stories/hello/a.ts', `import '../../../runtime/fault.ts'`],
+  ['appBorders', 'actors/agents/a.ts', `import type { Row } from '../pipelines/data/columns.ts'`],
+  ['appBorders', 'node/inspector/web/a.ts', `import.meta.glob('../../../actors/academy/web/locales/*.json')`],
   ['cycles', 'runtime/a.ts', `import './a.ts'`],
   ['cycles', 'node/node.ts', `import type { Node } from './node.ts'`],
   ['determinism', 'runtime/a.ts', `Date.now()`],

@@ -4,6 +4,7 @@ import { BenchCluster } from './bench-cluster.ts'
 import { bulkSink } from './bulk-sink.ts'
 import { inNetns } from './netns.ts'
 import { quantile } from '../quantile.ts'
+import { pingCall } from '../../node/cluster/peer-calls/peer-rpc-handler.ts'
 import type { Sample, Workload } from '../workload.ts'
 
 export const bulk: Workload = { troupe: () => inNetns('bulk') }
@@ -39,7 +40,9 @@ export async function measureBulk(): Promise<Sample> {
     }
   })
   const startMs = performance.now()
-  const beats = await beatsUntil(endMs, () => cluster.cluster.call(cluster.numberOf('b'), 'ping', null))
+  const beats = await beatsUntil(endMs, () =>
+    cluster.cluster.calls.ask(cluster.numberOf('b'), pingCall, null),
+  )
   await Promise.all(loads)
   const rate = (taken * 1_000) / (performance.now() - startMs)
   if (rate < bytesPerSecondMin)

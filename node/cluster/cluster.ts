@@ -1,7 +1,6 @@
 // A node's cluster service: wires together discovery, membership, consensus and remote messaging.
 import { newIdSecret } from '../../runtime/durable/keys/id-secret.ts'
 import { newestFormatLevel } from '../../runtime/format-level.ts'
-import { anyInput, rpcMethod } from '../hosting/thread-rpc/rpc-table.ts'
 import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
 import { leasesOf, settingsOf } from './consensus/coordination.ts'
 import { groupPlacementOf } from './roots/group-placement.ts'
@@ -15,14 +14,14 @@ import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
 import { ClusterResolver } from './roots/cluster-resolver.ts'
 import { MessageFilters } from './authorization/message-filters.ts'
-import { TrustedPeers } from './authorization/trusted-peers.ts'
+import { TrustedPeers, appCall } from './authorization/trusted-peers.ts'
 import type { JoinTokens } from './trust/join/join-tokens.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import { NodeMoves } from './moves/moves.ts'
 import { RouteInvalidation } from './roots/route-invalidation.ts'
 import { ClusterEntityTypes } from './roots/cluster-entity-types.ts'
 import { GroupsApi } from './groups-api.ts'
-import { PeerRpc } from './peer-rpc.ts'
+import { PeerRpc } from './peer-calls/peer-rpc.ts'
 import { startLoadReport } from './membership/start-load-report.ts'
 import { ThreadBridge } from './thread-bridge.ts'
 import { claimAndFetch } from './mirrors/failover/fetch-latest.ts'
@@ -31,7 +30,7 @@ import { PeerNetwork } from './peers/peer-network.ts'
 import { ChangeHandlers } from './change-handlers.ts'
 import { RootClaims } from './roots/root-claims.ts'
 import { spawnInCluster } from './roots/cluster-spawn.ts'
-import { serveEvents } from './commit-feed/cluster-server.ts'
+import { serveEvents, eventsCall } from './commit-feed/cluster-server.ts'
 import { MailTransfer } from '../hosting/shard-handoff/mail-transfer.ts'
 import { openShardHandoff } from './roots/open-shard-handoff.ts'
 import type { ShardHandoff } from '../hosting/shard-handoff/shard-handoff.ts'
@@ -47,9 +46,12 @@ import { Fault } from '../../runtime/fault.ts'
 import type { NodeHealth } from './membership/member-lifecycle.ts'
 import type { LeaseStatistics } from './membership/lease-pauses.ts'
 import { VoterManager, votersEveryMs } from './consensus/voters.ts'
-import { awaitRelease, rootEndedMethod, rootEndedName } from './roots/name-release.ts'
+import { awaitRelease, rootEndedCall } from './roots/name-release.ts'
 import { FloorMonitor } from './consensus/floor-monitor.ts'
 import { advanceUpgrade } from './releases/troupe-upgrade.ts'
+import { PeerCalls } from './peer-calls/peer-calls.ts'
+import { formatLevelCall, makePeerReadCouncilLog } from './consensus/council-calls.ts'
+import { spawnCall } from './peer-calls/peer-rpc-handler.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
@@ -98,6 +100,8 @@ export class Cluster {
   /** The number of apps that are starting. @internal */
   startingApps = 0
   readonly #closers: (() => Promise<void>)[] = []
+  /** The declared calls between nodes. @internal */
+  readonly calls: PeerCalls
   /** Serves RPCs from other nodes. @internal */
   readonly peerRpc: PeerRpc
   /** @internal */
@@ -110,6 +114,7 @@ export class Cluster {
 
   private constructor(deps: ClusterDeps) {
     this.#deps = deps
+    this.calls = new PeerCalls({ endpoint: deps.coordinator.rootHost.endpoint, member: () => this.member })
     this.#threads = new ThreadBridge(deps)
     this.messageFilters.install(deps)
     const { councilClient } = this
@@ -170,13 +175,17 @@ export class Cluster {
     this.shardHandoff = openShardHandoff(this, this.#resolver, mail, deps)
     this.groups = this.#makeGroups(deps)
     this.visit = isVisitor(deps) ? new Visit(deps.name, councilClient) : undefined
-    this.moves = new NodeMoves({ ...deps, councilClient, mail, visit: this.visit, member, isLeaving })
+    this.moves = new NodeMoves({
+      ...deps,
+      calls: this.calls,
+      councilClient,
+      mail,
+      visit: this.visit,
+      member,
+      isLeaving,
+    })
     this.peerRpc = this.#makePeerRpc(deps)
-    this.peerRpc.extraMethods.set(rootEndedName, rootEndedMethod(this.#claims))
-    this.peerRpc.extraMethods.set(
-      'format-level',
-      rpcMethod('trusted', anyInput, () => this.refreshFormatLevel()),
-    )
+    this.#serveCalls(deps)
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
     this.#floor = new FloorMonitor(this)
     this.selfDrain = new SelfDrain(this, deps)
@@ -190,6 +199,14 @@ export class Cluster {
     })
   }
 
+  #serveCalls({ runtime: { host } }: ClusterDeps): void {
+    const { calls } = this
+    calls.serve(appCall, (request) => this.trustedPeers.handle(request))
+    calls.serve(eventsCall, (request) => serveEvents(host.durability?.journal, this, request, host.clock))
+    calls.serve(formatLevelCall, () => this.refreshFormatLevel())
+    calls.serve(rootEndedCall, ({ path, claim }) => this.#claims.hasEnded(path, claim))
+  }
+
   /** Makes the node of an entity above a new root read the council's log, so that it routes to the root at once. */
   async #informEntityAbove(rootPath: string, { runtime }: ClusterDeps): Promise<void> {
     const above = entityPathAbove(rootPath)
@@ -198,7 +215,7 @@ export class Cluster {
     if (writer === 0 || writer === this.member) return
     // A node that does not answer learns of the root when it applies the claim.
     await Promise.allSettled([
-      withTimeout(runtime.host, informMsMost, this.call(writer, 'format-level', null)),
+      withTimeout(runtime.host, informMsMost, makePeerReadCouncilLog(this.calls, writer)),
     ])
   }
 
@@ -365,12 +382,11 @@ export class Cluster {
         coordinator,
         visit: this.visit,
         ...view,
-        awaitRelease: (path) =>
-          awaitRelease({ ...view, clock, claims: this.#claims, call: this.call.bind(this) }, path),
+        awaitRelease: (path) => awaitRelease({ facts: view.facts, clock, calls: this.calls }, path),
         catchUp: (run) => this.councilClient.applied.catchUp(run),
         isDraining: () => this.#refusesRoot(request.options.name),
         ownerOf: (path) => this.facts.under(path)?.member,
-        spawnAt: async (member, wish) => (await this.call(member, 'spawn', wish)) as string,
+        spawnAt: (member, wish) => this.calls.ask(member, spawnCall, wish),
         move: (path, node) => this.moves.move(path, { node }),
       },
       request,
@@ -383,11 +399,6 @@ export class Cluster {
     if (self?.status !== 'draining') return false
     if (!hasRejoinedDrained(this.facts, self)) return true
     return this.startingApps === 0 && !perNodeMatcher(this.#deps.definitions)({ top, node: self.name })
-  }
-
-  /** Calls an RPC method on another node. @throws {Fault} `node-lost`, or the remote fault @internal */
-  call(member: number, method: string, input: unknown): Promise<unknown> {
-    return this.#deps.coordinator.rootHost.endpoint.call(-member, method, input)
   }
 
   /**
@@ -504,14 +515,11 @@ export class Cluster {
 
   #makePeerRpc(deps: ClusterDeps): PeerRpc {
     return new PeerRpc({
-      app: (request) => this.trustedPeers.handle(request),
       ...deps,
+      calls: this.calls,
       facts: () => this.facts,
       member: () => this.member,
       isEntity: (path) => this.#entityTypes.isEntity(path),
-      events: (input) =>
-        serveEvents(deps.runtime.host.durability?.journal, this, input, deps.runtime.host.clock),
-      moves: (method) => this.moves.handler.methods.get(method),
     })
   }
 

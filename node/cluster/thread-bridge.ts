@@ -3,7 +3,7 @@ import { RemoteChildren } from './roots/remote-children.ts'
 import { idSecretKey } from '../../runtime/durable/keys/id-secret.ts'
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
-import type { PeerRpc } from './peer-rpc.ts'
+import type { PeerRpc } from './peer-calls/peer-rpc.ts'
 import type { RemoteChildrenDeps } from './roots/remote-children.ts'
 import type { MemberLifecycle } from './membership/member-lifecycle.ts'
 

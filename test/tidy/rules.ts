@@ -1,6 +1,7 @@
-// Architecture rules: layers, import cycles and determinism. Each returns its violations as `path:line: problem`.
-import { posix } from 'node:path'
-import { readText } from '../../scripts/source-tree.ts'
+// Architecture rules: layers, the borders of apps, import cycles and determinism. Each returns its violations as `path:line: problem`.
+import { readdirSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { literalOf, readText, root } from '../../scripts/source-tree.ts'
 import type { Import, SourceFile } from '../../scripts/source-tree.ts'
 
 const topLayers = [
@@ -73,6 +74,28 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
     return 'the import bypasses commit-reads.ts'
   const goesUp = from[0] === 'node' && nodeRank(target) > nodeRank(path)
   return goesUp ? 'the import goes up inside node/' : queryLayerProblem(path, target)
+}
+
+/** The files through which an app may import another one. */
+const appEntry = /^actors\/\w+\/(index|demo|authoring|web\/index)\.ts$/
+const appOf = (path: string): string | undefined => /^actors\/(?!shared\/)(\w+)\//.exec(path)?.[1]
+const appNames = readdirSync(join(root, 'actors')).filter((name) => appOf(`actors/${name}/`) !== undefined)
+const appPath = new RegExp(`(^|/)actors/(${appNames.join('|')})(/|$)`)
+
+/** An app imports another app only through an entry file, and `node/` has no path into a particular app. */
+export function appBorders(files: readonly SourceFile[]): string[] {
+  return files.flatMap((file) => {
+    if (file.path.startsWith('node/'))
+      return file.nodes
+        .filter((node) => appPath.test(literalOf(node) ?? ''))
+        .map((node) => `${file.locate(node)}: node/ names an app: ${file.sourceOf(node)}`)
+    const own = appOf(file.path)
+    return file.imports
+      .filter(
+        ({ target = '' }) => own !== undefined && (appOf(target) ?? own) !== own && !appEntry.test(target),
+      )
+      .map(({ node, specifier }) => `${file.locate(node)}: the import reaches into another app: ${specifier}`)
+  })
 }
 
 /** Lazy imports do not count. Actors of a family may refer to each other's types. */

@@ -1,15 +1,12 @@
 // Runs a draft on its source and on adversarial inputs. No model takes part, and nothing is written.
 import { Fault } from 'troupe'
 import { dryRunPipeline, redactPii, validatePipeline } from 'troupe/pipelines'
-import { formatIssue } from '../../pipelines/definition/pipeline.ts'
-import { reviewPipeline } from '../../pipelines/review/review.ts'
 import { adversarialCases } from './adversarial.ts'
 import { assemble, tablesOf } from './draft.ts'
 import { maskOutcome, warnOfUnredacted } from './masking.ts'
 import { quoteName } from './schema.ts'
 import { rankTables } from './table-search.ts'
-import { changedKeyIssues } from '../../pipelines/review/changed-key.ts'
-import type { ReviewOptions } from '../../pipelines/review/review.ts'
+import { formatIssue, reviewPipeline, changedKeyIssues } from '../../pipelines/authoring.ts'
 import type { MaskingOptions } from './masking.ts'
 import type {
   Column,
@@ -23,6 +20,7 @@ import type {
 } from 'troupe/pipelines'
 import type { AdversarialCase, CaseColumn } from './adversarial.ts'
 import type { Draft } from './draft.ts'
+import type { ReviewOptions } from '../../pipelines/authoring.ts'
 
 /** The sample output of a generated pipeline, in characters of JSON. */
 const sampleLengthMax = 100_000

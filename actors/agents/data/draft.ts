@@ -1,6 +1,6 @@
 // Builds a pipeline from a draft. A model supplies only SQL and a row function, never a source or a target.
-import { quoteQualified } from '../../pipelines/connectors/table-name.ts'
 import { quoteName } from './schema.ts'
+import { quoteQualified } from '../../pipelines/authoring.ts'
 import type { Pipeline, SourceTable, TaskSpec } from 'troupe/pipelines'
 
 export const namePattern = /^[A-Za-z][\w-]{0,47}$/

@@ -1,13 +1,11 @@
 // What a model may see of a draft's result or error. A draft can reshape personal values until no pattern finds them.
 // It therefore runs again on pseudonyms, and the model sees only the cells and words that occur in both runs.
 import { redactPiiValue } from 'troupe/pipelines'
-import { quoteText, scan } from '../../pipelines/data/columns.ts'
-import { evaluate } from '../../pipelines/execution/dry-run.ts'
 import { personalColumns, withPseudonyms } from './profile.ts'
 import { quoteName } from './schema.ts'
+import { quoteText, scan, evaluate } from '../../pipelines/authoring.ts'
 import type { DryRunTask, InspectOptions, Pipeline, Row, Table, Workspace } from 'troupe/pipelines'
-import type { Evaluation } from '../../pipelines/execution/dry-run.ts'
-import type { Masked } from '../../pipelines/review/review.ts'
+import type { Evaluation, Masked } from '../../pipelines/authoring.ts'
 
 const sampleRows = 5
 const redacted = '[REDACTED]'

@@ -2,9 +2,8 @@
 import { randomUUID } from 'node:crypto'
 import { Fault } from 'troupe'
 import { detectPii, redactPii } from 'troupe/pipelines'
-import { scan } from '../../pipelines/data/columns.ts'
-import { inWorkspace, sampleSource } from '../../pipelines/execution/inspect.ts'
 import { quoteName } from './schema.ts'
+import { scan, inWorkspace, sampleSource } from '../../pipelines/authoring.ts'
 import type { InspectOptions, SourceTable, Table, Workspace } from 'troupe/pipelines'
 
 export const profiledTablesMax = 12

@@ -4,10 +4,10 @@ import { Fault } from 'troupe'
 import { describeSource, previewSource, redactPii } from 'troupe/pipelines'
 import { inferRelationships } from './schema.ts'
 import { maskValues, maskWords } from './masking.ts'
-import { answersOf } from '../../pipelines/data/question.ts'
+import { answersOf } from '../../pipelines/authoring.ts'
 import type { FaultRecord } from 'troupe'
-import type { Answer } from '../../pipelines/data/question.ts'
 import type { Endpoint, InspectOptions, SourceTable } from 'troupe/pipelines'
+import type { Answer } from '../../pipelines/authoring.ts'
 
 /** The caller must have checked the user's role in the project. */
 export interface DataScope {

@@ -7,17 +7,17 @@ import {
   redactPii,
   redactPiiValue,
 } from 'troupe/pipelines'
-import { inWorkspace, queryTables, sampleSource } from '../../pipelines/execution/inspect.ts'
 import { checkDraft } from './check.ts'
 import { withPseudonyms } from './profile.ts'
 import { describeScope } from './scope.ts'
 import { quoteName, schemaText } from './schema.ts'
 import { maskValues } from './masking.ts'
+import { inWorkspace, queryTables, sampleSource } from '../../pipelines/authoring.ts'
 import type { InspectOptions, Preview, Row, SourceTable } from 'troupe/pipelines'
 import type { Tool } from '../agent/types.ts'
 import type { Draft } from './draft.ts'
 import type { DataScope } from './scope.ts'
-import type { QueryOptions } from '../../pipelines/execution/inspect.ts'
+import type { QueryOptions } from '../../pipelines/authoring.ts'
 
 const properties = {
   table: { type: 'string' },

@@ -1,12 +1,12 @@
 // Turns a model's answer into a definition. The answer can never add a source or a target that the user has not chosen.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isSeq, stringify } from 'yaml'
-import { isRecord } from '../../pipelines/data/json.ts'
 import { assemble, lastTask, namePattern, tablesOf } from '../data/draft.ts'
 import { editableDocument } from '../data/yaml-document.ts'
 import { codeOf, hasCompleteCode, objectOf } from './answers.ts'
 import { truncatedError } from './drafts.ts'
 import { singleFileNotes, withAnswers } from './source-notes.ts'
+import { isRecord } from '../../pipelines/authoring.ts'
 import type { Document } from 'yaml'
 import type { Endpoint, Pipeline, TaskSpec } from 'troupe/pipelines'
 import type { Draft } from '../data/draft.ts'

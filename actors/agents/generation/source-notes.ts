@@ -1,5 +1,5 @@
 // What the user must decide or know about the sources of a new pipeline.
-import { hasDateInName, seriesPattern } from '../../pipelines/definition/file-names.ts'
+import { hasDateInName, seriesPattern } from '../../pipelines/authoring.ts'
 import type { ScopeTable } from '../data/scope.ts'
 
 type Given = Record<string, Record<string, unknown> | undefined> | undefined

@@ -4,9 +4,8 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { Fault } from 'troupe'
-import { isSameTable } from '../../pipelines/execution/stored-rows.ts'
 import { placeOf as sourcePlace } from '../data/scope.ts'
-import { generatedFileColumn } from '../../pipelines/definition/file-names.ts'
+import { isSameTable, generatedFileColumn } from '../../pipelines/authoring.ts'
 import type { Endpoint, Environment, SourceTable } from 'troupe/pipelines'
 
 /** The size of a diagram for the agents. */

@@ -1,13 +1,8 @@
 // Loads the saved pipeline that a request revises or repairs.
-import {
-  resolveParams,
-  substitute,
-  substituteSql,
-  variablesOf,
-} from '../../pipelines/definition/variables.ts'
 import { invalidInput } from './input.ts'
 import { placeOf } from '../data/scope.ts'
 import { isDeepStrictEqual } from 'node:util'
+import { resolveParams, substitute, substituteSql, variablesOf } from '../../pipelines/authoring.ts'
 import type { AppCommandContext } from 'troupe'
 import type { Endpoint, Pipeline, RunView } from 'troupe/pipelines'
 import type { Base } from '../generation/record.ts'

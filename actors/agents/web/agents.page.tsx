@@ -23,11 +23,11 @@ import {
   useFiles,
   useSourceChoices,
   useUpload,
+  WithProject,
 } from '../../pipelines/web/index.ts'
-import { WithProject } from '../../pipelines/web/project.tsx'
 import { GenerationDetails, Status } from './generation.tsx'
-import type { ProjectProps } from '../../pipelines/web/project.tsx'
 import type { Generation } from '../generation/record.ts'
+import type { ProjectProps } from '../../pipelines/web/index.ts'
 
 export default function AgentsPage() {
   return <WithProject page="agents" view={Project} />

@@ -18,8 +18,8 @@ import {
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
-import { formatUsd } from '../../gateway/web/format.ts'
 import './agents.css'
+import { formatUsd } from '../../gateway/web/index.ts'
 import type { AgentTurn, AgentView } from '../agent/types.ts'
 import type { ConversationRow } from '../service/conversations.ts'
 

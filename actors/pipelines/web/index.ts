@@ -7,3 +7,5 @@ export { ExploreField, RevisionCard, SourcePicker, startRequest } from './reques
 export { useSourceChoices } from './source-choices.tsx'
 export { call, useCommand } from './commands.ts'
 export { forPage } from './hints.ts'
+export { WithProject } from './project.tsx'
+export type { ProjectProps } from './project.tsx'

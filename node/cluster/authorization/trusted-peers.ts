@@ -1,12 +1,23 @@
 // Calls between the apps of trusted nodes. Unlike actor messages, operators and untrusted nodes cannot send or trace them.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
+import type { PeerCall } from '../peer-calls/peer-call.ts'
+
+interface AppRequest {
+  readonly method: string
+  readonly input: unknown
+}
+
+/** Carries all calls of apps, which bring their own types. */
+export const appCall: PeerCall<AppRequest, unknown> = definePeerCall('app', { callers: 'trusted' })
 
 interface PeerCluster {
   readonly member: number
   readonly facts: { members(): Iterable<Member> }
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly calls: PeerCalls
 }
 
 export class TrustedPeers {
@@ -36,17 +47,17 @@ export class TrustedPeers {
   /** @throws {Fault} `node-lost` `call-unknown` `call-forbidden`, or the handler's fault */
   async call<T>(nodeName: string, method: string, input?: unknown): Promise<T> {
     const member = this.#members().find(({ name }) => name === nodeName)
-    if (member !== undefined) return (await this.#cluster.call(member.number, 'app', { method, input })) as T
+    if (member !== undefined)
+      return (await this.#cluster.calls.ask(member.number, appCall, { method, input })) as T
     throw new Fault('node-lost', `Cannot call "${method}": "${nodeName}" is not a trusted member`, {
       hint: 'Retry with another node.',
     })
   }
 
   /** Dispatches a request whose sender is known to be trusted. */
-  handle(request: unknown): unknown {
-    const { method, input } = Object(request) as { method: string; input: never }
+  handle({ method, input }: AppRequest): unknown {
     const handler = this.#handlers.get(method)
-    if (handler !== undefined) return handler(input)
+    if (handler !== undefined) return handler(input as never)
     throw new Fault('call-unknown', `Cannot handle "${method}": no app on this node provides it`, {
       hint: 'Run the same apps on all trusted nodes.',
     })

@@ -2,9 +2,11 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { actorSeq, changesFrom, hasCommit, readCommitted } from './committed-records.ts'
 import { RecentCommits } from './recent-commits.ts'
+import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { ActorSeq, EventCluster } from './committed-records.ts'
+import type { PeerCall } from '../peer-calls/peer-call.ts'
 
 /** Actors per request of a cluster-wide event reader. */
 export const eventActorsMax = 256
@@ -27,17 +29,32 @@ export interface Changes {
 /** Records for a prefix of the requested actors. An empty list means that the actor has no more. */
 export type ActorRecords = readonly (readonly JournalRecord[])[]
 
-/** Handles `{ cursor }` with `Changes` and `{ read }` with `ActorRecords`; undefined if the request is malformed. */
+export type EventsRequest =
+  | { readonly cursor: ScanCursor | null }
+  | { readonly read: readonly ActorSeq[]; readonly isLive?: boolean | undefined }
+
+/** Answers `{ cursor }` with `Changes`, and `{ read }` with `ActorRecords`. */
+export const eventsCall: PeerCall<EventsRequest, Changes | ActorRecords> = definePeerCall('events', {
+  callers: 'trusted',
+  parse: parseEventsRequest,
+})
+
+function parseEventsRequest(input: unknown): EventsRequest | undefined {
+  const { cursor, read, isLive } = Object(input) as Record<string, unknown>
+  if (cursor === null || isCursor(cursor)) return { cursor }
+  if (!Array.isArray(read) || read.length > eventActorsMax || !read.every(isActorSeq)) return undefined
+  return { read, isLive: isLive === true }
+}
+
 export function serveEvents(
   journal: Journal | undefined,
   cluster: EventCluster | undefined,
-  request: unknown,
+  request: EventsRequest,
   clock?: Clock,
-): Promise<Changes | ActorRecords> | undefined {
-  const { cursor, read, isLive } = Object(request) as Record<string, unknown>
+): Promise<Changes | ActorRecords> {
+  if ('cursor' in request) return listChanges(journal, request.cursor)
+  const { read, isLive } = request
   const recent = isLive === true && journal && clock ? RecentCommits.of(journal, clock) : undefined
-  if (cursor === null || isCursor(cursor)) return listChanges(journal, cursor)
-  if (!Array.isArray(read) || read.length > eventActorsMax || !read.every(isActorSeq)) return undefined
   return journal === undefined
     ? Promise.resolve(read.map(() => []))
     : readAfter(journal, cluster, read, recent)

@@ -7,6 +7,7 @@ import { typeIn } from '../mirrors/commit-status/commit-reads.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { CommitReads } from '../mirrors/commit-status/commit-reads.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 const pageRecords = 256
 const pageBytes = 1_048_576
@@ -18,7 +19,7 @@ export interface EventCluster {
   readonly mayAct: boolean
   readonly mirrors?: { readonly reads: CommitReads } | undefined
   isEntity(path: string): boolean
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly calls: PeerCalls
 }
 
 export type ActorSeq = readonly [id: string, seq: number]

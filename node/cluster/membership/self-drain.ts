@@ -11,20 +11,20 @@ import { definitionName } from '../../../runtime/cluster/placement/hosting.ts'
 import { isOpen, isTrusted, isVisitor, keepsJournal } from '../../../runtime/cluster/state/member.ts'
 import { sickLeaseName } from '../../../runtime/cluster/state/sick-member.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { moveFailoverRoots } from '../moves/drain.ts'
 import { leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'
 import { slowLinkOf } from './slow-link.ts'
 import { SlownessMeter } from './slowness.ts'
+import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Leases } from '../consensus/coordination.ts'
 import type { DrainContext } from '../moves/drain.ts'
 import type { LinkContext } from './slow-link.ts'
 import type { Slowness, SpeedReport } from './slowness.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 /** How long a drained node must have no symptom. It doubles with each relapse, up to `longest`. */
 const probationMs = { first: 45_000, longest: 960_000 }
@@ -36,9 +36,11 @@ const reviewEveryMs = 1_000
 const reportTimeoutMs = { usual: 1_000, slowLink: 10_000 }
 const moveRootsEveryMs = 10_000
 
+const speedCall = definePeerCall<null, SpeedReport>('speed', { callers: 'trusted' })
+
 export interface SelfDrainContext extends DrainContext, LinkContext {
   readonly leases: Leases
-  readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
+  readonly calls: PeerCalls
   note(kind: 'node-recovered'): void
 }
 
@@ -65,10 +67,7 @@ export class SelfDrain {
       slowLink: () => slowLinkOf(cluster),
       sampled: () => void this.#review(),
     })
-    cluster.peerRpc.extraMethods.set(
-      'speed',
-      rpcMethod('trusted', anyInput, () => this.meter.report()),
-    )
+    cluster.calls.serve(speedCall, () => this.meter.report())
   }
 
   /** During the probation, this is still the reason for the drain. */
@@ -174,7 +173,7 @@ export class SelfDrain {
     const ms =
       reportTimeoutMs[slowness.cause === 'link' || slowness.cause === 'database' ? 'slowLink' : 'usual']
     const verdicts = peers.map(async (peer): Promise<[Member, SpeedReport][]> => {
-      const asked = this.#cluster.call(peer.number, 'speed', undefined) as Promise<SpeedReport>
+      const asked = this.#cluster.calls.ask(peer.number, speedCall, null)
       const report = await within(
         this.#clock,
         { ms },

@@ -1,8 +1,6 @@
 // Connects a node's mirrors to its journal, the council and its peers.
 import { Erasures } from './erasure/erasures.ts'
-import { parseHandoffNotes } from './commit-status/handoff-notes.ts'
 import { isReadable } from './failover/damaged-copies.ts'
-import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { mirrorsMax } from '../../../runtime/cluster/state/member.ts'
 import { MirroredJournal } from './mirrored-journal.ts'
@@ -12,13 +10,20 @@ import { recordsUnavailable } from '../../hosting/thread-rpc/unavailable.ts'
 import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
 import { recordVersions } from './failover/record-versions.ts'
 import { removeDivergedCopies, saveDivergedCopy } from './failover/diverged-copies.ts'
-import { listStreams, parseListing } from './catch-up/stream-listing.ts'
+import { listStreams } from './catch-up/stream-listing.ts'
+import {
+  handoffNotesCall,
+  isReadableCall,
+  lastWriteCall,
+  listStreamsCall,
+  storedActorsCall,
+} from './mirror-calls.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { NodeMoves } from '../moves/moves.ts'
-import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ErasuresDeps } from './erasure/erasures.ts'
 import type { MirrorsDeps } from './replication-context.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 /** The cluster services that mirrors need. */
 export interface MirrorContext {
@@ -26,12 +31,11 @@ export interface MirrorContext {
   /** This node's number; 0 until it may hold copies. */
   readonly admittedMember: number
   sendCopies(member: number, bytes: Uint8Array, room: () => void): boolean
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly calls: PeerCalls
   warn(message: string): void
   onClosed(run: () => Promise<void>): void
   /** Moves transfer records through the mirrors' replicators. */
   readonly moves: NodeMoves
-  readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
 }
 
 /** @returns undefined on a node without a journal @throws {Fault} `mirrors-invalid` */
@@ -80,7 +84,7 @@ export function openMirrors(
       return await councilClient.proposals.propose(command)
     },
     send: (to, bytes, room) => context.sendCopies(to, bytes, room),
-    call: (to, method, input) => context.call(to, method, input),
+    calls: context.calls,
     catchUp: (run) => councilClient.applied.catchUp(run),
     warn: (message) => context.warn(message),
     async setAside(id) {
@@ -102,13 +106,13 @@ export function openMirrors(
   )
   context.onClosed(async () => mirrors.close())
   journal.mirroring = mirrors
-  addMethods(context, mirrors, journal)
+  serveCalls(context, mirrors, journal)
   mirrors.erasures = openErasures(context, {
     ...local,
     journal,
     codec,
     ownership,
-    call: (to, method, input) => context.call(to, method, input),
+    calls: context.calls,
     async removeDerived(ids) {
       await removeDivergedCopies({ folder, disk: storage.disk }, ids)
       await runtime.host.durability?.indexer?.erase?.(ids)
@@ -122,42 +126,22 @@ export function openMirrors(
   return mirrors
 }
 
-function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: MirroredJournal): void {
+function serveCalls({ calls }: MirrorContext, mirrors: Mirrors, { own }: MirroredJournal): void {
   const local = { journal: own, ownership: mirrors.ownership }
-  peerRpc.extraMethods.set(
-    'list-streams',
-    rpcMethod('trusted', parseListing, async (listing) => {
-      if (listing.type === 'tip') await mirrors.commitStatus.late.ended(listing.epochs ?? [])
-      return await listStreams(local, listing)
-    }),
-  )
-  peerRpc.extraMethods.set(
-    'handoff-notes',
-    rpcMethod('trusted', parseHandoffNotes, (notes) => {
-      for (const note of notes) mirrors.commitStatus.apply(note[0], { type: 'note-received', note })
-    }),
-  )
-  peerRpc.extraMethods.set(
-    'stored-actors',
-    rpcMethod('trusted', parseKeys, (keys) => mirrors.storedActors(keys)),
-  )
-  peerRpc.extraMethods.set(
-    'last-write',
-    rpcMethod('trusted', parseKeys, (ids) => mirrors.lastWriteMs(ids)),
-  )
-  peerRpc.extraMethods.set(
-    'is-readable',
-    rpcMethod(
-      'trusted',
-      (id) => parseKeys([id])?.[0],
-      (id) => isReadable(own, id),
-    ),
-  )
+  calls.serve(listStreamsCall, async (listing) => {
+    if (listing.type === 'tip') await mirrors.commitStatus.late.ended(listing.epochs ?? [])
+    return await listStreams(local, listing)
+  })
+  calls.serve(handoffNotesCall, (notes) => {
+    for (const note of notes) mirrors.commitStatus.apply(note[0], { type: 'note-received', note })
+  })
+  calls.serve(storedActorsCall, (keys) => mirrors.storedActors(keys))
+  calls.serve(lastWriteCall, (ids) => mirrors.lastWriteMs(ids))
+  calls.serve(isReadableCall, (id) => isReadable(own, id))
 }
 
 function openErasures(context: MirrorContext, deps: ErasuresDeps): Erasures {
   const erasures = new Erasures(deps)
-  for (const [name, method] of erasures.methods) context.peerRpc.extraMethods.set(name, method)
   context.councilClient.directory.watch(
     ({ type }) => {
       if (type === 'journal-registered' || type === 'member-joined') erasures.inform()
@@ -166,10 +150,6 @@ function openErasures(context: MirrorContext, deps: ErasuresDeps): Erasures {
   )
   context.onClosed(async () => erasures.close())
   return erasures
-}
-
-function parseKeys(input: unknown): string[] | undefined {
-  return Array.isArray(input) && input.every((key) => typeof key === 'string') ? input : undefined
 }
 
 function invalid(count: unknown): Fault {

@@ -6,6 +6,7 @@ import type { Fault } from '../../../runtime/fault.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
 import type { MirroredJournal } from './mirrored-journal.ts'
 import type { Ownership, OwnershipDeps } from './ownership.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 export interface MirrorsDeps extends OwnershipDeps {
   readonly clock: Clock
@@ -27,8 +28,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   propose(command: Command): Promise<CommandResult>
   /** Returns false under backpressure, and then calls `room` when writable. */
   send(member: number, bytes: Uint8Array, room: () => void): boolean
-  /** Calls a member's RPC method; rejects if its membership ends. */
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  /** A call rejects if the other node's membership ends. */
+  readonly calls: PeerCalls
   /** Read barrier: calls back once all earlier commits are applied locally. */
   catchUp(run: () => void): void
   /** Durably saves the local records of an actor outside the journal. */

@@ -14,7 +14,6 @@ export interface DrainContext {
   readonly member: number
   readonly moves: Pick<NodeMoves, 'moveAll' | 'nameless'>
   warn(message: string): void
-  call(member: number, method: string, input: unknown): Promise<unknown>
 }
 
 /**

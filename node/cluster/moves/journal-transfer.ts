@@ -1,4 +1,5 @@
 // The interface for copying journal records to a move's target. Durable actors cannot move without it.
+import type { ReplicaVersion } from '../mirrors/resume-point.ts'
 
 export interface JournalTransfer {
   /**
@@ -8,7 +9,7 @@ export interface JournalTransfer {
    */
   bring(rootPath: string, member: number): Promise<void>
   /** Reports how recent the local records of the given roots are. */
-  traces(rootPaths: readonly string[]): Promise<readonly unknown[]>
+  traces(rootPaths: readonly string[]): Promise<readonly ReplicaVersion[]>
   /** Sends the local records of roots or shards to their owner. @throws {Fault} if the transfer fails */
   bequeath(keys: readonly string[], member: number): Promise<void>
 }

@@ -1,18 +1,26 @@
-// Handles the `move-*` RPCs from other nodes.
-import { anyInput, numberInput, rpcMethod, rpcTable, textInput } from '../../hosting/thread-rpc/rpc-table.ts'
-import type { RpcTable } from '../../hosting/thread-rpc/rpc-table.ts'
-import {
-  parseReserveRequest,
-  parseTransferRequest,
-  isStringArray,
-  parseMoveRequest,
-} from './move-protocol.ts'
-import { expectReplies, parseIntroduction } from '../../hosting/root-moves/direct-replies.ts'
-import { parseHandoffMessage } from '../../hosting/shard-handoff/handoff-message.ts'
+// Handles the calls of `move-calls.ts`.
+import { expectReplies } from '../../hosting/root-moves/direct-replies.ts'
 import { isBoundToNode } from './node-bound.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
 import { notOwnerFault } from '../mirrors/ownership.ts'
-import { trafficSampleMsMax, sampleTraffic } from './traffic-sample.ts'
+import { sampleTraffic } from './traffic-sample.ts'
+import {
+  anonymousRootsCall,
+  awaitLandingCall,
+  cancelMoveCall,
+  cancelReservationCall,
+  checkReturnCall,
+  expectRepliesCall,
+  handoffMailCall,
+  loadCall,
+  moveProgressCall,
+  moveRootCall,
+  planMoveCall,
+  recordVersionsCall,
+  reserveCall,
+  sampleTrafficCall,
+  sendRecordsCall,
+} from './move-calls.ts'
 import type { MailTransfer } from '../../hosting/shard-handoff/mail-transfer.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
@@ -22,12 +30,14 @@ import type { JournalTransfer } from './journal-transfer.ts'
 import type { InboundMoves } from './inbound.ts'
 import type { ThreadHandoff } from './thread-handoff.ts'
 import type { AnonymousRoot } from '../../../runtime/cluster/placement/drain-plan.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 /** Maximum anonymous roots in one response. */
 export const namelessMax = 10_000
 
 export interface MoveHandlerDeps extends Pick<ClusterDeps, 'coordinator' | 'definitions' | 'runtime'> {
   readonly councilClient: CouncilClient
+  readonly calls: PeerCalls
   readonly mail: MailTransfer
   readonly inbound: InboundMoves
   readonly requests: MoveRequests
@@ -36,59 +46,35 @@ export interface MoveHandlerDeps extends Pick<ClusterDeps, 'coordinator' | 'defi
 }
 
 export class MoveHandler {
-  readonly methods: RpcTable
   readonly #deps: MoveHandlerDeps
 
   constructor(deps: MoveHandlerDeps) {
     this.#deps = deps
-    const { inbound, requests, coordinator, journalTransfer } = deps
-    this.methods = rpcTable({
-      'move-book': rpcMethod('any', parseReserveRequest, (request, member) =>
-        inbound.reserve(member, request),
-      ),
-      'move-load': rpcMethod('any', parseTransferRequest, (transfer, member) =>
-        inbound.load(member, transfer),
-      ),
-      'move-cancel': rpcMethod('any', numberInput, (id, member) => inbound.cancel(member, id)),
-      'move-recall': rpcMethod('any', numberInput, (id, member) => requests.cancel(member, id)),
-      'move-look': rpcMethod('any', numberInput, (id, member) => requests.progress(member, id)),
-      'move-return': rpcMethod('any', parseTexts, (definitions) => this.#checkDowngrade(definitions)),
-      'move-landed': rpcMethod('any', textInput, (rootPath) => this.#awaitHandoff(rootPath)),
-      // These concern roots that the caller does not own.
-      'handoff-mail': rpcMethod('trusted', parseHandoffMessage, (message, member) =>
-        deps.mail.receive(member, message),
-      ),
-      'expect-replies': rpcMethod('trusted', parseIntroduction, (introduction, member) =>
-        expectReplies(coordinator.rootHost.endpoint, -member, introduction),
-      ),
-      'move-talk': rpcMethod('trusted', parseSampleMs, (ms) => sampleTraffic(coordinator, ms)),
-      'move-nameless': rpcMethod('trusted', anyInput, () => this.nameless()),
-      'move-trace': rpcMethod(
-        'trusted',
-        parseTexts,
-        (rootPaths) => journalTransfer()?.traces(rootPaths) ?? [],
-      ),
-      'move-bequeath': rpcMethod(
-        'trusted',
-        (input) => parseTexts([input].flat()),
-        (keys, member) => this.#sendRecords(keys, member),
-      ),
-      'move-root': rpcMethod('trusted', parseMoveRequest, (request, member) =>
-        requests.move(request, member),
-      ),
-      'move-plan': rpcMethod('trusted', parseMoveRequest, (request) => requests.plan(request)),
-    })
   }
 
-  /** Handles a request of this node itself. Returns undefined if it is malformed. */
-  handle(name: string, input: unknown, member: number): unknown {
-    const method = this.methods.get(name)
-    const request = method?.parse(input)
-    return request === undefined ? undefined : (method?.handle(request, member) ?? null)
+  serve(): void {
+    const { calls, inbound, requests, coordinator, journalTransfer, mail } = this.#deps
+    calls.serve(reserveCall, (request, member) => inbound.reserve(member, request))
+    calls.serve(loadCall, (transfer, member) => inbound.load(member, transfer))
+    calls.serve(cancelReservationCall, (id, member) => inbound.cancel(member, id))
+    calls.serve(cancelMoveCall, (id, member) => requests.cancel(member, id))
+    calls.serve(moveProgressCall, (id, member) => requests.progress(member, id) ?? null)
+    calls.serve(checkReturnCall, (definitions) => this.#checkDowngrade(definitions))
+    calls.serve(awaitLandingCall, (rootPath) => this.#awaitHandoff(rootPath))
+    calls.serve(moveRootCall, (request, member) => requests.move(request, member))
+    calls.serve(planMoveCall, (request) => requests.plan(request))
+    calls.serve(sampleTrafficCall, (ms) => sampleTraffic(coordinator, ms))
+    calls.serve(anonymousRootsCall, () => this.#anonymousRoots())
+    calls.serve(recordVersionsCall, (rootPaths) => journalTransfer()?.traces(rootPaths) ?? [])
+    calls.serve(sendRecordsCall, (keys, member) => this.#sendRecords([keys].flat(), member))
+    calls.serve(handoffMailCall, (message, member) => mail.receive(member, message))
+    calls.serve(expectRepliesCall, (introduction, member) =>
+      expectReplies(coordinator.rootHost.endpoint, -member, introduction),
+    )
   }
 
   /** Lists the local anonymous roots that are not registered with the council. */
-  nameless(): AnonymousRoot[] {
+  #anonymousRoots(): AnonymousRoot[] {
     const { coordinator, councilClient, runtime } = this.#deps
     const belongsToNode = (path: string): boolean => {
       const definition = runtime.host.cellAt(path)?.definition
@@ -131,12 +117,4 @@ export class MoveHandler {
     await new Promise<void>((resolve) => this.#deps.councilClient.applied.catchUp(() => resolve()))
     return (await this.#deps.handoff.ended(rootPath))?.toJSON() ?? null
   }
-}
-
-function parseTexts(input: unknown): readonly string[] | undefined {
-  return isStringArray(input) ? input : undefined
-}
-
-function parseSampleMs(input: unknown): number | undefined {
-  return typeof input === 'number' && input <= trafficSampleMsMax ? Math.max(0, input) : undefined
 }

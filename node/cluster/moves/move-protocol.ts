@@ -4,6 +4,7 @@ import { isPath } from '../../../runtime/path.ts'
 import { isCount } from '../../../runtime/predicates.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
 import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
 
 /** Maximum distinct definitions in a subtree. */
 export const treeDefinitionsMax: number = batchMax * 8
@@ -40,6 +41,33 @@ export interface MoveRequest {
   readonly isWeighed: boolean
   /** Request id for progress and cancellation; 0 if unused. */
   readonly order: number
+}
+
+/** The result of a move. */
+export interface NodeMoveResult {
+  readonly path: string
+  /** Names of nodes. */
+  readonly from: string
+  readonly to: string
+  /** Actors in the subtree; 0 if it was already on the target. */
+  readonly actors: number
+  readonly bytes: number
+  /** How long message processing was paused. */
+  readonly pausedMs: number
+  /** The fault that left the root on the target's main thread instead of its worker, or null. */
+  readonly stranded: FaultRecord | null
+}
+
+/** The result of a dry run. */
+export interface MovePlan extends Omit<NodeMoveResult, 'pausedMs' | 'stranded'> {
+  /** Queued and stashed messages that would move. */
+  readonly messages: number
+  /** Pause estimated from the size. */
+  readonly pauseMs: number
+  /** Why it cannot move; null if it can. */
+  readonly whyNot: FaultRecord | null
+  /** Why the definition versions would prevent moving back, or null. */
+  readonly oneWay: FaultRecord | null
 }
 
 export function parseReserveRequest(input: unknown): ReserveRequest | undefined {

@@ -15,36 +15,9 @@ import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { JournalTransfer } from './journal-transfer.ts'
 import type { HomeEntry } from '../../hosting/threads/directory/home-table.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
-import type { MoveRequest } from './move-protocol.ts'
+import type { MoveRequest, MovePlan, NodeMoveResult } from './move-protocol.ts'
 import type { OutboundMovesDeps } from './outbound.ts'
 import type { PreflightReport } from '../../hosting/root-moves/preflight.ts'
-
-/** The result of a move. */
-export interface NodeMoveResult {
-  readonly path: string
-  /** Names of nodes. */
-  readonly from: string
-  readonly to: string
-  /** Actors in the subtree; 0 if it was already on the target. */
-  readonly actors: number
-  readonly bytes: number
-  /** How long message processing was paused. */
-  readonly pausedMs: number
-  /** The fault that left the root on the target's main thread instead of its worker, or null. */
-  readonly stranded: FaultRecord | null
-}
-
-/** The result of a dry run. */
-export interface MovePlan extends Omit<NodeMoveResult, 'pausedMs' | 'stranded'> {
-  /** Queued and stashed messages that would move. */
-  readonly messages: number
-  /** Pause estimated from the size. */
-  readonly pauseMs: number
-  /** Why it cannot move; null if it can. */
-  readonly whyNot: FaultRecord | null
-  /** Why the definition versions would prevent moving back, or null. */
-  readonly oneWay: FaultRecord | null
-}
 
 export interface MoveRequestsDeps extends OutboundMovesDeps, Pick<ClusterDeps, 'usage'> {
   facts(): ClusterFacts

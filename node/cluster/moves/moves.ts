@@ -9,22 +9,30 @@ import { MoveHandler } from './move-handler.ts'
 import { mapConcurrent } from './map-concurrent.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
 import { moveCancelled } from '../../hosting/root-moves/root-move.ts'
-import { sampleTraffic } from './traffic-sample.ts'
 import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
 import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
+import {
+  anonymousRootsCall,
+  awaitLandingCall,
+  cancelMoveCall,
+  checkReturnCall,
+  moveProgressCall,
+  moveRootCall,
+  planMoveCall,
+  sampleTrafficCall,
+} from './move-calls.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { MailTransfer } from '../../hosting/shard-handoff/mail-transfer.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { ObserveMoveOptions } from './observe-move.ts'
 import type { JournalTransfer } from './journal-transfer.ts'
 import type { AnonymousRoot } from '../../../runtime/cluster/placement/drain-plan.ts'
-import type { NodeMoveResult, MovePlan } from './move-requests.ts'
-import type { MoveRequest } from './move-protocol.ts'
-import type { TransferProgress } from './progress.ts'
+import type { MovePlan, MoveRequest, NodeMoveResult } from './move-protocol.ts'
 import type { Visit } from '../membership/visit.ts'
 import type { TrafficSample } from '../../../runtime/cluster/placement/affinity-plan.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
+import type { PeerCall } from '../peer-calls/peer-call.ts'
 
 /** Default concurrency of `moveAll`. */
 export const movesAtOnceDefault = 16
@@ -34,6 +42,7 @@ export interface NodeMovesDeps extends Pick<
   'coordinator' | 'definitions' | 'clock' | 'usage' | 'failpoint' | 'runtime'
 > {
   readonly councilClient: CouncilClient
+  readonly calls: PeerCalls
   readonly mail: MailTransfer
   readonly visit: Visit | undefined
   member(): number
@@ -76,14 +85,12 @@ export class NodeMoves {
   readonly #inbound: InboundMoves
   readonly #requests: MoveRequests
   readonly #handoff: ThreadHandoff
-  /** Handles move RPCs from other nodes. */
-  readonly handler: MoveHandler
   #lastRequestId = 0
   #isClosed = false
 
   constructor(deps: NodeMovesDeps) {
     this.#deps = deps
-    const { councilClient, coordinator } = deps
+    const { calls, councilClient, coordinator } = deps
     this.#handoff = new ThreadHandoff(deps)
     this.#inbound = new InboundMoves({
       ...deps,
@@ -103,24 +110,21 @@ export class NodeMoves {
       },
       landed: (to, rootPath) =>
         // The move has committed even if the target does not respond.
-        this.#call(to, 'move-landed', rootPath).then(
-          (fault) => fault as FaultRecord | null,
-          () => null,
-        ),
+        calls.ask(to, awaitLandingCall, rootPath).catch(() => null),
       oneWay: (to, hosted) =>
-        this.#call(to, 'move-return', hosted).then(
-          (fault) => fault as FaultRecord | null,
-          (error: unknown) =>
+        calls
+          .ask(to, checkReturnCall, hosted)
+          .catch((error: unknown) =>
             Fault.wrap(error, 'node-lost', 'Cannot check whether the move is reversible').toJSON(),
-        ),
+          ),
     })
-    this.handler = new MoveHandler({
+    new MoveHandler({
       ...deps,
       inbound: this.#inbound,
       requests: this.#requests,
       handoff: this.#handoff,
       journalTransfer: () => this.journalTransfer,
-    })
+    }).serve()
     // Must precede the listeners that start lookups, so that those find the root.
     councilClient.directory.watch(
       (change) => {
@@ -153,11 +157,13 @@ export class NodeMoves {
     const { signal, progress } = following
     if (signal === undefined && progress === undefined) return await this.#move(request)
     if (signal?.aborted === true) throw moveCancelled(path)
+    const { calls, clock } = this.#deps
     const order = ++this.#lastRequestId
     return await observeMove(this.#move({ ...request, order }), following, {
-      clock: this.#deps.clock,
-      cancel: () => void this.#ask(path, 'move-recall', order),
-      poll: () => this.#ask(path, 'move-look', order),
+      clock,
+      cancel: () => void calls.ask(this.#ownerOf(path), cancelMoveCall, order).catch(() => null),
+      poll: async () =>
+        (await calls.ask(this.#ownerOf(path), moveProgressCall, order).catch(() => null)) ?? undefined,
     })
   }
 
@@ -172,7 +178,7 @@ export class NodeMoves {
     { isWeighed = true }: { readonly isWeighed?: boolean } = {},
   ): Promise<MovePlan> {
     const request = { ...requestOf(path, target), isWeighed }
-    return await this.#atOwner('move-plan', request, () => this.#requests.plan(request))
+    return await this.#atOwner(planMoveCall, request)
   }
 
   /**
@@ -200,14 +206,12 @@ export class NodeMoves {
 
   /** Samples message traffic on all trusted members, by member number. Unresponsive members are omitted. */
   async talks(overMs: number): Promise<Map<number, TrafficSample>> {
-    const { councilClient, coordinator, member } = this.#deps
+    const { calls, councilClient, coordinator } = this.#deps
     const { host } = coordinator.rootHost.endpoint.runtime
     const asked = [...councilClient.facts.members()].filter(isOpen)
     const answers = asked.map(async ({ number }) => {
-      const sample =
-        number === member() ? sampleTraffic(coordinator, overMs) : this.#call(number, 'move-talk', overMs)
-      // The response comes from `MoveHandler`.
-      return [number, (await withTimeout(host, overMs + sampleGraceMs, sample)) as TrafficSample] as const
+      const sample = calls.ask(number, sampleTrafficCall, overMs)
+      return [number, await withTimeout(host, overMs + sampleGraceMs, sample)] as const
     })
     const ends = await Promise.allSettled(answers)
     return new Map(ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : [])))
@@ -215,12 +219,7 @@ export class NodeMoves {
 
   /** Lists a member's unregistered anonymous roots; empty if it does not respond. */
   async nameless(member: number): Promise<readonly AnonymousRoot[]> {
-    if (member === this.#deps.member()) return this.handler.nameless()
-    // The response comes from `MoveHandler`.
-    return await this.#call(member, 'move-nameless', null).then(
-      (roots) => roots as readonly AnonymousRoot[],
-      () => [],
-    )
+    return await this.#deps.calls.ask(member, anonymousRootsCall, null).catch(() => [])
   }
 
   /** Lists the anonymous roots of all trusted members that are up, by member number. */
@@ -245,13 +244,11 @@ export class NodeMoves {
   }
 
   /** Runs a request on the root's owner, retrying if the owner has changed. */
-  async #atOwner<T>(method: string, request: MoveRequest, own: () => Promise<T>): Promise<T> {
+  async #atOwner<T>(call: PeerCall<MoveRequest, T>, request: MoveRequest): Promise<T> {
     const { applied } = this.#deps.councilClient
     for (let tries = 1; ; tries++) {
-      const owner = this.#ownerOf(request.path)
       try {
-        // The response comes from `MoveHandler`.
-        return owner === undefined ? await own() : ((await this.#call(owner, method, request)) as T)
+        return await this.#deps.calls.ask(this.#ownerOf(request.path), call, request)
       } catch (fault) {
         if (!Fault.is(fault) || fault.code !== 'actor-unknown' || tries === ownerTriesMax) throw fault
       }
@@ -261,8 +258,8 @@ export class NodeMoves {
   }
 
   async #move(request: MoveRequest): Promise<NodeMoveResult> {
-    const { councilClient, member } = this.#deps
-    const moved = await this.#atOwner('move-root', request, () => this.#requests.move(request, member()))
+    const { councilClient } = this.#deps
+    const moved = await this.#atOwner(moveRootCall, request)
     // The owner's response can overtake the commit, and the caller would then still see the old home.
     const { facts, applied } = councilClient
     if (facts.member(facts.under(request.path)?.member ?? 0)?.name === moved.from && moved.from !== moved.to)
@@ -270,33 +267,15 @@ export class NodeMoves {
     return moved
   }
 
-  /** Polls or cancels a move that this node requested; undefined if it has finished. */
-  async #ask(
-    path: string,
-    method: 'move-recall' | 'move-look',
-    order: number,
-  ): Promise<TransferProgress | undefined> {
-    const { member } = this.#deps
-    const owner = this.#ownerOf(path)
-    const answer =
-      owner === undefined ? this.handler.handle(method, order, member()) : this.#call(owner, method, order)
-    // The response comes from `MoveHandler`.
-    return ((await Promise.resolve(answer).catch(() => null)) as TransferProgress | null) ?? undefined
-  }
-
-  /** The root's remote owner; undefined if it is local or unowned. */
-  #ownerOf(path: string): number | undefined {
+  /** The root's owner. This node answers for a root that has none. */
+  #ownerOf(path: string): number {
     const { coordinator, councilClient, member } = this.#deps
-    if (coordinator.directory.homes.under(path) !== undefined) return undefined
+    if (coordinator.directory.homes.under(path) !== undefined) return member()
     const origin = path.includes('$')
       ? councilClient.facts.memberByName(path.split('/', 1)[0] ?? '')
       : undefined
     const owner = councilClient.facts.under(path)?.member ?? origin?.number ?? 0
-    return owner === 0 || owner === member() ? undefined : owner
-  }
-
-  #call(member: number, method: string, input: unknown): Promise<unknown> {
-    return this.#deps.coordinator.rootHost.endpoint.call(-member, method, input)
+    return owner === 0 ? member() : owner
   }
 }
 

@@ -10,6 +10,7 @@ import { commitMove } from './commit.ts'
 import { moveRoot, rootEnded } from '../../hosting/root-moves/root-move.ts'
 import { subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
+import { cancelReservationCall, loadCall, reserveCall } from './move-calls.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 import type { MoveTracker } from './progress.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
@@ -22,6 +23,7 @@ import type { HomeEntry } from '../../hosting/threads/directory/home-table.ts'
 import type { MoveDecision } from '../../hosting/root-moves/root-move.ts'
 import type { MoveStep } from './move-step.ts'
 import type { PreflightReport } from '../../hosting/root-moves/preflight.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 /** Base timeout for the transfer and restore, extended per MiB. */
 export const loadMsMax = 10_000
@@ -29,6 +31,7 @@ const loadMsPerMiB = 1_000
 
 export interface OutboundMovesDeps extends CommitMoveDeps {
   member(): number
+  readonly calls: PeerCalls
   readonly coordinator: ThreadCoordinator
   readonly definitions: Definitions
   journalTransfer(): JournalTransfer | undefined
@@ -81,7 +84,13 @@ export class OutboundMoves {
     const definitions = withTargetVersions(survey.definitions, this.#lowerOf(move))
     const { host } = this.#deps.coordinator.rootHost.endpoint.runtime
     try {
-      const booked = this.#call(target, 'move-book', { id, order, actors, definitions, thread })
+      const booked = this.#deps.calls.askInBulk(target, reserveCall, {
+        id,
+        order,
+        actors,
+        definitions,
+        thread,
+      })
       await tracker.unlessCancelled(withTimeout(host, loadMsMax, booked))
       failpoint?.('booked', entry.top)
       await this.#transferRecords(move)
@@ -89,7 +98,8 @@ export class OutboundMoves {
     } catch (fault) {
       // The cancel is ordered after the transfer, so nothing is restored later; it can only fail if the target is gone.
       // Skip it at shutdown: the council may still commit the move, so the target must wait for the log.
-      if (!this.#deps.isClosed()) this.#call(target, 'move-cancel', id).catch(() => undefined)
+      if (!this.#deps.isClosed())
+        this.#deps.calls.askInBulk(target, cancelReservationCall, id).catch(() => undefined)
       throw fault
     }
   }
@@ -220,7 +230,12 @@ export class OutboundMoves {
     const { host } = endpoint.runtime
     await this.#transferRecords(move)
     // The attachments are copies, so their ownership can be transferred.
-    const loaded = this.#call(target, 'move-load', { id, epoch, ...serialized }, serialized.attachments)
+    const loaded = this.#deps.calls.askInBulk(
+      target,
+      loadCall,
+      { id, epoch, ...serialized },
+      serialized.attachments,
+    )
     failpoint?.('sent', entry.top)
     const msMax = loadMsMax + (bytes / 2 ** 20) * loadMsPerMiB
     const left = (): number => endpoint.router.links.get(-target)?.bulk?.counts('messages').bytesLeft ?? 0
@@ -242,10 +257,6 @@ export class OutboundMoves {
       if (durable !== undefined) durability?.journal.release(path, durable.epoch)
     }
     this.#deps.failpoint?.('left', entry.top)
-  }
-
-  #call(target: number, verb: string, input: unknown, transfer?: readonly ArrayBuffer[]): Promise<unknown> {
-    return this.#deps.coordinator.rootHost.endpoint.callInBulk(-target, verb, input, transfer)
   }
 }
 

@@ -1,11 +1,11 @@
 // The names that each member's code knows. They are fetched on demand, so a cluster with one release sends nothing.
 import { isOpen, isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
+import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
-import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 const fetchTimeoutMs = 1_000
 /** A running node can load more code. */
@@ -22,11 +22,12 @@ export interface PeerCatalog extends CodeCatalog {
   readonly member: Member
 }
 
+const catalogCall = definePeerCall<null, CodeCatalog>('code-catalog', { callers: 'trusted' })
+
 export interface CatalogContext {
   readonly facts: ClusterFacts
   readonly member: number
-  readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly calls: PeerCalls
 }
 
 export class CodeCatalogs {
@@ -40,10 +41,7 @@ export class CodeCatalogs {
   constructor(cluster: CatalogContext, deps: Pick<ClusterDeps, 'clock' | 'definitions'>) {
     this.#cluster = cluster
     this.#deps = deps
-    cluster.peerRpc.extraMethods.set(
-      'code-catalog',
-      rpcMethod('trusted', anyInput, () => this.own()),
-    )
+    cluster.calls.serve(catalogCall, () => this.own())
   }
 
   own(): CodeCatalog {
@@ -88,9 +86,9 @@ export class CodeCatalogs {
   }
 
   async #fetch(member: number): Promise<CodeCatalog | undefined> {
-    const asked = this.#cluster.call(member, 'code-catalog', null).catch(() => undefined)
+    const asked = this.#cluster.calls.ask(member, catalogCall, null).catch(() => undefined)
     const catalog = await within(this.#deps.clock, { ms: fetchTimeoutMs }, asked)
-    if (catalog !== expired && catalog !== undefined) return catalog as CodeCatalog
+    if (catalog !== expired && catalog !== undefined) return catalog
     this.#fetched.delete(member)
     return undefined
   }

@@ -15,11 +15,13 @@ import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { idSecretKey } from '../../../runtime/durable/keys/id-secret.ts'
 import { newestFormatLevel, oldestFormatLevel, upgradeNotice } from '../../../runtime/format-level.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { formatLevelCall } from '../consensus/council-calls.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { IdSecret } from '../../../runtime/durable/keys/id-secret.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
 
 const answerMs = 1_000
 const wayForward =
@@ -29,8 +31,7 @@ export interface UpgradedCluster {
   readonly councilClient: CouncilClient
   readonly member: number
   talk(member: number): { readonly line: { readonly isAttached: boolean } } | undefined
-  call(member: number, method: string, input: unknown): Promise<unknown>
-  refreshFormatLevel(): Promise<number>
+  readonly calls: PeerCalls
   warn(message: string): void
 }
 
@@ -77,8 +78,7 @@ export async function advanceUpgrade(
 /** The newest format level of a member's release. Undefined if the member does not answer. */
 export async function levelOf(cluster: UpgradedCluster, { number }: Member): Promise<number | undefined> {
   try {
-    if (number === cluster.member) return await cluster.refreshFormatLevel()
-    return Number(await cluster.call(number, 'format-level', null))
+    return await cluster.calls.ask(number, formatLevelCall, null)
   } catch (error) {
     return Fault.is(error) && error.code === 'call-unknown' ? joinedLevelMax : undefined
   }

@@ -14,7 +14,7 @@ import type { ClusterPlacement } from '../../../runtime/cluster/placement/place-
 import type { LossPolicy, OnLoss } from '../../../runtime/cluster/state/home.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
-import type { RemoteSpawnRequest } from '../peer-rpc-handler.ts'
+import type { RemoteSpawnRequest } from '../peer-calls/peer-rpc-handler.ts'
 import type { Visit } from '../membership/visit.ts'
 import type { Host } from '../../../runtime/cell.ts'
 

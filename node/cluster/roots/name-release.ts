@@ -4,19 +4,17 @@
 // asks the name's node whether the root has ended, and if so waits until the release has been applied here.
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { within } from '../../../runtime/scheduling/timeout.ts'
-import { rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { RpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
-import type { RootClaims } from './root-claims.ts'
+import type { PeerCalls } from '../peer-calls/peer-calls.ts'
+import type { PeerCall } from '../peer-calls/peer-call.ts'
 
 /** A root counts as running if its node does not respond within this time. */
 const queryTimeoutMs = 1_000
 const releaseTimeoutMs = 10_000
 const pollIntervalMs = 5
-
-export const rootEndedName = 'root-ended'
 
 interface EndQuery {
   readonly path: string
@@ -25,15 +23,14 @@ interface EndQuery {
 
 export interface NameReleaseDeps {
   readonly clock: Clock
-  readonly claims: RootClaims
   facts(): ClusterFacts
-  member(): number
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly calls: PeerCalls
 }
 
-export function rootEndedMethod(claims: RootClaims): RpcMethod {
-  return rpcMethod('any', parseQuery, ({ path, claim }) => claims.hasEnded(path, claim))
-}
+export const rootEndedCall: PeerCall<EndQuery, boolean> = definePeerCall('root-ended', {
+  callers: 'any',
+  parse: parseQuery,
+})
 
 /** Resolves with true once an ended root's name is free, and with false if the root runs. @throws {Fault} `council-unreachable` */
 export async function awaitRelease(deps: NameReleaseDeps, path: string): Promise<boolean> {
@@ -49,9 +46,8 @@ export async function awaitRelease(deps: NameReleaseDeps, path: string): Promise
 }
 
 async function hasEnded(deps: NameReleaseDeps, member: number, query: EndQuery): Promise<boolean> {
-  if (member === deps.member()) return deps.claims.hasEnded(query.path, query.claim)
   if (member === 0) return false
-  const answer = deps.call(member, rootEndedName, query).catch(() => false)
+  const answer = deps.calls.ask(member, rootEndedCall, query).catch(() => false)
   return (await within(deps.clock, { ms: queryTimeoutMs }, answer)) === true
 }
 

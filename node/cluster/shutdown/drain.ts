@@ -8,6 +8,7 @@ import { within } from '../../../runtime/scheduling/timeout.ts'
 import { moveFailoverRoots, selectRoots } from '../moves/drain.ts'
 import { handoffRetryMs } from '../../hosting/shard-handoff/timings.ts'
 import { pollMs, pollUntil } from './poll.ts'
+import { makePeerReadCouncilLog } from '../consensus/council-calls.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Cluster } from '../cluster.ts'
@@ -96,7 +97,7 @@ function isWorthWaiting(drain: Drain, faults: readonly Fault[]): boolean {
  */
 function makePeersReadCouncilLog(cluster: Cluster): Promise<unknown> {
   return Promise.allSettled(
-    eligibleTargets(cluster).map((one) => cluster.call(one.number, 'format-level', null)),
+    eligibleTargets(cluster).map((one) => makePeerReadCouncilLog(cluster.calls, one.number)),
   )
 }
 

@@ -11,9 +11,11 @@ import { Fault } from '../../../runtime/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { entityKeyOf } from '../../journal/walk.ts'
 import { anchorAt, parsePosition, positionText, stateSignature } from './change-position.ts'
+import { changedPathsCall } from './change-calls.ts'
 import type { Mark } from './change-position.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
-import type { EntityPage, EntityWalk, WalkDeps } from './entity-walk.ts'
+import type { EntityWalk, WalkDeps } from './entity-walk.ts'
+import type { EntityPage, ChangedPathsRequest, ChangedPaths } from './change-calls.ts'
 
 const pageRecords = 256
 const noSignature = '0'.repeat(16)
@@ -37,24 +39,6 @@ export interface FoundChanges {
   position(): Promise<string>
   /** The same if no state was read, without asking the members again. */
   quietPosition(): string
-}
-
-export interface ChangedPathsRequest {
-  readonly type: string
-  /** Without it, the member describes its journal's tip. */
-  readonly from?: number
-  /** Those of the reader's position. */
-  readonly marks?: readonly Mark[]
-  /** The position is compared with no other process's, so it needs no signature. */
-  readonly isLocal?: boolean
-}
-
-interface ChangedPaths {
-  /** Its tip follows the listed paths. Undefined if the member does not have the type. */
-  readonly mark?: Mark
-  readonly paths: readonly string[]
-  /** The given mark from which this member's journal continues. */
-  readonly continued?: Mark | undefined
 }
 
 interface MemberTip extends Pick<ChangedPaths, 'continued'> {
@@ -135,9 +119,9 @@ export class EntityChanges {
 
   async #ask(member: number, request: ChangedPathsRequest): Promise<ChangedPaths> {
     const cluster = this.#deps.cluster()
-    return cluster === undefined || member === cluster.member
+    return cluster === undefined
       ? await this.ownPaths(request)
-      : ((await cluster.call(member, 'changedPaths', request)) as ChangedPaths)
+      : await cluster.calls.ask(member, changedPathsCall, request)
   }
 
   /** The states may be newer than the tip, so the anchor is taken after them. A member that has stopped gets none. */

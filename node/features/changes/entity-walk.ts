@@ -8,58 +8,19 @@ import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { duePaths, entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
 import { preparedTimer } from '../../../runtime/durable/transaction/protocol.ts'
+import { walkCall } from './change-calls.ts'
 import type { Host } from '../../../runtime/cell.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
 import type { Prepared } from '../../../runtime/durable/transaction/protocol.ts'
+import type { WalkRequest, WalkedEntity, EntityPage, ShardWalk } from './change-calls.ts'
 
 const readAtOnce = 32
 /** An owner's page ends before the state that would take it past this. */
 const pageBytes = 4_194_304
-
-export interface WalkRequest {
-  readonly type: string
-  /** The `next` of the previous page, or any path. */
-  readonly after?: string | undefined
-  /** Only these paths, which must be sorted. */
-  readonly paths?: readonly string[] | undefined
-  /** Only the entities with a timer or other stored work that is due by this time. */
-  readonly dueByMs?: number
-  /** Lists each head without reading its records, so also those of entities without a state. */
-  readonly onlyHeads?: boolean
-  readonly withStates?: boolean
-  /** Names the transaction of each prepared entity, and lists such an entity even if it has no state yet. */
-  readonly withPrepared?: boolean
-  readonly ignoresConversions?: boolean
-}
-
-export interface WalkedEntity extends Pick<JournalHead, 'seq' | 'atMs'> {
-  readonly path: string
-  readonly key: string
-  readonly state?: unknown
-  /** Of `state`. An owner with the previous release leaves it out. */
-  readonly version?: number
-  /** Its stored state has an older shape than the owner's definition. */
-  readonly needsConversion?: boolean
-  readonly prepared?: string
-  readonly hasNoState?: boolean
-  /** Why its state cannot be read. */
-  readonly fault?: FaultRecord
-}
-
-export interface EntityPage {
-  /** In the order of their paths. A page before the last may be empty. */
-  readonly entities: readonly WalkedEntity[]
-  readonly next: string | null
-  /** The versions of the definition that have read them. */
-  readonly versions: readonly number[]
-}
-
-export type ShardWalk = WalkRequest & { readonly shards: readonly number[] }
 
 export interface WalkDeps {
   readonly host: Host
@@ -96,10 +57,8 @@ export class EntityWalk {
       return await this.#localPage({ ...request, shards: allShards })
     await cluster.councilClient.council.read()
     const pages = await Promise.all(
-      shardOwners(cluster, request.type).map(async ([member, shards]) =>
-        member === cluster.member
-          ? await this.ownPage({ ...request, shards })
-          : ((await cluster.call(member, 'walk', { ...request, shards })) as EntityPage),
+      shardOwners(cluster, request.type).map(([member, shards]) =>
+        cluster.calls.ask(member, walkCall, { ...request, shards }),
       ),
     )
     // Only up to the earliest end has every owner listed its entities.

@@ -4,8 +4,9 @@
 // due within the longest time of a transaction. While a type's transactions stand still, one comparison is enough.
 import { transactionMsMax } from '../../../runtime/durable/transaction/protocol.ts'
 import { isUnchanged, readWhole } from './whole-transactions.ts'
-import type { EntityPage, EntityWalk } from './entity-walk.ts'
+import type { EntityWalk } from './entity-walk.ts'
 import type { WholeDeps } from './whole-transactions.ts'
+import type { EntityPage } from './change-calls.ts'
 
 /** The timer was set by another node's clock. */
 const clockDifferenceMsMost = 30_000

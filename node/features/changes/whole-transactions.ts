@@ -10,15 +10,21 @@ import { Fault } from '../../../runtime/fault.ts'
 import { mayRetry } from '../../../runtime/messaging/outage.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
+import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { DecisionsAnswer, DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
 import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
 import type { WalkDeps } from './entity-walk.ts'
+import type { PeerCall } from '../../cluster/peer-calls/peer-call.ts'
 
 /** A hold lasts for twice the last read, within these bounds. A slower read gets none. */
 const leaseMs = { least: 250, most: 1_000 }
 const retryMsMost = 100
 /** A decision that has waited for another reader's hold passes this reader's. The next hold then waits for it. */
 const holdsInRowMost = 3
+
+export const decisionsCall: PeerCall<DecisionsRequest, DecisionsAnswer[]> = definePeerCall('decisions', {
+  callers: 'trusted',
+})
 
 export interface WholeDeps extends WalkDeps {
   coordinator(): ThreadCoordinator | undefined
@@ -151,9 +157,7 @@ async function ask(
 ): Promise<DecisionsAnswer[]> {
   const cluster = deps.cluster()
   const answers = members.map((member) =>
-    cluster === undefined || member === cluster.member
-      ? ownDecisions(deps, request)
-      : (cluster.call(member, 'decisions', request) as Promise<DecisionsAnswer[]>),
+    cluster === undefined ? ownDecisions(deps, request) : cluster.calls.ask(member, decisionsCall, request),
   )
   return (await Promise.all(answers)).flat()
 }

@@ -4,10 +4,11 @@ import { clockOf } from './live-node.ts'
 import { liveServerOf } from './live-server.ts'
 import { topicOf } from './change-log.ts'
 import { StoreChanges } from './store-changes.ts'
+import { liveCall } from './live-call.ts'
 import type { AppClock } from '../../platform/app-clock.ts'
 import type { ChangeCursor, Changes } from './change-log.ts'
 import type { LiveNode } from './live-node.ts'
-import type { LiveRequest } from './live-server.ts'
+import type { LiveRequest } from './live-call.ts'
 
 const membershipMs = 250
 const retryMs = 500
@@ -46,10 +47,10 @@ export class ChangeMonitor {
 
   async request<T>(member: number, request: LiveRequest): Promise<T> {
     const { cluster } = this.#node
-    const isLocal = cluster === undefined || member === thisNode || member === cluster.member
+    const isLocal = cluster === undefined || member === thisNode
     return (await (isLocal
       ? liveServerOf(this.#node).serve(request)
-      : cluster.call(member, 'live', request))) as T
+      : cluster.calls.ask(member, liveCall, request))) as T
   }
 
   /**

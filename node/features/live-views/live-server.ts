@@ -3,17 +3,11 @@ import { durabilityOf, liveUnavailable } from './live-node.ts'
 import { ChangeLog } from './change-log.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { readCommitted } from '../../cluster/commit-feed/committed-records.ts'
-import type { ChangeCursor } from './change-log.ts'
 import type { LiveNode } from './live-node.ts'
-import type { RecordRequest } from '../../cluster/commit-feed/committed-records.ts'
+import type { LiveRequest } from './live-call.ts'
 
 /** Clients of one node that are present at one entity. */
 export const presentMax = 1_000
-
-export type LiveRequest =
-  | { readonly type: 'changes'; readonly after: ChangeCursor | null; readonly topics: readonly string[] }
-  | ({ readonly type: 'records' } & RecordRequest)
-  | { readonly type: 'presence'; readonly path: string }
 
 export interface Presence {
   readonly id: string

@@ -1,5 +1,5 @@
 // Reads each record of a cluster once. Every journal reports which actors changed; records come only from their owner.
-import { eventsUnavailable, serveEvents } from '../../cluster/commit-feed/cluster-server.ts'
+import { eventsUnavailable, serveEvents, eventsCall } from '../../cluster/commit-feed/cluster-server.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { isReadable, ownerOf, reportingMembers } from '../../cluster/commit-feed/committed-records.ts'
@@ -7,7 +7,12 @@ import { isForgetting, isRewrite, commitOf } from '../../../runtime/durable/stat
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { ActorSeq, EventCluster } from '../../cluster/commit-feed/committed-records.ts'
-import type { ActorRecords, Changes, ScanCursor } from '../../cluster/commit-feed/cluster-server.ts'
+import type {
+  ActorRecords,
+  Changes,
+  ScanCursor,
+  EventsRequest,
+} from '../../cluster/commit-feed/cluster-server.ts'
 import type { CompiledFilter } from './event-filter.ts'
 import type { FeedPage, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { JournalReaderContext, RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
@@ -291,19 +296,19 @@ export class ClusterReader implements RecordReader {
     )
   }
 
-  async #request(member: number, request: object): Promise<unknown> {
+  async #request(member: number, request: EventsRequest): Promise<Changes | ActorRecords> {
     const { clock, journal } = this.#context
     // Yield to the event loop, since a journal may respond without I/O.
     await new Promise<void>((resolve) => clock.later(resolve))
     if (this.isClosed) throw eventsUnavailable('the reader is closed')
     const cluster = this.#cluster
-    const isLocal = cluster === undefined || cluster.member === member
-    const response = isLocal
-      ? serveEvents(journal, cluster, request, clock)
-      : cluster.call(member, 'events', request)
+    const response =
+      cluster === undefined
+        ? serveEvents(journal, cluster, request, clock)
+        : cluster.calls.ask(member, eventsCall, request)
     return await new Promise((resolve, reject) => {
       this.#endRequest = () => reject(eventsUnavailable('the reader is closed'))
-      Promise.resolve(response).then(resolve, reject)
+      response.then(resolve, reject)
     })
   }
 

@@ -1,28 +1,26 @@
 // What other folders use of queries. Loads the code of indexes when the first one is used, so that other nodes pay nothing for it.
-import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { findUnindexed, indexShards } from './indexes/handoff-indexes.ts'
-import { ownDecisions } from '../changes/whole-transactions.ts'
+import { findUnindexed, indexShards, indexShardsCall } from './indexes/handoff-indexes.ts'
+import { ownDecisions, decisionsCall } from '../changes/whole-transactions.ts'
 import { CachePool } from '../../platform/cache-pool.ts'
 import { memoryBudget } from '../../platform/memory-budget.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
-import type { ChangedPathsRequest, EntityChange } from '../changes/entity-changes.ts'
+import { queryCall, tenureQueryCall } from './backends/owner-calls.ts'
+import { committedRowsCall, writesCall } from './freshness/freshness-calls.ts'
+import { changedPathsCall, walkCall } from '../changes/change-calls.ts'
+import type { EntityChange } from '../changes/entity-changes.ts'
 import type { IndexDatabase } from './indexes/index-database.ts'
 import type * as sqlite from './indexes/sqlite/sqlite-database.ts'
 import type * as choice from './indexes/versions/table-choice.ts'
 import type { Backlog } from './indexes/entity-index.ts'
-import type { EntityPage, ShardWalk, WalkRequest } from '../changes/entity-walk.ts'
 import type { QueryAccess } from './plan/query-access.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Indexer, IndexUpdate, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type { NodeQueries, NodeQueriesDeps } from './node-queries.ts'
-import type { TenureQuery } from './backends/owner-queries.ts'
-import type { ShardQuery } from './plan/query-plan.ts'
-import type { CommittedRow } from './freshness/committed-rows.ts'
-import type { WritesRequest } from './freshness/owner-follower.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
-import type { DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
+import type { EntityPage, WalkRequest } from '../changes/change-calls.ts'
+import type { PeerCall } from '../../cluster/peer-calls/peer-call.ts'
 
 export { changesPerCheck, typeOf } from './indexes/entity-write.ts'
 export { sharedTablesPolicy } from './indexes/index-policy.ts'
@@ -75,7 +73,7 @@ export class LazyQueries implements Indexer {
   }
 
   serve(cluster: Cluster): void {
-    const { peerRpc, shardHandoff, councilClient } = cluster
+    const { calls, shardHandoff, councilClient } = cluster
     this.#loaded?.joined(cluster)
     const memberEnded = (): void => this.#loaded?.indexes?.memberEnded()
     councilClient.directory.watch(({ type }) => {
@@ -85,26 +83,32 @@ export class LazyQueries implements Indexer {
       this.#loaded?.indexes?.database.policy.indexesOtherShards === true
         ? await findUnindexed(cluster, this.#deps().host.clock, shards)
         : []
-    const methods: Readonly<
-      Record<string, (queries: NodeQueries, request: never, member: number) => unknown>
-    > = {
-      query: (queries, request: ShardQuery) => queries.readOwn(request),
-      tenureQuery: ({ embedded }, request: TenureQuery) => embedded?.owners.readTenure(request) ?? null,
-      writes: ({ embedded }, request: WritesRequest, member) =>
-        embedded?.owners.follower.answer(request, member) ?? null,
-      committedRows: ({ embedded }, rows: readonly CommittedRow[]) =>
-        embedded?.mirror?.rows.receive(rows) ?? null,
-      indexShards: ({ indexes }, shards: readonly number[]) =>
-        indexes === undefined || indexShards(cluster, indexes, shards),
-      decisions: (_, request: DecisionsRequest) => ownDecisions(this.#deps(), request),
-      walk: ({ walk }, request: ShardWalk) => walk.ownPage(request),
-      changedPaths: ({ changes }, request: ChangedPathsRequest) => changes.ownPaths(request),
-    }
-    for (const [name, method] of Object.entries(methods)) {
-      const serve = async (request: unknown, member: number): Promise<unknown> =>
-        await method(this.#loaded ?? (await this.#load()), request as never, member)
-      peerRpc.extraMethods.set(name, rpcMethod('trusted', anyInput, serve))
-    }
+    const serve = <Request, Reply>(
+      call: PeerCall<Request, Reply>,
+      handle: (
+        queries: NodeQueries,
+        request: Request,
+        member: number,
+      ) => NoInfer<Reply> | Promise<NoInfer<Reply>>,
+    ): void =>
+      calls.serve(
+        call,
+        async (request, member) => await handle(this.#loaded ?? (await this.#load()), request, member),
+      )
+    serve(queryCall, (queries, request) => queries.readOwn(request))
+    serve(tenureQueryCall, ({ embedded }, request) => embedded?.owners.readTenure(request) ?? null)
+    serve(
+      writesCall,
+      ({ embedded }, request, member) => embedded?.owners.follower.answer(request, member) ?? null,
+    )
+    serve(committedRowsCall, ({ embedded }, rows) => embedded?.mirror?.rows.receive(rows))
+    serve(
+      indexShardsCall,
+      ({ indexes }, shards) => indexes === undefined || indexShards(cluster, indexes, shards),
+    )
+    serve(decisionsCall, (_, request) => ownDecisions(this.#deps(), request))
+    serve(walkCall, ({ walk }, request) => walk.ownPage(request))
+    serve(changedPathsCall, ({ changes }, request) => changes.ownPaths(request))
   }
 
   /** What a cache of entities needs to learn of writes. */

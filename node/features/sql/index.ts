@@ -1,15 +1,18 @@
 // What other folders use of SQL. Its code is loaded by the first statement, so that other nodes pay nothing for it.
 import { entityPath } from '../../../runtime/entity-key.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
 import { throughOwnerChanges } from '../changes/owner-changes.ts'
 import { liveHubOf } from '../live-views/live-hub.ts'
 import { queryTimeoutMsDefault } from '../queries/index.ts'
+import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EngineLink, SqlResult } from './engine/protocol.ts'
 import type { NodeSql, Statement } from './node-sql.ts'
+
+/** Takes the path of the erased actor. */
+const eraseCall = definePeerCall<string, null>('eraseSql', { callers: 'trusted' })
 
 type SqlNode = Parameters<typeof liveHubOf>[0]
 
@@ -40,9 +43,8 @@ export class LazySql {
       void (this.#loading ??= this.#load()).then((sql) => sql.keep(kept))
   }
 
-  serve({ peerRpc }: Cluster): void {
-    const erase = (path: unknown): Promise<null> => this.#eraseOwn(String(path))
-    peerRpc.extraMethods.set('eraseSql', rpcMethod('trusted', anyInput, erase))
+  serve({ calls }: Cluster): void {
+    calls.serve(eraseCall, (path) => this.#eraseOwn(path))
   }
 
   /** Drops the copies on all nodes. One that does not answer deletes the rows in its next catch-up. */
@@ -50,7 +52,7 @@ export class LazySql {
     const others = [...(cluster?.facts.members() ?? [])].filter(
       (one) => isTrusted(one) && one.number !== cluster?.member,
     )
-    for (const { number } of others) cluster?.call(number, 'eraseSql', path).catch(() => undefined)
+    for (const { number } of others) cluster?.calls.ask(number, eraseCall, path).catch(() => undefined)
     await this.#eraseOwn(path)
   }
 

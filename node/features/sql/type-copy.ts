@@ -9,9 +9,10 @@ import { cellsOf } from './rows.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Table } from '../../../runtime/sql-tables.ts'
 import type { EntityChanges, FoundChanges } from '../changes/entity-changes.ts'
-import type { EntityPage, EntityWalk, WalkedEntity } from '../changes/entity-walk.ts'
+import type { EntityWalk } from '../changes/entity-walk.ts'
 import type { EngineClient } from './engine/engine-client.ts'
 import type { Cell, EngineCalls } from './engine/protocol.ts'
+import type { EntityPage, WalkedEntity } from '../changes/change-calls.ts'
 
 const pathsPerPage = 256
 /** Changed entities whose rows wait for the end of a catch-up. More are applied at once, which no statement sees. */

@@ -3,12 +3,14 @@ import * as param from '../../commands/framework/param.ts'
 import { defineApp } from '../../apps/app.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { anyInput, rpcMethod } from '../../hosting/thread-rpc/rpc-table.ts'
 import { diskMetrics, watchDiskSpace } from './disk-space.ts'
 import { LatencyMetrics, operationsText } from './latency-metrics.ts'
 import { labelled, metric, nodeMetrics } from './node-metrics.ts'
+import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { App } from '../../apps/app.ts'
 import type { TraceExport } from './trace-export.ts'
+
+const metricsCall = definePeerCall<null, string>('metrics', { callers: 'trusted' })
 
 export const telemetryApp: App = defineApp({
   name: 'telemetry',
@@ -73,12 +75,12 @@ export const telemetryApp: App = defineApp({
       return (await exposition(metrics.flat(), warnOnce)) + latencies
     }
     const { cluster } = node
-    cluster?.peerRpc.extraMethods.set('metrics', rpcMethod('trusted', anyInput, ownText))
+    cluster?.calls.serve(metricsCall, ownText)
     // Nodes that share a port or a load balancer can only be told apart by name.
-    const textOf = async (name: string): Promise<unknown> => {
+    const textOf = async (name: string): Promise<string> => {
       if (cluster === undefined || name === node.name) return await ownText()
       const member = cluster.facts.memberByName(name)
-      if (member !== undefined) return await cluster.call(member.number, 'metrics', null)
+      if (member !== undefined) return await cluster.calls.ask(member.number, metricsCall, null)
       throw new Fault(
         'node-unknown',
         `Cannot read the metrics of "${escapeText(name, 64)}": there is no such node`,

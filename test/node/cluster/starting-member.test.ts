@@ -63,7 +63,7 @@ test('a call is an outage while its node starts, and an unknown method is refuse
   await using cluster = new TestCluster()
   const { a, member, release } = await holdRestart(cluster)
   const codeOf = (method, input) =>
-    cluster.through(a.cluster.call(member, method, input).catch(({ code }) => code))
+    cluster.through(a.cluster.calls.send(member, method, input).catch(({ code }) => code))
   expect(await codeOf('absent', null)).toBe('node-lost')
   expect(await codeOf('verb', { act: 'run', id: 1, name: 'status' })).toBe('node-lost')
   await release()

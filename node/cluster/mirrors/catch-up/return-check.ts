@@ -17,11 +17,12 @@ import { tracesAtOnceMax } from '../failover/replica-query.ts'
 import { isNewer } from '../resume-point.ts'
 import { baselineWith, callInTime } from './shard-comparison.ts'
 import { endMark, versionIn } from './stream-listing.ts'
+import { listStreamsCall } from '../mirror-calls.ts'
+import { recordVersionsCall } from '../../moves/move-calls.ts'
 import type { Behind } from '../../../../runtime/cluster/commands/command.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
-import type { ReplicaVersion } from '../resume-point.ts'
 import type { StreamPage } from './stream-listing.ts'
 
 /** How long a starting node waits for the other holders of its records, before it trusts its own disk. */
@@ -96,7 +97,7 @@ async function rootsBehind(
   const behind: string[] = []
   for (let from = 0; from < roots.length; from += tracesAtOnceMax) {
     const some = roots.slice(from, from + tracesAtOnceMax)
-    const theirs = (await callInTime(context, peer, 'move-trace', some)) as ReplicaVersion[]
+    const theirs = await callInTime(context, peer, recordVersionsCall, some)
     const own = await recordVersions(context, some)
     behind.push(...some.filter((_, at) => isNewer(theirs[at] ?? emptyVersion, own[at] ?? emptyVersion)))
   }
@@ -116,7 +117,7 @@ async function shardsBehind(
   const behind = new Set<string>()
   let next: StreamPage['next'] = { type: 'changed', keys, since, from: Math.min(...since) }
   while (typeof next === 'object' && behind.size < keys.length) {
-    const page = (await callInTime(context, peer, 'list-streams', next)) as StreamPage
+    const page: StreamPage = await callInTime(context, peer, listStreamsCall, next)
     const lookups = page.streams.map(async ([id, mark]) => {
       const key = ownership.keyOf(id) ?? ''
       if (!behind.has(key) && (await lacks(journal, id, mark))) behind.add(key)

@@ -16,10 +16,12 @@ import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { scanGroups } from '../list-records.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { watchCommits } from '../commit-status/committed-shards.ts'
+import { listStreamsCall } from '../mirror-calls.ts'
 import type { CommittedShardsDeps } from '../commit-status/committed-shards.ts'
 import type { Listing, StreamPage } from './stream-listing.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'
+import type { PeerCall } from '../../peer-calls/peer-call.ts'
 
 /** Streams that wait in memory for the other log's record, before they are looked up one by one. */
 const unmatchedMax = 20_000
@@ -184,7 +186,7 @@ export class ShardComparison {
 
   async #list(side: keyof Marks, listing: Listing): Promise<StreamPage> {
     if (side === 'own') return await listStreams(this.#deps, listing)
-    return (await callInTime(this.#deps, this.#request.peer, 'list-streams', listing)) as StreamPage
+    return await callInTime(this.#deps, this.#request.peer, listStreamsCall, listing)
   }
 
   #hasActive(): boolean {
@@ -200,13 +202,13 @@ export class ShardComparison {
 }
 
 /** Asks a peer about its records. @throws {Fault} `copies-refused` `node-lost` */
-export async function callInTime(
-  { clock, call }: ReplicationContext,
+export async function callInTime<Request, Reply>(
+  { clock, calls }: ReplicationContext,
   peer: number,
-  method: string,
-  input: unknown,
-): Promise<unknown> {
-  const answer = await within(clock, { ms: listingMsMax }, call(peer, method, input))
+  call: PeerCall<Request, Reply>,
+  request: NoInfer<Request>,
+): Promise<Reply> {
+  const answer = await within(clock, { ms: listingMsMax }, calls.ask(peer, call, request))
   if (answer !== expired) return answer
   throw new Fault(
     'copies-refused',

@@ -15,6 +15,7 @@ import { listInherited } from './list-inherited.ts'
 import { initialStatus, isListed, nextStatus } from './shard-status.ts'
 import { transfersAtOnceMax } from '../transfer-records.ts'
 import { noRecords, typeIn } from './uncommitted-records.ts'
+import { handoffNotesCall } from '../mirror-calls.ts'
 import type { ClusterChange } from '../../../../runtime/cluster/state/change.ts'
 import type { CommitReads, StreamScope, UncommittedRecord } from './commit-reads.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -146,7 +147,7 @@ export class CommitStatus implements CommitReads {
 
   /** Call right before a handoff of these shards is proposed. */
   handOver(keys: readonly string[]): void {
-    const { appends, call, ownership } = this.#deps
+    const { appends, calls, ownership } = this.#deps
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
     for (const unit of units) this.#applyNote(unit)
     const ids = [...this.#allCandidates().map(({ id }) => id), ...(appends?.uncommitted.ids() ?? [])]
@@ -156,7 +157,7 @@ export class CommitStatus implements CommitReads {
       const notes = some
         .map((unit) => noteFor(this.statusOf(unit.key), unit, idsByKey.get(unit.key) ?? []))
         .filter((note) => note !== undefined)
-      if (notes.length > 0) call(member, 'handoff-notes', notes).catch(() => undefined)
+      if (notes.length > 0) calls.ask(member, handoffNotesCall, notes).catch(() => undefined)
     }
   }
 

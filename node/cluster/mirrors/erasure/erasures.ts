@@ -11,9 +11,9 @@ import { findOlder, LocalEraser } from './local-eraser.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { recordsUnavailable } from '../../../hosting/thread-rpc/unavailable.ts'
-import { rpcMethod, rpcTable } from '../../../hosting/thread-rpc/rpc-table.ts'
 import { threadEpochs } from '../../../hosting/threads/directory/cluster-directory.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
+import { definePeerCall } from '../../peer-calls/peer-call.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
@@ -21,10 +21,19 @@ import type { Erasure } from './erasure-log.ts'
 import type { LocalEraserDeps } from './local-eraser.ts'
 import type { MirroredJournal } from '../mirrored-journal.ts'
 import type { Ownership } from '../ownership.ts'
-import type { RpcTable } from '../../../hosting/thread-rpc/rpc-table.ts'
+import type { PeerCalls } from '../../peer-calls/peer-calls.ts'
 
 const erasuresPerOffer = 256
 const retryMs = { first: 500, last: 60_000 }
+
+const endCall = definePeerCall<string, Omit<Erasure, 'id'>>('erase-end', {
+  callers: 'trusted',
+  parse: parsePath,
+})
+const offerCall = definePeerCall<readonly Erasure[], string | null>('erase-offer', {
+  callers: 'trusted',
+  parse: parseErasures,
+})
 
 export interface ErasuresDeps extends Pick<LocalEraserDeps, 'removeDerived'> {
   readonly journal: MirroredJournal
@@ -33,7 +42,7 @@ export interface ErasuresDeps extends Pick<LocalEraserDeps, 'removeDerived'> {
   readonly ownership: Ownership
   facts(): ClusterFacts
   member(): number
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly calls: PeerCalls
 }
 
 export interface ErasureProgress {
@@ -45,7 +54,6 @@ export interface ErasureProgress {
 
 export class Erasures {
   readonly log: ErasureLog
-  readonly methods: RpcTable
   readonly #deps: ErasuresDeps
   readonly #eraser: LocalEraser
   /** By member, how many erasures of the log it has carried out. */
@@ -64,10 +72,8 @@ export class Erasures {
       log: this.log,
       erased: () => this.inform(),
     })
-    this.methods = rpcTable({
-      'erase-end': rpcMethod('trusted', parsePath, (path) => this.#endAsOwner(path)),
-      'erase-offer': rpcMethod('trusted', parseErasures, (erasures) => this.#eraser.offer(erasures)),
-    })
+    deps.calls.serve(endCall, (path) => this.#endAsOwner(path))
+    deps.calls.serve(offerCall, (erasures) => this.#eraser.offer(erasures))
   }
 
   /**
@@ -76,7 +82,7 @@ export class Erasures {
    * @throws {Fault} `records-unavailable` `node-lost`, and those of `Journal.append`
    */
   async begin(path: string): Promise<Omit<Erasure, 'id'> | undefined> {
-    const { ownership, member, call } = this.#deps
+    const { ownership, calls } = this.#deps
     const facts = this.#deps.facts()
     const key = ownership.keyOf(path)
     if (key === undefined) return this.#beginStopped(path)
@@ -84,8 +90,7 @@ export class Erasures {
     if (unavailable !== undefined) throw unavailable
     const shard = facts.shards()[shardIn(key) ?? -1]
     const owner = shard === undefined ? (facts.home(key)?.member ?? 0) : writerOf(shard)
-    if (owner === member()) return await this.#endAsOwner(path)
-    return (await call(owner, 'erase-end', path)) as Omit<Erasure, 'id'>
+    return await calls.ask(owner, endCall, path)
   }
 
   /** Makes every member start the erasure, and reports which have finished it. */
@@ -158,8 +163,7 @@ export class Erasures {
   /** @returns null once the member has carried them out, otherwise why not */
   async #offer(number: number, erasures: readonly Erasure[]): Promise<string | null> {
     try {
-      if (number === this.#deps.member()) return await this.#eraser.offer(erasures)
-      return (await this.#deps.call(number, 'erase-offer', erasures)) as string | null
+      return await this.#deps.calls.ask(number, offerCall, erasures)
     } catch (error) {
       return describeThrown(error).message
     }

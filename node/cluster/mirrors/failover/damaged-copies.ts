@@ -5,6 +5,7 @@ import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
+import { isReadableCall } from '../mirror-calls.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 
@@ -66,10 +67,10 @@ export class DamagedCopies {
   }
 
   async #isReplaceable(id: string): Promise<boolean> {
-    const { journal, member, call } = this.#context
+    const { journal, member, calls } = this.#context
     if ((await journal.head(id).catch(() => undefined)) === undefined) return false
     for (const peer of this.#holdersOf(id))
-      if (peer !== member() && (await call(peer, 'is-readable', id).catch(() => false)) === true) return true
+      if (peer !== member() && (await calls.ask(peer, isReadableCall, id).catch(() => false))) return true
     return false
   }
 

@@ -15,6 +15,7 @@ import {
 } from '../../../../runtime/cluster/state/replica-set.ts'
 import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
 import { findInAncestors } from '../../../../runtime/path.ts'
+import { sendRecordsCall } from '../../moves/move-calls.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { CommitStatus } from '../commit-status/commit-status.ts'
@@ -233,12 +234,12 @@ export class RecordFetcher {
 
   /** @param keys one root, or any number of shards */
   async #pull(source: Member, keys: readonly string[]): Promise<void> {
-    const { call, fetchEnded } = this.#deps
+    const { calls, fetchEnded } = this.#deps
     const [first = ''] = keys
     if (!isTrusted(source)) throw recordsUnreachable(first, source.name)
     for (const key of keys) this.#sources.set(key, source.number)
     try {
-      await call(source.number, 'move-bequeath', shardIn(first) === undefined ? first : keys)
+      await calls.ask(source.number, sendRecordsCall, shardIn(first) === undefined ? first : keys)
     } catch (error) {
       throw recordsUnreachable(first, source.name, error)
     } finally {

@@ -3,6 +3,7 @@ import { emptyVersion, recordVersions } from './record-versions.ts'
 import { isNewer } from '../resume-point.ts'
 import { isTrusted, keepsJournal } from '../../../../runtime/cluster/state/member.ts'
 import { recordsUnreachable } from '../../../hosting/thread-rpc/unavailable.ts'
+import { recordVersionsCall } from '../../moves/move-calls.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { ReplicaVersion } from '../resume-point.ts'
 import type { ReplicationContext } from '../replication-context.ts'
@@ -64,9 +65,9 @@ export class ReplicaQuery {
   async #versionsOn({ number, name }: Member, queries: readonly Query[]): Promise<readonly ReplicaVersion[]> {
     let cause: unknown
     try {
-      const response = await this.#context.call(
+      const response = await this.#context.calls.ask(
         number,
-        'move-trace',
+        recordVersionsCall,
         queries.map(({ path }) => path),
       )
       if (Array.isArray(response) && response.length === queries.length && response.every(isVersion))

@@ -5,8 +5,8 @@ import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { flag, text } from '../../framework/parameters.ts'
-import type { WalkedEntity } from '../../../features/changes/entity-walk.ts'
 import type { Command } from '../../framework/define.ts'
+import type { WalkedEntity } from '../../../features/changes/change-calls.ts'
 
 /** Few enough to leave room for live traffic, and enough to share syncs. */
 const convertedAtOnce = 32

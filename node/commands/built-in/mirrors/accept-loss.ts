@@ -7,6 +7,7 @@ import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { listedActorsMax } from '../../../cluster/mirrors/mirrors.ts'
 import { preparedTransactions } from '../../admin/statistics/prepared-transactions.ts'
 import { dateText } from '../../framework/date-text.ts'
+import { lastWriteCall, storedActorsCall } from '../../../cluster/mirrors/mirror-calls.ts'
 import type { PreparedTransaction } from '../../admin/statistics/prepared-transactions.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { Command } from '../../framework/define.ts'
@@ -97,12 +98,8 @@ async function knownEntities(cluster: Cluster, shards: readonly string[]): Promi
   if (shards.length === 0) return []
   const lists = [...cluster.facts.members()]
     .filter(isTrusted)
-    .map(async ({ number }) =>
-      number === cluster.member
-        ? await cluster.mirrors?.storedActors(shards)
-        : ((await cluster.call(number, 'stored-actors', shards).catch(() => [])) as string[]),
-    )
-  return [...new Set((await Promise.all(lists)).flatMap((list) => list ?? []))].toSorted()
+    .map(({ number }) => cluster.calls.ask(number, storedActorsCall, shards).catch(() => []))
+  return [...new Set((await Promise.all(lists)).flat())].toSorted()
 }
 
 async function newestWrites(
@@ -111,11 +108,7 @@ async function newestWrites(
 ): Promise<NonNullable<AcceptLossResult['returnsTo']>> {
   const members = [...cluster.facts.members()].filter(isTrusted)
   const lookups = kinds.map(async ([kind, actors]) => {
-    const times = members.map(async ({ number }) =>
-      number === cluster.member
-        ? ((await cluster.mirrors?.lastWriteMs(actors)) ?? 0)
-        : ((await cluster.call(number, 'last-write', actors).catch(() => 0)) as number),
-    )
+    const times = members.map(({ number }) => cluster.calls.ask(number, lastWriteCall, actors).catch(() => 0))
     const newestMs = Math.max(0, ...(await Promise.all(times)))
     return { kind, at: newestMs === 0 ? null : dateText(newestMs) }
   })

@@ -3,6 +3,7 @@ import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { isConclusive } from '../indexes/match-checks.ts'
 import { shardOwners, whileServing } from '../../changes/shard-owners.ts'
 import { markMissingFields } from '../indexes/versions/mixed-releases.ts'
+import { queryCall, tenureQueryCall } from './owner-calls.ts'
 import type { OwnRecords } from '../freshness/own-records.ts'
 import type { LocalQueries } from './local-queries.ts'
 import type { CopyReader } from './copy-reader.ts'
@@ -12,16 +13,7 @@ import type { Cluster } from '../../../cluster/cluster.ts'
 import type { OwnerFollower } from '../freshness/owner-follower.ts'
 import type { Matches } from '../indexes/index-reader.ts'
 import type { QueryPlan, ShardQuery } from '../plan/query-plan.ts'
-
-/** A query for all shards that the caller believes to be settled on the receiver. */
-export interface TenureQuery extends Omit<ShardQuery, 'shards'> {
-  readonly tenure: string | undefined
-}
-
-export interface TenureMatches extends Matches {
-  /** The end of the owner's journal. */
-  readonly tip: number
-}
+import type { TenureQuery, TenureMatches } from './owner-calls.ts'
 
 export interface OwnerQueriesDeps {
   readonly cluster: Cluster
@@ -125,10 +117,7 @@ export class OwnerQueries {
     const reads = owners.map(async (member) => {
       const plan = pathsByOwner === undefined ? whole : { ...whole, paths: pathsByOwner.get(member) ?? [] }
       const request = { type, plan, tenure: layout.tenureOf(member) }
-      const part =
-        member === cluster.member
-          ? await this.readTenure(request)
-          : ((await cluster.call(member, 'tenureQuery', request)) as TenureMatches | null)
+      const part = await cluster.calls.ask(member, tenureQueryCall, request)
       if (part !== null) follower.startAt(layout, member, part.tip)
       return part
     })
@@ -144,12 +133,9 @@ export class OwnerQueries {
     // An outdated view of the cluster would ask a former owner, which may not know that it has been replaced.
     if (plan.staleMs === 0) await cluster.councilClient.council.read()
     const wanted = paths && [...new Set(paths.map((path) => shardOf(path)))]
-    const reads = shardOwners(cluster, type, wanted).map(async ([member, shards]) => {
-      const request = { type, plan, shards }
-      return member === cluster.member
-        ? await this.readShards(request)
-        : ((await cluster.call(member, 'query', request)) as Matches)
-    })
+    const reads = shardOwners(cluster, type, wanted).map(([member, shards]) =>
+      cluster.calls.ask(member, queryCall, { type, plan, shards }),
+    )
     return await (reads.length === 0 ? this.#readNoShards(type, plan) : Promise.all(reads))
   }
 

@@ -4,10 +4,10 @@ import { RowCache } from '../cache/row-cache.ts'
 import { isConclusive } from '../indexes/match-checks.ts'
 import { listedMatchesMost } from '../plan/query-sql.ts'
 import { allShards } from '../../changes/shard-owners.ts'
+import { queryCall } from './owner-calls.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { ChangeFollower } from '../cache/change-follower.ts'
 import type { ClusterResult } from '../cache/cluster-cache.ts'
-import type { Matches } from '../indexes/index-reader.ts'
 import type { OwnerQueries } from './owner-queries.ts'
 import type { QueryPlan } from '../plan/query-plan.ts'
 import type { ClusterSource } from './cluster-queries.ts'
@@ -79,7 +79,7 @@ export class StoreSource implements ClusterSource {
     if (cluster === undefined || own.backlog?.isUnusable !== true) return { parts: [own], isSettled: true }
     const newestFirst = [...cluster.facts.members()].map(({ number }) => number).toSorted((a, b) => b - a)
     for (const member of newestFirst.filter((number) => number !== cluster.member)) {
-      const other = (await cluster.call(member, 'query', request).catch(() => own)) as Matches
+      const other = await cluster.calls.ask(member, queryCall, request).catch(() => own)
       if (other.backlog?.isUnusable !== true) return { parts: [other], isSettled: false }
     }
     return { parts: [own], isSettled: false }

@@ -6,19 +6,18 @@ import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { typeOf } from '../indexes/entity-write.ts'
 import { decodedRecordBytes } from '../indexes/record-writes.ts'
 import { decodeFields, encodeWithWords } from '../indexes/row-data.ts'
+import { committedRowsCall } from './freshness-calls.ts'
 import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
+import type { CommittedRow } from './freshness-calls.ts'
 
 /** Well below the time after which a mirror's index replays a record. */
 const batchMs = 400
 /** A mirror that takes no rows gets no further ones beyond this. */
 const waitingBytesMost = 524_288
 const rowOverheadBytes = 100
-
-/** `signature` tells how the owner indexes the type. `data` is null if the entity is not in the index. */
-export type CommittedRow = readonly [path: string, seq: number, signature: string, data: Uint8Array | null]
 
 export interface CommittedRowsDeps {
   readonly clock: Clock
@@ -110,7 +109,7 @@ export class CommittedRows {
   async #sendBatch(member: number): Promise<void> {
     const rows = this.takeFor(member)
     if (rows.length === 0) return void this.#queues.delete(member)
-    await this.#deps.cluster.call(member, 'committedRows', rows).catch(() => undefined)
+    await this.#deps.cluster.calls.ask(member, committedRowsCall, rows).catch(() => undefined)
     this.#scheduleBatch(member)
   }
 }

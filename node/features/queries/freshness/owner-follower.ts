@@ -7,38 +7,22 @@ import { typeOf } from '../indexes/entity-write.ts'
 import { writesOf } from '../indexes/record-writes.ts'
 import { ShardLayout } from './shard-layout.ts'
 import { SharedCheck } from './shared-check.ts'
+import { writesCall } from './freshness-calls.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { CommitReads } from '../../../cluster/mirrors/commit-status/commit-reads.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
-import type { CommittedRow, CommittedRows } from './committed-rows.ts'
-import type { CopyAnswer, CopyGrants, CopyRequest } from './copy-grants.ts'
+import type { CommittedRows } from './committed-rows.ts'
+import type { CopyGrants } from './copy-grants.ts'
 import type { ChangeFollower, FollowedTypes, ReadScope } from '../cache/change-follower.ts'
-import type { CheckResult } from '../indexes/entity-write.ts'
 import type { ChangedRecord, RecordDecoder } from '../indexes/record-writes.ts'
+import type { WritesRequest, OwnerWrites } from './freshness-calls.ts'
 
 /** Reading more of the journal for a check costs more than refilling the caches. */
 const scanned = { records: 2_000, bytes: 4_194_304 }
 /** Few, because each may hold a large state. */
 const recordsAtOnce = 32
-
-export interface WritesRequest {
-  /** The owner's tenure in the caller's view. */
-  readonly tenure: string | undefined
-  readonly types: readonly string[]
-  /** A position of the owner's journal; null to learn where it ends. */
-  readonly from: number | null
-  /** From a mirror. */
-  readonly copy?: CopyRequest
-}
-
-export interface OwnerWrites extends CheckResult {
-  readonly next: number
-  /** For a mirror. */
-  readonly copy?: CopyAnswer
-  readonly rows?: readonly CommittedRow[]
-}
 
 export interface OwnerFollowerDeps extends RecordDecoder {
   readonly clock: Clock
@@ -198,10 +182,8 @@ export class OwnerFollower implements ChangeFollower {
       from,
       ...(mirrored && { copy: mirrored.request }),
     }
-    const call =
-      member === cluster.member ? this.answer(request, member) : cluster.call(member, 'writes', request)
     // The callers then read without their caches, which reports a fault that lasts.
-    const reply = (await call.catch(() => null)) as OwnerWrites | null
+    const reply = await cluster.calls.ask(member, writesCall, request).catch(() => null)
     if (this.#view !== view) return
     if (reply === null || (mirrored !== undefined && reply.copy === undefined))
       return this.#startOver(view.layout)

@@ -2,13 +2,20 @@
 import { groupOf, shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { holdersOf, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
 import { within } from '../../../../runtime/scheduling/timeout.ts'
+import { definePeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 import type { Shard } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { Indexes } from './indexes.ts'
+import type { PeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 
 /** The shards activate no entity until the first answer. */
 const answerMs = 500
+
+/** Answers whether the index has these shards. */
+export const indexShardsCall: PeerCall<readonly number[], boolean> = definePeerCall('indexShards', {
+  callers: 'trusted',
+})
 
 export async function findUnindexed(
   cluster: Cluster,
@@ -22,7 +29,7 @@ export async function findUnindexed(
     async ([owner, own]) => {
       const numbers = own.map(({ shard }) => shard)
       // Waiting does not help an index that fails.
-      const answer = cluster.call(owner, 'indexShards', numbers).catch(() => true)
+      const answer = cluster.calls.ask(owner, indexShardsCall, numbers).catch(() => true)
       return (await within(clock, { ms: answerMs }, answer)) === true ? [] : numbers
     },
   )

@@ -4,11 +4,11 @@ import { Store, useStore } from './store.ts'
 import type { Catalogue, Entries, Values } from './catalogue.ts'
 
 const storageKey = 'troupe-language'
-const files = import.meta.glob<Entries>('../../../../actors/academy/web/locales/*/*.json', {
+const files = import.meta.glob<Entries>('../../../../actors/*/web/locales/*/*.json', {
   import: 'default',
 })
 
-/** Each folder of translations adds a language. */
+/** Each folder of translations in an app adds a language. */
 export const languages: readonly string[] = [
   ...new Set(['en', ...Object.keys(files).map((path) => path.split('/').at(-2) ?? '')]),
 ]

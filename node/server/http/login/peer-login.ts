@@ -1,13 +1,15 @@
 // Lets a login code be redeemed through any node that shares a port with the node that made it.
-import { anyInput, rpcMethod } from '../../../hosting/thread-rpc/rpc-table.ts'
 import { randomToken } from './authenticator.ts'
+import { definePeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { Authenticator } from './authenticator.ts'
 
+/** Takes a code, and answers with a session. */
+const redeemCall = definePeerCall<string, string | null>('redeem', { callers: 'trusted' })
+
 /** The code ends in this node's member number. */
 export function createSharedLoginCode(authenticator: Authenticator, cluster: Cluster): string {
-  const redeem = (code: unknown): string | undefined => authenticator.redeem(String(code))
-  cluster.peerRpc.extraMethods.set('redeem', rpcMethod('trusted', anyInput, redeem))
+  cluster.calls.serve(redeemCall, (code) => authenticator.redeem(code) ?? null)
   return authenticator.createLoginCode(`${randomToken()}.${cluster.member}`)
 }
 
@@ -20,6 +22,5 @@ export async function redeemLoginCode(
   const member = Number(code.split('.')[1])
   if (cluster?.facts.member(member) === undefined || member === cluster.member)
     return authenticator.redeem(code)
-  const session = await cluster.call(member, 'redeem', code).catch(() => undefined)
-  return typeof session === 'string' ? session : undefined
+  return (await cluster.calls.ask(member, redeemCall, code).catch(() => null)) ?? undefined
 }

@@ -2,6 +2,7 @@
 import { recordBytesMax, recordTagsMax } from '../../../../runtime/contracts/journal.ts'
 import { isCount } from '../../../../runtime/predicates.ts'
 import { batchClaims, batchOperations } from '../journal/writer.ts'
+import { definePeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 import type {
   BatchActor,
   BatchRecord,
@@ -10,8 +11,13 @@ import type {
   ReplayRange,
   UnusedClaim,
 } from '../journal/journal-backend.ts'
+import type { PeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 
-export const journalMethod = 'store-journal'
+/** The reply is that of the `JournalBackend` method that the request's type names. */
+export const journalCall: PeerCall<JournalRequest, unknown> = definePeerCall('store-journal', {
+  callers: 'any',
+  parse: parseJournalRequest,
+})
 
 export type JournalRequest =
   | { readonly type: 'claim'; readonly ids: readonly string[]; readonly unused: readonly UnusedClaim[] }

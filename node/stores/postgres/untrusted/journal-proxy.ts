@@ -5,10 +5,9 @@ import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
-import { rpcMethod } from '../../../hosting/thread-rpc/rpc-table.ts'
 import { SqlJournalBackend } from '../journal/sql-journal-backend.ts'
 import { claimRejected } from '../journal/writer.ts'
-import { journalMethod, parseJournalRequest } from './journal-protocol.ts'
+import { journalCall } from './journal-protocol.ts'
 import { KeyedLimit } from '../../../../runtime/keyed-limit.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
@@ -26,7 +25,7 @@ const queryOptions = { lane: 'proxiedJournal', retryMs: 0 } as const
 
 export interface JournalProxyDeps {
   readonly database: Database
-  readonly cluster: Pick<Cluster, 'facts' | 'councilClient' | 'isEntity' | 'peerRpc'>
+  readonly cluster: Pick<Cluster, 'facts' | 'councilClient' | 'isEntity' | 'calls' | 'peerRpc'>
   readonly codec: CommitCodec
 }
 
@@ -45,9 +44,8 @@ export class JournalProxy {
   }
 
   start(): void {
-    const { peerRpc } = this.#deps.cluster
-    const method = rpcMethod('any', parseJournalRequest, (request, member) => this.#admit(request, member))
-    peerRpc.extraMethods.set(journalMethod, method)
+    const { calls, peerRpc } = this.#deps.cluster
+    calls.serve(journalCall, (request, member) => this.#admit(request, member))
     peerRpc.checkSpawnName = (name, member) => this.#checkSpawnName(name, member)
   }
 

@@ -2,7 +2,7 @@
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { journalMethod } from './journal-protocol.ts'
+import { journalCall } from './journal-protocol.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { JournalHead, JournalRecord } from '../../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
@@ -29,8 +29,7 @@ const finalCodes: ReadonlySet<string> = new Set([
 ])
 
 export interface JournalRoute {
-  readonly cluster: Pick<Cluster, 'facts' | 'member'>
-  call(member: number, method: string, input: unknown): Promise<unknown>
+  readonly cluster: Pick<Cluster, 'facts' | 'member' | 'calls'>
 }
 
 export class RemoteJournalBackend implements JournalBackend {
@@ -100,7 +99,7 @@ export class RemoteJournalBackend implements JournalBackend {
     const trusted = [...facts.members()].filter(isTrusted)
     const target = trusted[(member + turn) % trusted.length]
     if (target === undefined) throw unreachable(undefined)
-    return this.route.call(target.number, journalMethod, request)
+    return this.route.cluster.calls.askInBulk(target.number, journalCall, request)
   }
 }
 

@@ -27,8 +27,7 @@ export async function openUntrustedCluster(deps: ClusterDeps): Promise<Cluster> 
       })
     },
   })
-  const { endpoint } = deps.coordinator.rootHost
-  journal.attach({ cluster, call: (member, method, input) => endpoint.callInBulk(-member, method, input) })
+  journal.attach({ cluster })
   cluster.moves.journalTransfer = sharedJournalTransfer
   return cluster
 }

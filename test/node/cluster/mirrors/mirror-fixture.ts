@@ -115,13 +115,15 @@ export class MirrorFixture {
         await this.council
         return command.type === 'mirror' ? { type: 'done', view: fixture.state.view } : this.decide(command)
       },
-      call: async (to, method, input) => {
-        if (this.failing.has(method)) throw new Error('its disk is broken')
-        if (method === 'move-bequeath') return await this.node(to).mirrors.sendTo(number, [input as string])
-        return await recordVersions(
-          { journal: this.node(to).disk, facts: () => fixture.state },
-          input as string[],
-        )
+      calls: {
+        ask: async (to, { name: method }, input) => {
+          if (this.failing.has(method)) throw new Error('its disk is broken')
+          if (method === 'move-bequeath') return await this.node(to).mirrors.sendTo(number, [input as string])
+          return await recordVersions(
+            { journal: this.node(to).disk, facts: () => fixture.state },
+            input as string[],
+          )
+        },
       },
       setAside: async (id) => void this.setAside.push(`${number} ${id}`),
       warn: () => undefined,

@@ -4,7 +4,7 @@ import { pause } from '../../../../runtime/scheduling/pause.ts'
 
 /** Call it at the step `sent`. */
 export function delayTransfer(cluster, target, ms) {
-  const method = cluster.node(target).cluster.moves.handler.methods.get('move-load')
+  const method = cluster.node(target).cluster.calls.find('move-load')
   const handle = method.handle.bind(method)
   vi.spyOn(method, 'handle').mockImplementationOnce((...call) => {
     const answer = handle(...call)

@@ -1,7 +1,7 @@
 // Durable actors on untrusted nodes of a PostgreSQL cluster, which write through the trusted nodes.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { encodeSpawnSpec } from '../../../../node/cluster/roots/spawn-spec.ts'
-import { journalMethod } from '../../../../node/stores/postgres/untrusted/journal-protocol.ts'
+import { journalCall } from '../../../../node/stores/postgres/untrusted/journal-protocol.ts'
 import { postgresBin, startPostgres } from '../../../support/postgres.ts'
 import { diary, shelf } from './diary.ts'
 import { list, rootList } from './lists-app.ts'
@@ -57,15 +57,12 @@ describe.skipIf(postgresBin() === undefined)('the journal of an untrusted node',
     const ref = laptop.lookup(diary, 'ada')
     // The first response of each node is lost after the commit.
     for (const node of trusted) {
-      const { extraMethods } = node.cluster!.peerRpc
-      const method = extraMethods.get(journalMethod)!
-      extraMethods.set(journalMethod, {
-        ...method,
-        async handle(input, caller) {
-          extraMethods.set(journalMethod, method)
-          await method.handle(input, caller)
-          throw new Error('The response is lost')
-        },
+      const { calls } = node.cluster!
+      const { handle } = calls.find(journalCall.name)!
+      calls.serve(journalCall, async (request, caller) => {
+        calls.serve(journalCall, handle)
+        await handle(request, caller)
+        throw new Error('The response is lost')
       })
     }
     let count = 0
@@ -104,7 +101,7 @@ describe.skipIf(postgresBin() === undefined)('the journal of an untrusted node',
     const home = await startTrusted(freshUrl(server), 'home')
     const laptop = await startUntrusted(home, 'laptop')
     const cluster = laptop.cluster!
-    const request = (input: object) => cluster.call(home.cluster!.member, journalMethod, input)
+    const request = (input: object) => cluster.calls.ask(home.cluster!.member, journalCall, input)
     const [running, stopped] = await Promise.all(
       ['running', 'stopped'].map((name) => home.spawn(rootList, name)),
     )

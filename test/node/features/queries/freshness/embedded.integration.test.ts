@@ -71,7 +71,7 @@ test('repeated queries share one call to each owner, also beside writes that do 
     )
   await readAll().then(readAll)
   await cluster.through(node.entity(card, 'h').ask('set', stateOf(9)))
-  const [reads, calls] = [vi.spyOn(IndexReader.prototype, 'read'), vi.spyOn(node.cluster, 'call')]
+  const [reads, calls] = [vi.spyOn(IndexReader.prototype, 'read'), vi.spyOn(node.cluster.calls, 'send')]
   await readAll()
   expect([reads.mock.calls.length, calls.mock.calls.length]).toEqual([0, 2])
 })

@@ -104,11 +104,11 @@ test('a baseline does not hide a write in flight', async () => {
     void opened.add(owner, path, 'stranded').catch(() => undefined)
     await opened.advance(30)
     // The comparison with the stalled node does not end, so leave it out.
-    const { call } = owner.cluster
-    vi.spyOn(owner.cluster, 'call').mockImplementation((member, method, input) =>
+    const { send } = owner.cluster.calls
+    vi.spyOn(owner.cluster.calls, 'send').mockImplementation((member, method, input) =>
       member === other.cluster.member && method === 'list-streams'
         ? Promise.reject(new Error('stalled'))
-        : call.call(owner.cluster, member, method, input),
+        : send.call(owner.cluster.calls, member, method, input),
     )
     await opened.through(owner.cluster.mirrors.baselines.renew())
     await opened.advance(100)

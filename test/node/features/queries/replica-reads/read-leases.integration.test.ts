@@ -24,7 +24,7 @@ test('ten reads by key and ten gets make no check', async () => {
   const cluster = await ShelfCluster.open()
   const [, mirror] = cluster.nodesOf(path)
   await renewLease(cluster, mirror)
-  const calls = vi.spyOn(mirror.cluster, 'call')
+  const calls = vi.spyOn(mirror.cluster.calls, 'send')
   for (let count = 0; count < 10; count++) {
     await cluster.through(itemsByKey(mirror))
     await cluster.through(cluster.stateOn(mirror, path))
@@ -105,7 +105,7 @@ test('a lease does not cover a shard without records', async () => {
   )
   expect(key).toBeDefined()
   await renewLease(cluster, mirror)
-  const calls = vi.spyOn(mirror.cluster, 'call')
+  const calls = vi.spyOn(mirror.cluster.calls, 'send')
   await cluster.through(itemsByKey(mirror, key))
   expect(calls.mock.calls.map(([, method]) => method)).toEqual(['writes'])
 })

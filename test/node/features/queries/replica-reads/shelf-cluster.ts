@@ -111,7 +111,7 @@ export class ShelfCluster extends TestCluster {
 
   /** The calls other than checks that a node makes while it reads all entities. */
   async remoteReadsOf(reader): Promise<string[]> {
-    using calls = vi.spyOn(reader.cluster, 'call')
+    using calls = vi.spyOn(reader.cluster.calls, 'send')
     for (const path of allPaths) await this.shown(path, [reader])
     return calls.mock.calls.flatMap(([member, method, input]) =>
       method === 'tenureQuery' || method === 'query' || JSON.stringify(input).includes('"records"')

@@ -19,7 +19,7 @@ export async function clusterPlayer(): Promise<Player> {
 
   async function query(letter: string): Promise<string> {
     const reader = nodeOf(letter)
-    using calls = vi.spyOn(reader.cluster, 'call')
+    using calls = vi.spyOn(reader.cluster.calls, 'send')
     const { rows } = await cluster.through(reader.node.queries.query(type, { keys: [key] }))
     const asked = calls.mock.calls.flatMap(([member, method]) =>
       method === 'tenureQuery' || method === 'query' ? reader.cluster.facts.member(member).name : [],

@@ -1,17 +1,19 @@
 // Validates, authorizes and dispatches RPCs and control messages from other nodes.
-import { anyInput, rpcMethod, rpcTable, textInput } from '../hosting/thread-rpc/rpc-table.ts'
-import type { RpcMethod, RpcTable } from '../hosting/thread-rpc/rpc-table.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { isTrusted } from '../../runtime/cluster/state/member.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
-import type { ChildOptions } from '../../runtime/supervision.ts'
-import type { Exit } from '../../runtime/lifecycle/exit.ts'
-import type { Link } from '../../transports/link/link.ts'
-import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
-import type { OnLoss } from '../../runtime/cluster/state/home.ts'
-import type { Member } from '../../runtime/cluster/state/member.ts'
-import type { NodeDirectory } from '../hosting/threads/directory/node-directory.ts'
-import type { CommandRequest } from '../hosting/thread-rpc/command-protocol.ts'
+import { textInput } from '../../hosting/thread-rpc/rpc-table.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { definePeerCall } from './peer-call.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { ChildOptions } from '../../../runtime/supervision.ts'
+import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import type { Link } from '../../../transports/link/link.ts'
+import type { LinkRpcHandler } from '../../../transports/rpc/link-rpc.ts'
+import type { OnLoss } from '../../../runtime/cluster/state/home.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { NodeDirectory } from '../../hosting/threads/directory/node-directory.ts'
+import type { CommandRequest } from '../../hosting/thread-rpc/command-protocol.ts'
+import type { PeerCall } from './peer-call.ts'
+import type { PeerCalls } from './peer-calls.ts'
 
 export interface RemoteSpawnRequest {
   readonly definition: string
@@ -25,7 +27,20 @@ export interface RemoteSpawnRequest {
   readonly owner?: string | undefined
 }
 
+export const pingCall: PeerCall<null, null> = definePeerCall('ping', { callers: 'any', parse: () => null })
+/** Answers with the root's path. */
+export const spawnCall: PeerCall<RemoteSpawnRequest, string> = definePeerCall('spawn', {
+  callers: 'any',
+  parse: parseSpawnRequest,
+})
+/** Answers with JSON text. The caller sends it as it does to a thread, through `ThreadCalls`. */
+const commandCall = definePeerCall<CommandRequest, string>('verb', {
+  callers: 'trusted',
+  parse: parseCommandRequest,
+})
+
 export interface PeerRpcHandlerDeps {
+  readonly calls: PeerCalls
   readonly directory: NodeDirectory
   readonly carriedWatches?: NodeDirectory['carriedWatches']
   /** The member on the other side of a link. */
@@ -41,44 +56,31 @@ export interface PeerRpcHandlerDeps {
    * @returns JSON text
    */
   verb(order: CommandRequest, member: number): Promise<string>
-  /** Serves a reader of cluster-wide events. */
-  events?(input: unknown): Promise<unknown> | undefined
-  /** Looks up a method that another module declares. */
-  otherMethod(method: string): RpcMethod | undefined
   /** @throws {Fault} an outage while the node is starting, when it may lack a method only for now */
   checkStarted?(): void
-  /** Handles a call from an app on a trusted node. */
-  app(request: unknown): unknown
   /** Reports an unknown, malformed or forbidden request. */
   refused(node: number, method: string): void
 }
 
 export class PeerRpcHandler implements LinkRpcHandler {
   readonly #deps: PeerRpcHandlerDeps
-  readonly #methods: RpcTable
 
   constructor(deps: PeerRpcHandlerDeps) {
     this.#deps = deps
-    this.#methods = rpcTable({
-      ping: rpcMethod('any', anyInput, () => null),
-      spawn: rpcMethod('any', parseSpawnRequest, (request, member) => {
-        // As with moves, the definition decides whether an untrusted node may spawn it.
-        if (!deps.goesAnywhere(request.definition)) this.#checkTrust(-member, 'spawn')
-        return deps.spawn(request, member)
-      }),
-      verb: rpcMethod('trusted', parseCommandRequest, (order, member) => {
-        deps.checkStarted?.()
-        return deps.verb(order, member)
-      }),
-      events: rpcMethod('trusted', anyInput, (input, member) =>
-        this.#checked(-member, 'events', deps.events?.(input)),
-      ),
-      app: rpcMethod('trusted', anyInput, deps.app),
+    deps.calls.serve(pingCall, () => null)
+    deps.calls.serve(spawnCall, (request, member) => {
+      // As with moves, the definition decides whether an untrusted node may spawn it.
+      if (!deps.goesAnywhere(request.definition)) this.#checkTrust(-member, 'spawn')
+      return deps.spawn(request, member)
+    })
+    deps.calls.serve(commandCall, (order, member) => {
+      deps.checkStarted?.()
+      return deps.verb(order, member)
     })
   }
 
   call({ thread: node }: Link, name: string, input: unknown): unknown {
-    const method = this.#methods.get(name) ?? this.#deps.otherMethod(name)
+    const method = this.#deps.calls.find(name)
     if (method !== undefined) {
       if (method.callers === 'trusted') this.#checkTrust(node, name)
       return method.handle(this.#checked(node, name, method.parse(input)), -node) ?? null

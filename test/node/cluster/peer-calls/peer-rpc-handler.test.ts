@@ -1,9 +1,10 @@
 // Tests validation and authorization of peer RPCs.
 import { expect, test } from 'vitest'
-import { PeerRpcHandler } from '../../../node/cluster/peer-rpc-handler.ts'
-import type { NodeDirectory } from '../../../node/hosting/threads/directory/node-directory.ts'
-import type { Link } from '../../../transports/link/link.ts'
-import type { Member } from '../../../runtime/cluster/state/member.ts'
+import { PeerRpcHandler } from '../../../../node/cluster/peer-calls/peer-rpc-handler.ts'
+import { PeerCalls } from '../../../../node/cluster/peer-calls/peer-calls.ts'
+import type { NodeDirectory } from '../../../../node/hosting/threads/directory/node-directory.ts'
+import type { Link } from '../../../../transports/link/link.ts'
+import type { Member } from '../../../../runtime/cluster/state/member.ts'
 
 const link = { thread: -3 } as unknown as Link
 
@@ -18,7 +19,7 @@ function harnessOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: strin
       spawned.push(request)
       return Promise.resolve('path')
     },
-    otherMethod: () => undefined,
+    calls: new PeerCalls({}),
     goesAnywhere: (definition) => definition === 'avatar',
     verb: () => Promise.resolve('null'),
     refused: (node, verb) => refused.push(`${node} ${verb}`),

@@ -1,21 +1,17 @@
 // Wires up the RPC service that this node offers to its peers, and counts rejected requests.
-import { Fault } from '../../runtime/fault.ts'
-import { SenderAuthorization } from './authorization/sender-authorization.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { SenderAuthorization } from '../authorization/sender-authorization.ts'
 import { PeerRpcHandler } from './peer-rpc-handler.ts'
-import type { ClusterDeps } from './cluster-deps.ts'
-import type { SenderAuthorizationDeps } from './authorization/sender-authorization.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+import type { SenderAuthorizationDeps } from '../authorization/sender-authorization.ts'
 import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './peer-rpc-handler.ts'
-import type { CommandRequest } from '../hosting/thread-rpc/command-protocol.ts'
-import type { RpcMethod } from '../hosting/thread-rpc/rpc-table.ts'
+import type { CommandRequest } from '../../hosting/thread-rpc/command-protocol.ts'
 
 export interface PeerRpcDeps
   extends
     Pick<ClusterDeps, 'coordinator' | 'definitions'>,
-    Pick<PeerRpcHandlerDeps, 'events' | 'app'>,
-    Omit<SenderAuthorizationDeps, 'refused'> {
-  /** Looks up a move RPC. */
-  moves(method: string): RpcMethod | undefined
-}
+    Pick<PeerRpcHandlerDeps, 'calls'>,
+    Omit<SenderAuthorizationDeps, 'refused'> {}
 
 export class PeerRpc {
   readonly #deps: PeerRpcDeps
@@ -23,8 +19,6 @@ export class PeerRpc {
   readonly refused: Map<string, number> = new Map()
 
   readonly authorization: SenderAuthorization
-  /** Methods that only some kinds of cluster have. */
-  readonly extraMethods: Map<string, RpcMethod> = new Map()
   /** True until the node has added its own methods. The member is up, and is called, before that. */
   isStarting = true
   /** Rejects if a member may not spawn a root of this name here. */
@@ -51,16 +45,14 @@ export class PeerRpc {
     )
 
   createHandler(): PeerRpcHandler {
-    const { coordinator, facts, moves, definitions } = this.#deps
+    const { coordinator, facts, calls, definitions } = this.#deps
     return new PeerRpcHandler({
       directory: coordinator.directory,
       member: (node) => facts().member(-node),
       carriedWatches: coordinator.directory.carriedWatches,
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
-      otherMethod: (name) => moves(name) ?? this.extraMethods.get(name),
+      calls,
       checkStarted: () => this.#checkStarted(),
-      events: (input) => this.#deps.events?.(input),
-      app: this.#deps.app,
       goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
       spawn: (request, member) => this.#spawn(request, member),
       verb: (order, member) => this.onCommand(order, member),

@@ -1,0 +1,2 @@
+// What other apps' pages may use.
+export { formatUsd } from './format.ts'
