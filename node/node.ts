@@ -33,7 +33,7 @@ import {
   StandaloneChildren,
   StandaloneSingletons,
 } from './features/handler-api/standalone.ts'
-import { nodeAccessOf } from '../runtime/work/node-access.ts'
+import { nodeAccessOf } from '../runtime/durable/self-node.ts'
 import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
 import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'

@@ -264,6 +264,8 @@ export interface Host {
   postpones: ((cell: Cell) => boolean) | undefined
   /** Creates `self` for a new incarnation. */
   makeSelf(cell: Cell): Self
+  /** Kills the incarnation, if any, once the running actor code returns. */
+  kill(cell: Cell): void
 }
 
 /** Counters for terminated cells and for messages that never reached a cell. */

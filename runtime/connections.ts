@@ -59,3 +59,6 @@ export interface RoomSelf<T = unknown> {
   /** State that views show and that is not stored. A throw does not undo its changes. */
   transient: T
 }
+
+/** The `connected` of a room that has none of its own. */
+export function admitAll(): void {}

@@ -8,7 +8,7 @@ import { Cell, keysPerThread, Totals } from './cell.ts'
 import { closed } from './cell-flags.ts'
 import { DeadLetters } from './messaging/dead-letters.ts'
 import { defineActor } from './definition.ts'
-import { stopPermanently } from './lifecycle/termination.ts'
+import { kill, stopPermanently } from './lifecycle/termination.ts'
 import { HandlerLatencies } from './diagnostics/handler-latency.ts'
 import { estimateBytes } from './diagnostics/state-size.ts'
 import { EventLog } from './diagnostics/event-log.ts'
@@ -133,6 +133,7 @@ export class Runtime {
       quiescence: undefined,
       postpones: undefined,
       makeSelf: (cell) => new ActorSelf(cell),
+      kill,
     }
     this.guardian = guardianOf(this.host)
   }

@@ -1,5 +1,5 @@
 // Tells what guards the way into a room: its `connected` handler, or its endpoint's `authenticate`.
-import { admitAll } from '../../runtime/durable/room-context.ts'
+import { admitAll } from '../../runtime/connections.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { App } from './app.ts'
 

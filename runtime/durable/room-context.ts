@@ -6,15 +6,6 @@ import type { Message } from '../messaging/call-message.ts'
 import type { Envelope } from '../messaging/envelope.ts'
 import type { DurableTimer } from './delivery-state.ts'
 
-/** A request of a node that holds sockets of the entity. */
-export const roomName = '$room'
-/** The timer that wakes an entity with connections. With a connection's id appended, the key of that connection's timer. */
-export const connectionsTimer = '$connections 1'
-
-export function isConnectionTimer({ key }: { readonly key: string }): boolean {
-  return key.startsWith(connectionsTimer)
-}
-
 /** Transient state on its way to another thread or node. */
 export interface CarriedTransient {
   /** Of the definition. */
@@ -62,8 +53,3 @@ export interface RoomContext extends Omit<RoomSelf, 'connection'> {
   handover(): Message | undefined
 }
 
-/** Begins the `holder` of the lock that precedes an erasure. */
-export const erasingHolder = 'erase on'
-
-/** The `connected` of a room that has none of its own. */
-export function admitAll(): void {}

@@ -46,22 +46,6 @@ function stopChild(child: Cell): void {
   stopPermanently(child, STOPPED)
 }
 
-/**
- * Closes the mailbox and stops once it is drained. The restart type then treats the exit as a stop, even if the
- * actor fails meanwhile.
- */
-export function requestStop(cell: Cell): void {
-  const { flags, host } = cell
-  if ((flags & (closed | ended)) !== 0) return
-  if ((flags & down) !== 0) {
-    afterActorCode(host, () => host.supervision.stopDown(cell))
-    return
-  }
-  if (cell.extrasIfAny !== undefined) cell.extras.exit = STOPPED
-  cell.flags |= closed
-  cell.wake()
-}
-
 /** Stops an actor after its queued messages, within its shutdown timeout, and never restarts it. */
 export function stopPermanently(cell: Cell, exit: Exit, done?: (exit: Exit) => void): void {
   if ((cell.flags & ended) !== 0) {

@@ -12,7 +12,7 @@ import {
   contextOwner,
   inheritedMetadata,
 } from '../context.ts'
-import { kill, requestStop } from '../lifecycle/termination.ts'
+import { requestStop } from '../cell/request-stop.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from '../fault.ts'
 import { NEVER_EXISTED } from '../lifecycle/exit.ts'
@@ -34,7 +34,7 @@ import {
   withHeader,
 } from './call-message.ts'
 import { askCancellably, randomId, readStream } from './outgoing-call.ts'
-import { checkWritable } from '../work/activities.ts'
+import { checkWritable } from '../cell/current-message.ts'
 import { checkPath, isPath } from '../path.ts'
 import { Operation } from '../diagnostics/operations.ts'
 import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
@@ -273,7 +273,7 @@ export class LocalRef implements Ref {
   kill(): void {
     const end = (): void => {
       const { cell } = this
-      if (cell !== undefined) kill(cell)
+      if (cell !== undefined) this.#host.kill(cell)
       else this.#host.remoting?.kill(this.remoteAddress)
     }
     if (!this.#isHeld(end)) end()

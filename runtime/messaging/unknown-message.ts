@@ -1,7 +1,7 @@
 // During a rollout, another node may have the handler that this one lacks. The message then stays at the head of its
 // mailbox while the actor moves there, which keeps every sender's order.
 import { endHold, hold } from '../scheduling/hold.ts'
-import { roomName } from '../durable/room-context.ts'
+import { roomName } from '../protocol/room-messages.ts'
 import { onceName, reliableName } from '../durable/system-messages.ts'
 import { within } from '../scheduling/timeout.ts'
 import { extendQueuedAsks } from './ask-extension.ts'

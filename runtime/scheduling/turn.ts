@@ -35,6 +35,7 @@ import {
   takeQueuedReads,
   takeQueuedRepeats,
 } from '../work/dispatch.ts'
+import { noteStarted } from '../durable/keys/ask-order.ts'
 import { invoke } from '../work/invoke.ts'
 import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
@@ -188,7 +189,10 @@ function handleWrapped(cell: Cell, queued: Envelope, handler: Handler, self: Sel
   else
     handle(cell, envelope, {
       ...handler,
-      run: () => invoke({ cell, self, envelope, handler }),
+      run() {
+        if (!handler.isReadOnly) noteStarted(cell, envelope.call)
+        return invoke({ cell, self, envelope, handler })
+      },
       isAsync: false,
     })
 }

@@ -4,7 +4,7 @@
 // If its handler writes, that write is new data, whose check would write again, also for every other client. So while
 // only checks have run and written, the entity repeats its last reply. Any other message discards the replies, and the
 // periodic check always reaches the handler.
-import { roomName } from '../durable/room-context.ts'
+import { roomName } from '../protocol/room-messages.ts'
 import { copyData } from '../durable/state/copy-data.ts'
 import { callName } from '../messaging/call-message.ts'
 import { isThenable } from '../thenable.ts'

@@ -1,6 +1,5 @@
 // Tracks an incarnation's work outside its running handler: tasks, deferred replies, calls and subscriptions.
 import { quiescePending, replying, working } from '../cell-flags.ts'
-import { contextMessage } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { runOwnedHook } from '../lifecycle/hook.ts'
 import { Envelope } from '../messaging/envelope.ts'
@@ -116,37 +115,6 @@ export function handOverActivities(cell: Cell): void {
     cell.accepted++
     cell.mailbox.unshift(new Envelope(cell, name, payload, undefined, origin))
   }
-}
-
-/** The message on whose behalf the calling code runs. */
-export function currentMessage(cell: Cell): Envelope | undefined {
-  const context = contextMessage()
-  if (context?.to === cell) return context
-  return cell.host.current?.to === cell ? cell.host.current : cell.current
-}
-
-/** @throws {Fault} `handler-read-only` `handler-over` */
-export function checkWritable(cell: Cell, attempt: string): void {
-  const { readOnly, isAtomic } = cell.definition
-  if (readOnly.size === 0 && !isAtomic) return
-  const envelope = currentMessage(cell)
-  if (envelope === undefined || !readOnly.has(envelope.name)) {
-    if (cell.atomic?.isOpenFor(envelope) !== false) return
-    throw new Fault(
-      'handler-over',
-      `Cannot ${attempt} in "${cell.path}": only a running handler may change an entity`,
-      {
-        hint: 'Send the entity a message, or give the task a "done" handler.',
-      },
-    )
-  }
-  throw new Fault(
-    'handler-read-only',
-    `Cannot ${attempt} in "${cell.path}": "${envelope.name}" is read-only`,
-    {
-      hint: 'Send the actor a message that makes the change, or remove the handler from readOnly.',
-    },
-  )
 }
 
 export function readersOf({ extrasIfAny }: Cell): Reader[] {

@@ -1,7 +1,6 @@
 // Calls a handler through payload validation, interceptors and stream production.
 import { hideIfNested } from '../faults/nested-faults.ts'
 import { inTrace } from '../diagnostics/active-trace.ts'
-import { noteStarted } from '../durable/keys/ask-order.ts'
 import { inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { mergeMetadata, noMetadata } from '../messaging/call-message.ts'
@@ -24,7 +23,6 @@ interface Invocation {
 /** Stays synchronous if the schema, the interceptors and the handler are. */
 export function invoke(invocation: Invocation): unknown {
   const { cell, envelope, handler, self } = invocation
-  if (!handler.isReadOnly) noteStarted(cell, envelope.call)
   const run = (): unknown => validateAndRun(invocation)
   const check = handler.isReadOnly ? undefined : envelope.call?.accessCheck
   const result = inContextOf(

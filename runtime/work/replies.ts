@@ -8,14 +8,8 @@ import { timeoutMsDefault } from '../messaging/ask-timeout.ts'
 import { callName, cancelName, withHeader } from '../messaging/call-message.ts'
 import { randomId } from '../messaging/outgoing-call.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
-import {
-  addActivity,
-  capacityFault,
-  currentMessage,
-  findActivity,
-  removeActivity,
-  workOf,
-} from './activities.ts'
+import { addActivity, capacityFault, findActivity, removeActivity, workOf } from './activities.ts'
+import { currentMessage } from '../cell/current-message.ts'
 import { findCall } from './incoming-call.ts'
 import type { Cell } from '../cell.ts'
 import type { Message } from '../messaging/call-message.ts'

@@ -1,7 +1,8 @@
 // Delivers a routed message to a local actor as if it had been sent locally.
 import { checkAskCycle } from '../../runtime/messaging/ask-chain.ts'
 import { closed, detached, ended } from '../../runtime/cell-flags.ts'
-import { kill, requestStop } from '../../runtime/lifecycle/termination.ts'
+import { kill } from '../../runtime/lifecycle/termination.ts'
+import { requestStop } from '../../runtime/cell/request-stop.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { makeOffer } from '../../runtime/messaging/offer.ts'

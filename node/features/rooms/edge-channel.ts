@@ -2,7 +2,7 @@
 //
 // One heartbeat covers all those rooms, including passivated ones, so an idle room costs nothing.
 import { outOfContext } from '../../../runtime/context.ts'
-import { roomName } from '../../../runtime/durable/room-context.ts'
+import { roomName } from '../../../runtime/protocol/room-messages.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { lookupRef, refAt } from '../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'

@@ -4,7 +4,7 @@
 // at the end of the grace period for `lost`, and at once for `left` and `closed`.
 //
 // A seat may be offline when the room closes it. A further timer keeps the code for one grace period, for its return.
-import { connectionsTimer, isConnectionTimer } from '../../../runtime/durable/room-context.ts'
+import { connectionsTimer, isConnectionTimer } from '../../../runtime/protocol/room-messages.ts'
 import { durableDelayMsMax, timerOf } from '../../../runtime/durable/timers/durable-timer.ts'
 import { rollCallMs } from './room-protocol.ts'
 import type { Cell } from '../../../runtime/cell.ts'

@@ -1,7 +1,7 @@
 // This node's sockets and watchers of one room. If any output may be missing, they all end, and their clients return.
 import { transientViewMsMin } from './room-views.ts'
 import { outOfContext } from '../../../runtime/context.ts'
-import { roomName } from '../../../runtime/durable/room-context.ts'
+import { roomName } from '../../../runtime/protocol/room-messages.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { liveUnavailable } from '../live-views/live-node.ts'

@@ -1,7 +1,7 @@
 // Decides where an entity keeps a new timer, and whether that timer may replace another.
 import { starting } from '../../cell-flags.ts'
 import { Fault } from '../../fault.ts'
-import { currentMessage } from '../../work/activities.ts'
+import { currentMessage } from '../../cell/current-message.ts'
 import { payloadDigest } from '../keys/digest.ts'
 import { timerOf } from './durable-timer.ts'
 import type { TimerOptions } from '../../actor.ts'

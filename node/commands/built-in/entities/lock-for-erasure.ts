@@ -8,7 +8,7 @@ import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { ChangeMonitor } from '../../../features/live-views/change-monitor.ts'
 import { durabilityOf } from '../../../features/live-views/live-node.ts'
 import { RecordClient } from '../../../features/live-views/record-client.ts'
-import { erasingHolder } from '../../../../runtime/durable/room-context.ts'
+import { erasingHolder } from '../../../../runtime/protocol/room-messages.ts'
 import type { Decision } from '../../../../runtime/durable/transaction/protocol.ts'
 import type { LiveNode } from '../../../features/live-views/live-node.ts'
 

@@ -8,7 +8,7 @@ import { contextErrand, contextMessage, contextOwner } from '../../../../runtime
 import { entityPath } from '../../../../runtime/entity-key.ts'
 import { Fault } from '../../../../runtime/fault.ts'
 import { observation } from '../../../../runtime/observer.ts'
-import { currentMessage } from '../../../../runtime/work/activities.ts'
+import { currentMessage } from '../../../../runtime/cell/current-message.ts'
 import { queueLimits } from '../../../../node/features/patterns/queue.ts'
 import { isWorkflow } from '../../../testing/app/node-work.ts'
 import { replaceMember } from '../../determinism-guard.ts'
